@@ -54,14 +54,15 @@ mod reply;
 mod store;
 mod trouble;
 mod truncate;
+mod writers;
 
 use std::fs::File;
 use std::io;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, PoisonError};
 
-use fuser::{BackgroundSession, Config, MountOption, SessionACL};
+use fuser::{BackgroundSession, Config, MountOption, Notifier, SessionACL};
 
 use entry::path_of;
 use inodes::Shared;
@@ -82,7 +83,9 @@ const THREADS: usize = 2;
 
 /// A mounted disk. Dropping it unmounts it.
 pub struct Disk {
-    session: BackgroundSession,
+    /// One for each mount.
+    sessions: Mutex<Vec<BackgroundSession>>,
+    config: Config,
     shared: Arc<Shared>,
     // Dropped last: the files are in it.
     memory: Memory,
@@ -143,8 +146,25 @@ impl Disk {
             MountOption::NoAtime,
             set_id,
         ];
-        let session = fuser::spawn_mount(Mounted::new(&shared), folder, &config)?;
-        Ok(Disk { session, shared, memory })
+        let disk = Disk { sessions: Mutex::default(), config, shared, memory };
+        disk.add_mount(folder)?;
+        Ok(disk)
+    }
+
+    /// Also mounts it at `folder`, with another device number. All mounts share the journal, the faults
+    /// and the breakpoints, but the kernel caches each separately: use every file through only one of them.
+    ///
+    /// # Errors
+    /// As for [`Disk::mount`].
+    pub fn add_mount(&self, folder: &Path) -> io::Result<()> {
+        let session = fuser::spawn_mount(Mounted::new(&self.shared), folder, &self.config)?;
+        self.sessions.lock().unwrap_or_else(PoisonError::into_inner).push(session);
+        Ok(())
+    }
+
+    fn notifiers(&self) -> Vec<Notifier> {
+        let sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
+        sessions.iter().map(BackgroundSession::notifier).collect()
     }
 
     /// Makes everything on the disk durable.
@@ -186,13 +206,36 @@ impl Disk {
         let (lost, files, entries) = self.shared.store.take_back(survivors)?;
         self.shared.is_off.store(false, Ordering::SeqCst);
         self.forget_contents();
-        let notifier = self.session.notifier();
-        for entry in entries {
-            // An error means that the kernel has not heard of it.
-            let _ = notifier.inval_entry(self.shared.number(&entry.folder)?, &entry.name);
+        for notifier in self.notifiers() {
+            for entry in &entries {
+                // An error means that the kernel has not heard of it.
+                let _ = notifier.inval_entry(self.shared.number(&entry.folder)?, &entry.name);
+            }
         }
         self.apply_room()?;
         Ok(Damage { lost, files, was_written: self.was_written() })
+    }
+
+    /// A power cut of some of the programs that share the disk, while the others keep using it. `writers` are
+    /// the inode numbers of their network namespaces, as of `/proc/PID/ns/net`. Kill the programs first.
+    ///
+    /// Commits the journal, and discards the unsynced data of the files that they wrote, except for
+    /// `survivors`. Returns `None` and discards nothing if another program also has unsynced data in one of
+    /// those files, or has it open for writing.
+    ///
+    /// # Errors
+    /// If a backing file cannot be written.
+    pub fn discard_writes_of(
+        &self,
+        writers: &[u64],
+        survivors: Survivors,
+    ) -> io::Result<Option<Damage>> {
+        // Flushes dirty mapped pages.
+        self.forget_contents();
+        let discarded =
+            self.shared.store.take_back_from(writers, &self.shared.writers, survivors)?;
+        self.forget_contents();
+        Ok(discarded.map(|(lost, files)| Damage { lost, files, was_written: self.was_written() }))
     }
 
     /// Starts a fault that lasts until [`Disk::end`].
@@ -285,10 +328,11 @@ impl Disk {
 
     /// Lets the kernel ask for every file and folder again.
     fn forget_contents(&self) {
-        let notifier = self.session.notifier();
-        for inode in self.shared.known() {
-            // An error means that the kernel has forgotten it.
-            let _ = notifier.inval_inode(inode, 0, 0);
+        for notifier in self.notifiers() {
+            for inode in self.shared.known() {
+                // An error means that the kernel has forgotten it.
+                let _ = notifier.inval_inode(inode, 0, 0);
+            }
         }
     }
 }

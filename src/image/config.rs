@@ -43,6 +43,7 @@ pub(super) struct Document {
 pub(super) struct Platform {
     pub os: String,
     pub architecture: String,
+    variant: Option<String>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -77,7 +78,7 @@ impl Platform {
             "powerpc64" => "ppc64le",
             other => other,
         };
-        Platform { os: "linux".into(), architecture: architecture.into() }
+        Platform { os: "linux".into(), architecture: architecture.into(), variant: None }
     }
 
     /// A missing value matches any host.
@@ -85,6 +86,11 @@ impl Platform {
         let host = Platform::host();
         ["", &host.os].contains(&&*self.os)
             && ["", &host.architecture].contains(&&*self.architecture)
+    }
+
+    /// Whether it needs more than its architecture's first instruction set, as `amd64/v3` does.
+    pub fn is_extended(&self) -> bool {
+        self.variant.as_deref().is_some_and(|variant| !["", "v1", "v8"].contains(&variant))
     }
 
     pub fn name(&self) -> String {
@@ -123,11 +129,19 @@ impl Config {
         entrypoint.chain(command).cloned().collect()
     }
 
-    /// The image's variables over Docker's defaults.
-    pub fn environment(&self, home: &str, host_name: &str) -> BTreeMap<String, String> {
-        let defaults = [("PATH", DEFAULT_PATH), ("HOME", home), ("HOSTNAME", host_name)];
-        let defaults = defaults.into_iter().map(|(name, value)| (name.into(), value.into()));
-        defaults.chain(self.environment.clone()).collect()
+    /// The image's variables over Docker's defaults, without those that `spec` removes. `HOME` is always set.
+    pub fn environment(
+        &self,
+        spec: &ContainerSpec,
+        home: &str,
+        host_name: &str,
+    ) -> BTreeMap<String, String> {
+        let defaults = [("PATH", DEFAULT_PATH), ("HOSTNAME", host_name)];
+        let defaults = defaults.into_iter().chain(spec.tty.then_some(("TERM", "xterm")));
+        let defaults = defaults.map(|(name, value)| (name.to_string(), value.to_string()));
+        let all = defaults.chain(self.environment.clone());
+        let kept = all.filter(|(name, _)| !spec.unset.contains(name));
+        [("HOME".into(), home.into())].into_iter().chain(kept).collect()
     }
 }
 
@@ -171,7 +185,7 @@ mod tests {
             r#"{"config":{"Env":["A=b=c","HOME=/db"],"ExposedPorts":{"53/udp":{},"80/tcp":{}},
                 "Healthcheck":{"Test":["CMD","true"],"Interval":2000000000}}}"#,
         );
-        let environment = config.environment("/root", "n1");
+        let environment = config.environment(&ContainerSpec::default(), "/root", "n1");
         assert_eq!(["A", "HOME", "HOSTNAME"].map(|it| &*environment[it]), ["b=c", "/db", "n1"]);
         assert_eq!(config.exposed_ports, [80]);
         let check = config.healthcheck.unwrap();

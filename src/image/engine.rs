@@ -10,7 +10,6 @@ use reqwest::StatusCode;
 use serde_json::Value;
 use splitbrain_targets::http::client_builder;
 
-use super::store;
 use crate::support::engine::{Engine, block_on, socket};
 use crate::support::text::root_cause;
 
@@ -69,20 +68,19 @@ impl Client {
         Ok(id.map(|id: String| format!("sha256:{}", id.trim_start_matches("sha256:"))))
     }
 
-    /// As `docker save`, into a temporary file.
-    pub fn save(&self, id: &str) -> io::Result<File> {
-        let mut file = store::temporary_file()?;
+    /// As `docker save`.
+    pub fn save(&self, id: &str, file: &mut File) -> io::Result<()> {
         let id = super::digest::hex_of(id)?;
         match self {
             Client::Socket(socket) => block_on(async {
-                download(socket, id, &mut file).await.map_err(|error| root_cause(&*error))
+                download(socket, id, file).await.map_err(|error| root_cause(&*error))
             })
             .map_err(io::Error::other)?,
             Client::PodmanCommand => {
                 succeeded(podman(&["save", "--quiet", id], file.try_clone()?.into())?)?;
             }
         }
-        Ok(file)
+        Ok(())
     }
 }
 

@@ -16,6 +16,8 @@ const OCI_INDEX: &str = "index.json";
 const LONGEST_JSON: u64 = 16 << 20;
 /// How many indexes may be nested.
 const DEEPEST: usize = 4;
+/// The end of the media type of an image's configuration, in OCI's and in Docker's format.
+const CONFIG_TYPES: [&str; 2] = [".image.config.v1+json", ".container.image.v1+json"];
 
 /// An image for one platform.
 pub(super) struct Manifest {
@@ -46,7 +48,9 @@ struct OciDocument {
 }
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Descriptor {
+    media_type: Option<String>,
     digest: String,
     platform: Option<Platform>,
     annotations: Option<BTreeMap<String, String>>,
@@ -101,7 +105,8 @@ pub(super) fn by_id(archive: &Archive, id: &str) -> io::Result<Manifest> {
 /// Never empty.
 fn for_this_host(mut images: Vec<Manifest>) -> io::Result<Vec<Manifest>> {
     let first = images.first().map(|image| image.config.platform.name());
-    images.retain(|image| image.config.platform.is_host());
+    // An artifact has no root file system.
+    images.retain(|it| it.config.platform.is_host() && !it.config.rootfs.diff_ids.is_empty());
     if images.is_empty() {
         let found = first.map(|platform| format!(", only for {platform}")).unwrap_or_default();
         return Err(invalid(format!("it has no image for {}{found}", Platform::host().name())));
@@ -125,40 +130,101 @@ fn docker_images(archive: &Archive) -> io::Result<Vec<Manifest>> {
     listed.into_iter().map(image).collect()
 }
 
+/// An index may list platforms that were never pulled, so a missing file is an error only if no image is
+/// complete.
 fn oci_images(archive: &Archive) -> io::Result<Vec<Manifest>> {
     let (index, _) = json::<OciDocument>(archive, OCI_INDEX)?;
-    let mut images = Vec::new();
-    for descriptor in index.manifests.iter().flatten() {
+    let (mut images, mut missing) = (Vec::<Manifest>::new(), None);
+    for descriptor in index.candidates() {
         let keys = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
         let name = |key| descriptor.annotations.as_ref()?.get(key).cloned();
-        let names = keys.into_iter().filter_map(name).collect();
-        images.extend(descend(archive, descriptor, &[])?.map(|image| Manifest { names, ..image }));
+        let names: Vec<String> = keys.into_iter().filter_map(name).collect();
+        if descriptor.is_extended() && images.iter().any(|image| image.names == names) {
+            continue;
+        }
+        let image = descend(archive, descriptor, &[], &mut BTreeSet::new());
+        images.extend(if_present(image, &mut missing)?.map(|image| Manifest { names, ..image }));
     }
-    Ok(images)
+    missing.filter(|_| images.is_empty()).map_or(Ok(images), Err)
 }
 
-/// The first image below a descriptor that is not declared to be for another platform.
+/// The first complete image below a descriptor.
 fn descend(
     archive: &Archive,
     descriptor: &Descriptor,
     parents: &[String],
+    visited: &mut BTreeSet<String>,
 ) -> io::Result<Option<Manifest>> {
-    if descriptor.platform.as_ref().is_some_and(|it| !it.is_host()) {
-        return Ok(None);
-    }
     if parents.len() > DEEPEST {
         return Err(invalid("its indexes are nested too deeply"));
     }
+    if !visited.insert(descriptor.digest.clone()) {
+        return Ok(None);
+    }
     let document: OciDocument = blob(archive, descriptor)?;
+    if document.is_artifact() {
+        return Ok(None);
+    }
     let parents = [parents, std::slice::from_ref(&descriptor.digest)].concat();
     if let Some(config) = document.config {
-        let layers = document.layers.iter().flatten().map(blob_path).collect::<io::Result<_>>()?;
-        let (config, digest) = (blob(archive, &config)?, config.digest);
-        return Ok(Some(Manifest { digest, config, layers, names: Vec::new(), parents }));
+        let present = |layer| blob_path(layer).and_then(|path| archive.read(&path).map(|_| path));
+        let layers = document.layers.iter().flatten().map(present).collect::<io::Result<_>>()?;
+        let (config, digest) = (blob::<Document>(archive, &config)?, config.digest);
+        let has_files = !config.rootfs.diff_ids.is_empty();
+        return Ok(has_files.then_some(Manifest {
+            digest,
+            config,
+            layers,
+            names: Vec::new(),
+            parents,
+        }));
     }
-    let mut children = document.manifests.iter().flatten();
-    let child = children.find(|child| child.platform.as_ref().is_none_or(Platform::is_host));
-    child.map_or(Ok(None), |child| descend(archive, child, &parents))
+    let mut missing = None;
+    for child in document.candidates() {
+        let image = if_present(descend(archive, child, &parents, visited), &mut missing)?;
+        if image.as_ref().is_some_and(|image| image.config.platform.is_host()) {
+            return Ok(image);
+        }
+    }
+    missing.map_or(Ok(None), Err)
+}
+
+/// Moves the first error about a missing file to `missing`.
+fn if_present(
+    image: io::Result<Option<Manifest>>,
+    missing: &mut Option<io::Error>,
+) -> io::Result<Option<Manifest>> {
+    match image {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            missing.get_or_insert(error);
+            Ok(None)
+        }
+        other => other,
+    }
+}
+
+impl OciDocument {
+    /// The entries of an index that may be for this host. Those that every CPU can run come first.
+    fn candidates(&self) -> Vec<&Descriptor> {
+        let mut all: Vec<&Descriptor> = self.manifests.iter().flatten().collect();
+        all.retain(|entry| entry.platform.as_ref().is_none_or(Platform::is_host));
+        all.sort_by_key(|entry| entry.is_extended());
+        all
+    }
+
+    /// Whether it is the manifest of an SBOM, a signature or the like.
+    fn is_artifact(&self) -> bool {
+        let config = self.config.as_ref().and_then(|config| config.media_type.as_ref());
+        let mut layers = self.layers.iter().flatten().filter_map(|it| it.media_type.as_ref());
+        config.is_some_and(|kind| !CONFIG_TYPES.iter().any(|end| kind.ends_with(end)))
+            || layers.any(|kind| !kind.contains(".tar"))
+    }
+}
+
+impl Descriptor {
+    fn is_extended(&self) -> bool {
+        self.platform.as_ref().is_some_and(Platform::is_extended)
+    }
 }
 
 fn blob_path(descriptor: &Descriptor) -> io::Result<String> {

@@ -12,6 +12,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod ulimit;
 mod unpack;
 mod user;
 
@@ -25,6 +26,7 @@ use spec::{ImageRef, ImageSource};
 pub(crate) use store::Image;
 use store::Store;
 pub(crate) use tree::{Graft, Tree};
+pub(crate) use ulimit::Ulimit;
 use unpack::Limits;
 pub(crate) use user::User;
 
@@ -81,7 +83,11 @@ pub(crate) fn unpack(source: &ImageSource, digest: &str) -> Result<(), ImageErro
 
 fn fetch(source: &ImageSource, digest: &str) -> io::Result<(Archive, manifest::Manifest)> {
     let archive = match source {
-        ImageSource::Engine(_) => Archive::of_tar(Client::find()?.save(digest)?)?,
+        ImageSource::Engine(_) => {
+            let mut file = store::temporary_file()?;
+            Client::find()?.save(digest, &mut file)?;
+            Archive::of_tar(file)?
+        }
         ImageSource::File { path, .. } => Archive::open(path)?,
     };
     let manifest = manifest::by_id(&archive, digest)?;

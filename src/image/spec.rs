@@ -1,13 +1,15 @@
 //! What a plan says about a node that runs an image. `spec` re-exports these types.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{fmt, ops};
 
 use serde::{Deserialize, Serialize};
 
+use super::Ulimit;
 use crate::support::healthcheck::Healthcheck;
-use crate::variables::References;
+use crate::variables::{InlineFile, References};
 
 /// An image, and what overrides its configuration. The environment is the server's.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,9 +41,29 @@ pub(crate) struct ContainerSpec {
     pub read_only: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub mounts: Vec<Mount>,
+    /// The options of /dev/shm. `None`: unrestricted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shm: Option<Tmpfs>,
+    /// Whether its standard streams are a terminal.
+    #[serde(skip_serializing_if = "ops::Not::not")]
+    pub tty: bool,
+    /// Whether reading standard input blocks instead of reaching its end.
+    #[serde(skip_serializing_if = "ops::Not::not")]
+    pub stdin_open: bool,
+    /// Supplementary groups, as names or numbers.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<String>,
+    /// By the names of Docker's `--ulimit`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub limits: BTreeMap<String, Ulimit>,
+    /// Variables of the image and of `env_file` that are removed.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unset: BTreeSet<String>,
     /// Overrides the image's `HEALTHCHECK`, field by field.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub health: Option<Healthcheck>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub post_start: Vec<Hook>,
     /// Only a service of a Compose file has them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub references: Option<References>,
@@ -81,6 +103,32 @@ pub(crate) struct Mount {
     pub target: String,
     #[serde(default, skip_serializing_if = "ops::Not::not")]
     pub read_only: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub options: Option<MountOptions>,
+}
+
+/// What only a Compose file can ask of a mount.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum MountOptions {
+    Tmpfs(Tmpfs),
+    /// The image does not seed the volume.
+    NoCopy,
+    /// The source becomes an ordinary file of the container, as an inline secret or config does.
+    Inline(InlineFile),
+}
+
+/// The default is Docker's.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Tmpfs {
+    /// `None`: that of the image's directory, or else 1777.
+    pub mode: Option<u32>,
+    pub uid: u32,
+    pub gid: u32,
+    /// In bytes.
+    pub size: Option<u64>,
+    pub exec: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -94,6 +142,25 @@ pub(crate) enum MountSource {
     Bind(PathBuf),
     /// Empty at every start.
     Tmpfs,
+}
+
+impl Mount {
+    pub fn new(source: MountSource, target: impl Into<String>, read_only: bool) -> Mount {
+        Mount { source, target: target.into(), read_only, options: None }
+    }
+}
+
+/// A command that runs in a started container. An empty string selects the container's value.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) struct Hook {
+    pub command: Vec<String>,
+    /// The command is one string, which is split into arguments after its expansion.
+    pub splits_command: bool,
+    pub user: String,
+    pub working_dir: String,
+    /// `NAME=VALUE`, or `NAME` to unset it.
+    pub environment: Vec<String>,
 }
 
 impl ImageRef {

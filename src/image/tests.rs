@@ -1,8 +1,9 @@
 //! Archives from their bytes to the cache.
 
 use std::fs;
-use std::io::Write;
+use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::MetadataExt;
+use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 
 use ruzstd::encoding::{CompressionLevel, compress_to_vec};
@@ -191,6 +192,61 @@ fn the_hosts_platform_is_selected_and_layers_are_decompressed() {
         let error = scene.load("layout", None, Limits::DEFAULT).unwrap_err();
         assert!(error.contains("no image for linux/"), "{error}");
     }
+}
+
+#[test]
+fn absent_variants_and_artifacts_are_skipped() {
+    let scene = Scene::new();
+    let own = scene.manifest(&[layer(&["a = own"])], gzip);
+    let absent = json!({ "digest": digest::of(b"absent"), "platform": { "variant": "v3" } });
+    let mut extended = scene.manifest(&[layer(&["a = v3"])], gzip);
+    extended["platform"] = absent["platform"].clone();
+    let incomplete = scene.manifest(&[layer(&["b"])], <[u8]>::to_vec);
+    fs::remove_file(scene.blob_path(&layer(&["b"]))).unwrap();
+    let artifact = |config: Value, kind: Value| {
+        let (config, mut content) = (scene.blob(config.to_string()), scene.blob("text"));
+        content["mediaType"] = kind;
+        scene.blob(json!({ "config": config, "layers": [content] }).to_string())
+    };
+    let sbom = artifact(json!({}), Value::Null);
+    let signature = artifact(json!({ "rootfs": { "diff_ids": ["x"] } }), "application/json".into());
+    let load = |entries: &[Value]| {
+        scene.index(entries);
+        scene.load("layout", None, Limits::DEFAULT).map(|tree| tree.text("a"))
+    };
+    for other in [&absent, &extended, &incomplete, &sbom, &signature] {
+        let both = [other.clone(), own.clone()];
+        assert_eq!(load(&both).unwrap(), "own");
+        assert_eq!(load(&[scene.blob(json!({ "manifests": both }).to_string())]).unwrap(), "own");
+    }
+    assert_eq!(load(&[incomplete.clone(), extended]).unwrap(), "v3");
+    assert!(load(&[incomplete]).unwrap_err().contains("is missing"));
+    assert!(load(&[sbom]).unwrap_err().contains("no image for"));
+}
+
+#[test]
+fn the_files_of_root_keep_their_modes() {
+    let scene = Scene::new();
+    let tree = scene.unpack(&[&["d/ @0 555", "d/key = x @0 400", "shadow = x @0 000"]]).unwrap();
+    assert_eq!(["d", "d/key", "shadow"].map(|it| tree.find(it).unwrap().mode), [0o555, 0o400, 0]);
+    assert_eq!(tree.exceptions(), ["d", "shadow"].map(Path::new));
+}
+
+#[test]
+fn an_error_quotes_the_engines_message() {
+    let scene = Scene::new();
+    let (socket, id) = (scene.path("engine"), digest::of(b"image"));
+    let listener = UnixListener::bind(&socket).unwrap();
+    let server = std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        let lines = BufReader::new(&stream).lines().map(Result::unwrap);
+        let request: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+        stream.write_all(b"HTTP/1.0 500 Error\r\n\r\n{\"message\":\"disk is full\"}").unwrap();
+        request
+    });
+    let error = Client::Socket(socket).save(&id, &mut tempfile::tempfile().unwrap()).unwrap_err();
+    assert!(error.to_string().contains("disk is full"), "{error}");
+    assert_eq!(server.join().unwrap()[0], format!("GET /images/{id}/get HTTP/1.1"));
 }
 
 #[test]

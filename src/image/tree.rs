@@ -20,7 +20,7 @@ pub(crate) struct Attributes {
     pub mode: u32,
 }
 
-/// The files of an image that are not root's or have a set-ID bit, by path.
+/// The files of an image whose owner or mode the cache does not have, by path.
 pub(super) type Exceptions = BTreeMap<String, Attributes>;
 
 /// A file or directory of the host, and who owns it in the container.
@@ -122,6 +122,13 @@ impl Tree {
     /// The path that a path of the container leads to. It need not exist.
     pub fn resolve(&self, path: &Path) -> io::Result<PathBuf> {
         resolve(path, &|path| fs::read_link(self.at(path).source).ok())
+    }
+
+    /// As [`resolve`](Self::resolve), but a symbolic link in the last component is not followed.
+    pub fn resolve_parent(&self, path: &Path) -> io::Result<PathBuf> {
+        let mut resolved = self.resolve(path.parent().unwrap_or(path))?;
+        resolved.extend(path.file_name());
+        Ok(resolved)
     }
 
     /// The metadata at a path of the container.

@@ -1,7 +1,7 @@
 //! Applies layers to a directory: <https://github.com/opencontainers/image-spec/blob/main/layer.md>.
 //!
-//! Every file belongs to the user and is writable, so that `rm -r` deletes it. The image's owners and
-//! set-ID bits are returned instead.
+//! Every file belongs to the user, who can read and delete it. The image's owners and set-ID bits, and
+//! the modes that would prevent that, are returned instead.
 
 use std::cell::Cell;
 use std::collections::{HashMap, HashSet};
@@ -195,15 +195,20 @@ impl Unpacker {
 
     fn set_attributes(&mut self, place: &Path, attributes: Attributes) -> io::Result<()> {
         let metadata = fs::symlink_metadata(place)?;
-        match (attributes.uid, attributes.gid, attributes.mode & SET_ID) {
-            (0, 0, 0) => self.exceptions.remove(&metadata.ino()),
-            _ => self.exceptions.insert(metadata.ino(), attributes),
+        let Attributes { uid, gid, mode } = attributes;
+        // Exceptions are copied for each node, so the many read-only files of some images are none.
+        let (needed, owner) = if metadata.is_dir() { (0o700, 0o700) } else { (0o400, 0o600) };
+        let stored = if (uid, gid, mode & (SET_ID | needed)) == (0, 0, needed) {
+            self.exceptions.remove(&metadata.ino());
+            mode
+        } else {
+            self.exceptions.insert(metadata.ino(), attributes);
+            mode & !SET_ID | owner
         };
         if metadata.is_symlink() {
             return Ok(());
         }
-        let owner = if metadata.is_dir() { 0o700 } else { 0o600 };
-        fs::set_permissions(place, Permissions::from_mode(attributes.mode & !SET_ID | owner))
+        fs::set_permissions(place, Permissions::from_mode(stored))
     }
 
     /// A layer need not list the directories of its files.

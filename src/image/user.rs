@@ -21,6 +21,11 @@ impl User {
         User::find(spec, &files.text("/etc/passwd"), &files.text("/etc/group"))
     }
 
+    /// The ID of a group's name or number.
+    pub fn group(name: &str, files: &Tree) -> Result<u32, String> {
+        group_id(name, &files.text("/etc/group"))
+    }
+
     /// By Docker's rules: a number needs no entry, and an explicit group replaces all others.
     fn find(spec: &str, passwd: &str, groups: &str) -> Result<User, String> {
         let (user, group) = spec.split_once(':').unwrap_or((spec, ""));
@@ -31,9 +36,7 @@ impl User {
         let uid = uid.ok_or_else(|| format!("the image's /etc/passwd has no user `{user}`"))?;
         let home = entry.get(5).filter(|home| !home.is_empty()).unwrap_or(&"/").to_string();
         if !group.is_empty() {
-            let gid = group.parse().ok().or_else(|| number(&find(groups, group)?, 2));
-            let gid =
-                gid.ok_or_else(|| format!("the image's /etc/group has no group `{group}`"))?;
+            let gid = group_id(group, groups)?;
             return Ok(User { uid, gid, groups: vec![gid], home });
         }
         let gid = number(&entry, 3).unwrap_or(0);
@@ -43,6 +46,11 @@ impl User {
         let others = entries(groups).filter(is_member).filter_map(|group| number(&group, 2));
         Ok(User { uid, gid, groups: [gid].into_iter().chain(others).collect(), home })
     }
+}
+
+fn group_id(name: &str, groups: &str) -> Result<u32, String> {
+    let id = name.parse().ok().or_else(|| find(groups, name)?.get(2)?.parse().ok());
+    id.ok_or_else(|| format!("the image's /etc/group has no group `{name}`"))
 }
 
 fn entries(file: &str) -> impl Iterator<Item = Vec<&str>> {

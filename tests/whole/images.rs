@@ -180,14 +180,16 @@ fn an_image_runs_with_its_own_users_and_loses_unsynced_writes_in_its_writable_la
         &expect(
             "[ $ORIGIN,$NODE,$PWD,$(cat /etc/hostname) = image,n1,/data,n1 ]; \
              [ $(stat -c %u /proc/1) = 70 ]; [ ! -e /usr/bin ]; [ -s {data}/note ]; \
+             [ $(stat -c %d /) != $(stat -c %d /data) ]; \
              if echo x >/etc/fixed; then exit 1; fi; echo x >/scratch/gone; \
-             echo kept >/etc/conf/file; sync /etc/conf/file; echo lost >>/etc/motd; echo lost >/new",
+             echo kept >/etc/conf/file; sync /etc/conf/file; echo lost >>/etc/motd; echo lost >/new; \
+             echo lost >/data/new; echo lost >>/etc/conf/file",
         ),
         "{ power-cut: all, for: 100ms }",
         "healthy: 1s",
         &expect(
             "[ $(cat /etc/motd),$(cat /etc/conf/file) = original,kept ]; [ ! -s /new ]; \
-             [ ! -e /scratch/gone ]",
+             [ ! -e /scratch/gone ]; [ ! -s /data/new ]",
         ),
         "{ clock: { node: n1, jump: 1h }, for: 500ms }",
         "healthy: 1s",
@@ -268,18 +270,47 @@ fn process_faults_and_crash_points_work_under_an_init_process() {
 
 #[test]
 #[ignore = "long: make test-all"]
-fn a_volume_with_two_writers_loses_power_only_with_both() {
+fn a_shared_volume_loses_the_writes_of_the_nodes_without_power() {
     let user = User::with_tiny_image();
     fs::write(user.home.join("target.yaml"), SHARED_VOLUME).unwrap();
     let write =
         "{ run: { node: worker, command: 'echo x >/uploads/a', undo: 'true' }, for: 100ms }";
-    for (nodes, test, exit) in [("[n1, worker]", "! -s", 0), ("n1", "-s", 2)] {
+    for (nodes, own_file, test, exit) in [
+        ("[n1, worker]", "b", "! -s a -a ! -s b", 0),
+        ("n1", "b", "-s a -a ! -s b", 0),
+        ("n1", "a", "-s a", 2),
+    ] {
         let cut = format!("{{ power-cut: {nodes}, for: 100ms }}");
-        let [written, after] = ["-s", test].map(|test| expect(&format!("[ {test} /uploads/a ]")));
+        let written =
+            expect(&format!("cd /uploads; [ -s a ]; echo x >c; sync c; echo x >>{own_file}"));
+        let after = expect(&format!("cd /uploads; [ -s c -a {test} ]"));
         let run =
             user.run(&["healthy: 1s", write, &written, &cut, "healthy: 1s", &after], "", exit);
         assert!(run.stdout().contains("/uploads"), "{}", run.stdout());
     }
+}
+
+#[test]
+fn post_start_runs_in_a_new_container_and_its_failure_ends_the_run() {
+    let user = User::with_tiny_image();
+    let target = "compose: compose.yaml\ndriver: reference\nservice: db\nprimary: false\n";
+    fs::write(user.home.join("target.yaml"), target).unwrap();
+    let set_hook = |script: &str| {
+        let hook = format!("    post_start: [{{ command: [sh, -c, '{script}'], user: db }}]\n");
+        fs::write(user.home.join("compose.yaml"), format!("{COMPOSE}{hook}")).unwrap();
+    };
+    set_hook("id -u");
+    let wipe = "{ kill: { node: n1, wipe: true }, for: 100ms }";
+    // The wipe loses the only replica.
+    let run = user.run(
+        &["healthy: 1s", "{ kill: n1, for: 100ms }", "healthy: 1s", wipe, "healthy: 1s"],
+        "",
+        1,
+    );
+    assert_eq!(text(&run.run().join("nodes/n1/post-start.log")), "70\n70\n");
+    set_hook("echo denied; exit 3");
+    let stderr = user.run(&["healthy: 1s"], "", 255).stderr();
+    assert!(stderr.contains("hook 1 failed") && stderr.contains("denied"), "{stderr}");
 }
 
 #[test]
@@ -378,7 +409,7 @@ fn unusable_archives_and_mounts_are_rejected_together() {
     let scene = Scene::new();
     scene.file("redis.tar", &"not an archive".repeat(100));
     let target =
-        scene.file("redis.yaml", &format!("{REDIS}volumes: [/dev/null:/a, ./b:/proc/b]\n"));
+        scene.file("redis.yaml", &format!("{REDIS}volumes: [/dev/full:/a, ./b:/proc/b]\n"));
     let workload = scene.workload(&["healthy: 1s", "settle: 1s"]);
     let output = crate::support::splitbrain()
         .args(["plan", &workload, "--target", &target])
@@ -386,7 +417,7 @@ fn unusable_archives_and_mounts_are_rejected_together() {
         .unwrap();
     let printed = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(254), "{printed}");
-    for problem in ["redis.tar cannot be used", "cannot mount /dev/null", "a mount on /proc/b"] {
+    for problem in ["redis.tar cannot be used", "cannot mount /dev/full", "a mount on /proc/b"] {
         assert!(printed.contains(problem), "{printed}");
     }
 }
@@ -436,6 +467,48 @@ fn the_redis_image_loses_writes_only_without_sync() {
 #[ignore = "long: make test-all"]
 fn the_postgres_image_loses_writes_only_without_sync() {
     assert_loses_writes_only_without_sync(&User::with_image("postgres.tar", POSTGRES), "off");
+}
+
+/// `cat` would exit without the terminal.
+const OPTIONS: &str = r#"
+services:
+  app:
+    image: ./tiny.tar
+    command: /script
+    user: db
+    tty: true
+    restart: always
+    environment: [ORIGIN]
+    ulimits: { nofile: 99 }
+    volumes: ["/dev/null:/etc/motd"]
+    tmpfs: ["/scratch:mode=700,uid=70,gid=70"]
+    configs: [{ source: script, mode: 0555 }]
+configs:
+  script:
+    content: |
+      #!/bin/sh -ex
+      [ -t 1 -a -e /.dockerenv -a -c /etc/motd -a $$(stat -c %d /) != $$(stat -c %d /data) ]
+      echo $${ORIGIN-unset} $$(ulimit -n) $$(stat -c "%a %u" /scratch) >/dev/stdout
+      exec cat
+"#;
+
+#[test]
+fn a_compose_service_gets_its_terminal_limits_and_file_modes_whatever_the_umask() {
+    for ids in ["subordinate", "own"] {
+        let user = User { ids, ..User::with_tiny_image() };
+        fs::write(user.home.join("compose.yaml"), OPTIONS).unwrap();
+        let phases = "phases: [{ healthy: 1s }, { kill: app, for: 100ms }, { healthy: 50s }]";
+        fs::write(user.home.join("w.yaml"), phases).unwrap();
+        let line = "umask 077; exec splitbrain run w.yaml --target . -- sleep 60";
+        let mut run = user.scene.start_as(user.command(line));
+        run.until("the second start", |run| {
+            text(&run.run().join("nodes/app/log")).matches("\nunset 99 700 70\n").count() >= 2
+        });
+        let exits = text(&run.run().join("nodes/app/exit-status"));
+        assert!(exits.lines().count() == 1 && exits.contains("by a fault"), "{exits}");
+        run.signal(Signal::SIGKILL);
+        run.end();
+    }
 }
 
 /// It prints the token in two writes, and without a line break.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
+use std::os::fd::OwnedFd;
 use std::process::{Output, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -14,14 +15,15 @@ use tokio::process::{Child, Command};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
+use super::log_pipe;
 use super::process::Program;
 use super::simple_command;
-use crate::image::{Config, signal_number};
-use crate::sandbox::container::{Container, Launch, Layer, Namespaces};
+use crate::image::{Config, User, signal_number};
+use crate::sandbox::container::{Container, Launch, Layer, Namespaces, Spawner, Terminal};
 pub use crate::sandbox::data_paths::CONTAINER_DATA as DATA;
 use crate::sandbox::ids::{Ids, SUBORDINATE_IDS};
 use crate::sandbox::{NodeEntry, SharedDisk};
-use crate::spec::ContainerSpec;
+use crate::spec::{ContainerSpec, Hook};
 
 const SHELL: &str = "/bin/sh";
 /// Docker's.
@@ -45,6 +47,8 @@ pub struct NodeContainer {
 pub struct ContainerProcess {
     pub container: Arc<NodeContainer>,
     is_server: bool,
+    /// Keeps its terminal or its standard input open while it runs.
+    input: Mutex<Option<OwnedFd>>,
 }
 
 impl NodeContainer {
@@ -126,6 +130,30 @@ impl NodeContainer {
         receiver.await.map_err(io::Error::other)?
     }
 
+    /// Starts a hook in the running container.
+    pub fn spawn_hook(&self, hook: &Hook, output: File) -> io::Result<Child> {
+        let mut container = self.current().clone();
+        let pid = container.pid.ok_or_else(|| io::Error::other("the container is not running"))?;
+        if !hook.user.is_empty() {
+            let user = User::of(&hook.user, self.layer.tree()).map_err(io::Error::other)?;
+            if container.environment.get("HOME") == Some(&container.user.home) {
+                container.environment.insert("HOME".into(), user.home.clone());
+            }
+            container.user = user;
+        }
+        container.working_dir.push(&hook.working_dir);
+        for variable in &hook.environment {
+            match variable.split_once('=') {
+                Some((name, value)) => container.environment.insert(name.into(), value.into()),
+                None => container.environment.remove(variable),
+            };
+        }
+        let Launch { mut command, spawner } =
+            container.launch(&hook.command, self.entry.clone(), Namespaces::Of(pid), false)?;
+        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
+        spawn(command.into(), spawner)
+    }
+
     /// The signal that stops the entry point, and how long it may take.
     pub fn stop_signal(&self) -> (i32, Duration) {
         let name = self.spec.stop_signal.as_ref().unwrap_or(&self.config.stop_signal);
@@ -149,13 +177,58 @@ impl NodeContainer {
     }
 }
 
+/// The standard streams of a process, with the controller's ends.
+struct Streams {
+    stdin: Stdio,
+    output: File,
+    /// Has what is written to `output`.
+    reader: OwnedFd,
+    /// For [`ContainerProcess::input`].
+    held: Option<OwnedFd>,
+}
+
+impl Streams {
+    fn open(node: &NodeContainer, container: &mut Container) -> io::Result<Streams> {
+        if node.spec.tty {
+            let Terminal { master, slave, directory } = Terminal::open(&node.node)?;
+            container.terminal = Some(directory);
+            let held = Some(slave.try_clone()?.into());
+            return Ok(Streams {
+                stdin: Stdio::null(),
+                output: slave,
+                reader: master.into(),
+                held,
+            });
+        }
+        let (reader, output) = log_pipe::open()?;
+        let (stdin, held) = node.spec.stdin_open.then(log_pipe::open).transpose()?.unzip();
+        let stdin = stdin.map_or_else(Stdio::null, Stdio::from);
+        Ok(Streams { stdin, output, reader, held: held.map(OwnedFd::from) })
+    }
+}
+
+fn spawn(mut command: Command, spawner: Spawner) -> io::Result<Child> {
+    let runtime = Handle::current();
+    let spawning = thread::Builder::new().spawn(move || {
+        let _context = runtime.enter();
+        spawner.spawn(|| command.spawn())
+    })?;
+    spawning.join().unwrap_or_else(|cause| std::panic::resume_unwind(cause))
+}
+
 impl ContainerProcess {
     pub fn new(container: &Arc<NodeContainer>, is_server: bool) -> ContainerProcess {
-        ContainerProcess { container: Arc::clone(container), is_server }
+        ContainerProcess { container: Arc::clone(container), is_server, input: Mutex::default() }
     }
 
     /// Starts `command` in new namespaces, or the program's entry point if it is empty.
-    pub fn spawn(&self, command: &str, program: &Program, output: File) -> io::Result<Child> {
+    /// `log` gets the descriptor from which its output can be read.
+    pub fn spawn(
+        &self,
+        command: &str,
+        program: &Program,
+        log: impl FnOnce(OwnedFd) -> io::Result<()>,
+    ) -> io::Result<Child> {
         let node = &*self.container;
         let mut container = node.with(&program.environment);
         // As PID 1, a shell would ignore SIGTERM.
@@ -163,16 +236,15 @@ impl ContainerProcess {
             true => (program.entry_point.clone(), node.spec.init),
             false => (node.arguments_with(command, &container.environment)?, true),
         };
+        let Streams { stdin, output, reader, held } = Streams::open(node, &mut container)?;
+        log(reader)?;
         let Launch { command, spawner } =
             container.launch(&arguments, node.entry.clone(), Namespaces::New { init }, false)?;
+        container.terminal = None;
         let mut command = Command::from(command);
-        command.stdin(Stdio::null()).stdout(output.try_clone()?).stderr(output);
-        let runtime = Handle::current();
-        let spawning = thread::Builder::new().spawn(move || {
-            let _context = runtime.enter();
-            spawner.spawn(|| command.spawn())
-        })?;
-        let child = spawning.join().unwrap_or_else(|cause| std::panic::resume_unwind(cause))?;
+        command.stdin(stdin).stdout(output.try_clone()?).stderr(output);
+        let child = spawn(command, spawner)?;
+        *self.input.lock().unwrap_or_else(PoisonError::into_inner) = held;
         if self.is_server {
             container.pid = child.id();
             container.publish(&node.node)?;
@@ -183,6 +255,7 @@ impl ContainerProcess {
 
     /// Call when the process has exited.
     pub fn exited(&self) {
+        *self.input.lock().unwrap_or_else(PoisonError::into_inner) = None;
         if self.is_server {
             self.container.current().pid = None;
         }

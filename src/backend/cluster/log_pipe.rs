@@ -3,7 +3,7 @@
 //! A process that had the file itself would truncate it with `> /dev/stderr`.
 
 use std::fs::{File, Permissions};
-use std::io::{self, PipeReader, Read, Write};
+use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::PermissionsExt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::thread;
 use std::time::Duration;
 
+use nix::libc;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use tokio::time::{Instant, sleep};
 
@@ -28,9 +29,17 @@ pub struct LogPipe {
 }
 
 struct Copier {
-    reader: PipeReader,
+    reader: File,
     /// Set from before a read until its bytes are in the log.
     is_copying: AtomicBool,
+}
+
+/// The reading and the writing end of a pipe that any user may reopen.
+pub fn open() -> io::Result<(OwnedFd, File)> {
+    let (reader, writer) = io::pipe()?;
+    let writer = File::from(OwnedFd::from(writer));
+    writer.set_permissions(Permissions::from_mode(0o666))?;
+    Ok((reader.into(), writer))
 }
 
 impl LogPipe {
@@ -44,11 +53,14 @@ impl LogPipe {
     }
 
     /// As [`to`](Self::to), for a log that is checked for these `errors:` patterns.
-    pub fn to_checked(&self, mut log: File, errors: &[String]) -> io::Result<File> {
-        let (reader, writer) = io::pipe()?;
-        let writer = File::from(OwnedFd::from(writer));
-        writer.set_permissions(Permissions::from_mode(0o666))?;
-        let copier = Arc::new(Copier { reader, is_copying: AtomicBool::new(false) });
+    pub fn to_checked(&self, log: File, errors: &[String]) -> io::Result<File> {
+        let (reader, writer) = open()?;
+        self.copy(reader, log, errors).map(|()| writer)
+    }
+
+    /// Starts to copy from a pipe or from the master of a terminal.
+    pub fn copy(&self, reader: OwnedFd, mut log: File, errors: &[String]) -> io::Result<()> {
+        let copier = Arc::new(Copier { reader: reader.into(), is_copying: AtomicBool::new(false) });
         *self.copier.lock().unwrap_or_else(PoisonError::into_inner) = Arc::downgrade(&copier);
         let masker = LogMasker::new(&self.secrets, errors);
         thread::Builder::new().spawn(move || {
@@ -58,7 +70,7 @@ impl LogPipe {
                 let _ = io::copy(&mut &copier.reader, &mut io::sink());
             }
         })?;
-        Ok(writer)
+        Ok(())
     }
 
     /// Call when the process has exited. Returns when its output is in the log, even if a child of it keeps
@@ -84,6 +96,10 @@ impl Copier {
                 Ok(0) => return log.write_all(&masker.finish()),
                 Ok(length) => log.write_all(&masker.feed(&buffer[..length]))?,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                // How a terminal reports its end.
+                Err(error) if error.raw_os_error() == Some(libc::EIO) => {
+                    return log.write_all(&masker.finish());
+                }
                 Err(error) => return Err(error),
             }
         }

@@ -1,6 +1,7 @@
 //! Gives the services of a Compose file the values of their variables, and keeps those out of the logs.
 
 use std::collections::BTreeMap;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::{fs, io};
@@ -8,9 +9,11 @@ use std::{fs, io};
 use splitbrain_checkers::history::Name;
 
 use crate::drivers::password;
-use crate::spec::{ContainerSpec, Mount, MountSource, ServerSpec, Site, TargetSpec};
+use crate::spec::{
+    ContainerSpec, Hook, Mount, MountOptions, MountSource, ServerSpec, Site, TargetSpec,
+};
 use crate::support::secrets::Secrets;
-use crate::variables::{host_path, words};
+use crate::variables::{Values, host_path, words};
 
 /// Where the sandbox keeps the secrets and configs that have no file on the host.
 const FILES: &str = "/run/splitbrain-files";
@@ -50,6 +53,11 @@ impl Expanded {
         Ok(Expanded { servers, secrets: Arc::new(secrets) })
     }
 
+    #[cfg(test)]
+    pub fn server(&self, node: &Name) -> &ServerSpec {
+        &self.servers[node]
+    }
+
     /// The target with these values. Call it inside the sandbox: it writes the secrets and configs that have
     /// no file, and mounts them.
     pub(super) fn apply(&self, target: &TargetSpec) -> io::Result<TargetSpec> {
@@ -60,13 +68,15 @@ impl Expanded {
             }
         }
         for (node, container) in target.containers_mut().enumerate() {
-            let files = container.references.iter().flat_map(|references| &references.files);
-            for (number, (target, content)) in files.enumerate() {
+            let Some(references) = &container.references else { continue };
+            for (number, (target, content)) in references.files.iter().enumerate() {
                 let path = Path::new(FILES).join(format!("{node}-{number}"));
                 fs::create_dir_all(FILES)?;
                 fs::write(&path, content)?;
-                let source = MountSource::Bind(path);
-                container.mounts.push(Mount { source, target: target.clone(), read_only: true });
+                let file = references.attributes.get(target).copied().unwrap_or_default();
+                fs::set_permissions(&path, fs::Permissions::from_mode(file.mode))?;
+                let mount = Mount::new(MountSource::Bind(path), target, false);
+                container.mounts.push(Mount { options: Some(MountOptions::Inline(file)), ..mount });
             }
         }
         Ok(target)
@@ -92,17 +102,42 @@ fn add_secret_file(content: &str, secrets: &mut Secrets) {
     }
 }
 
+fn expand_hook(hook: &mut Hook, values: &Values, secrets: &mut Secrets) -> Result<(), String> {
+    let Hook { command, splits_command, user, working_dir, environment } = hook;
+    for text in command.iter_mut().chain(&mut *environment).chain([user, working_dir]) {
+        *text = values.expand(text)?;
+    }
+    if *splits_command {
+        *command = words::split(&command.concat())?.0;
+    }
+    secrets.add_arguments(command);
+    for (name, value) in environment.iter().filter_map(|it| it.split_once('=')) {
+        secrets.add_variable(name, value);
+    }
+    Ok(())
+}
+
 fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> {
     let Some(container) = &mut server.container else { return Ok(()) };
     let ContainerSpec {
-        entrypoint, command, user, working_dir, mounts, health, references, ..
+        entrypoint,
+        command,
+        user,
+        working_dir,
+        mounts,
+        health,
+        post_start,
+        references,
+        ..
     } = container;
     let Some(references) = references else { return Ok(()) };
     let values = references.load()?;
+    server.environment = values.environment(&server.environment, &references.assignments)?;
+    post_start.iter_mut().try_for_each(|hook| expand_hook(hook, &values, secrets))?;
     let arguments =
         entrypoint.iter_mut().chain(&mut *command).chain(health.iter_mut().map(|it| &mut it.test));
     let texts = arguments.flatten().chain(&mut *user).chain(&mut *working_dir);
-    for text in texts.chain(server.environment.values_mut()).chain(references.files.values_mut()) {
+    for text in texts.chain(references.files.values_mut()) {
         *text = values.expand(text)?;
     }
     for (list, splits) in
@@ -131,7 +166,7 @@ fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> 
             add_secret_file(content, secrets);
         }
     }
-    let of_files = values.read(&references.env_files)?;
+    let of_files = values.read(&references.env_files, &server.environment)?;
     for (name, value) in of_files.iter().chain(&values.take_used()) {
         secrets.add_variable(name, value);
         if is_token(value) {
@@ -141,6 +176,7 @@ fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> 
     for (name, value) in of_files {
         server.environment.entry(name).or_insert(value);
     }
+    server.environment.retain(|name, _| !container.unset.contains(name));
     add_secrets(server, secrets);
     Ok(())
 }
@@ -163,7 +199,7 @@ mod tests {
         ];
         let secrets = ["/etc/db".to_string(), "/run/secrets/key".to_string()].into();
         let container = ContainerSpec {
-            mounts: vec![Mount { source, target: "/etc/db".into(), read_only: true }],
+            mounts: vec![Mount::new(source, "/etc/db", true)],
             references: Some(References { files: files.into(), secrets, ..References::default() }),
             ..ContainerSpec::default()
         };
@@ -192,7 +228,7 @@ mod tests {
         let source = MountSource::Bind("./$SHOP_DIR".into());
         let container = ContainerSpec {
             command: Some(vec!["serve $SHOP_FLAGS --password ${SHOP_X} '$$HOME'".into()]),
-            mounts: vec![Mount { source, target: "/etc".into(), read_only: true }],
+            mounts: vec![Mount::new(source, "/etc", true)],
             references: Some(references),
             ..ContainerSpec::default()
         };

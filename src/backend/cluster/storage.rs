@@ -13,11 +13,13 @@ use super::container::{DATA, NodeContainer};
 use super::volumes::{self, Member, Origin, Placed, Placement};
 use crate::faults::Needs;
 use crate::image::{self, Config, Graft, Image, Tree, User};
-use crate::sandbox::container::{Blanks, Container, Layer, MountPoint, name_files};
+use crate::sandbox::container::{Blanks, Container, Layer, MountPoint, engine_files, name_files};
 use crate::sandbox::data_paths::{SHARED, backing_of, data_of};
 use crate::sandbox::ids::Ids;
 use crate::sandbox::{Network, NodeDisk, PrivateTmp, SharedDisk};
-use crate::spec::{ContainerSpec, Mount, MountSource, NodeRole, NodeSpec, TargetSpec};
+use crate::spec::{
+    ContainerSpec, Mount, MountOptions, MountSource, NodeRole, NodeSpec, TargetSpec,
+};
 use crate::support::error::HarnessFault;
 use crate::support::screen::say;
 
@@ -75,26 +77,33 @@ impl Storage {
         if specs.is_empty() {
             return Ok(());
         }
-        let blanks = Blanks::create()?;
+        let (blanks, engine_files) = (Blanks::create()?, engine_files()?);
         let (mut members, mut configs) = (Vec::new(), Vec::new());
         for (node, spec) in &specs {
             let described = image::open(&spec.image).and_then(|image| {
                 Ok((member(node, spec, &image, network, &blanks)?, image.config))
             });
-            let (member, config) = described.map_err(|error| of_node(&node.name, error))?;
+            let (mut member, config) = described.map_err(|error| of_node(&node.name, error))?;
+            for (path, file) in engine_files.clone() {
+                let path = member.image.resolve_parent(Path::new(path))?;
+                member.image.graft(&path, file, &blanks.directory);
+            }
             members.push(member);
             configs.push(config);
         }
-        let Placement { trees, mounts, shared } = volumes::place(&members, &blanks)?;
+        let placement = volumes::place(&members, &blanks)?;
         // No node's name has a dot.
-        let of_volumes = (0..shared.len()).map(|index| Name::from(format!("volume.{index}")));
+        let of_volumes =
+            (0..placement.shared.len()).map(|index| Name::from(format!("volume.{index}")));
         let names: Vec<Name> = members.iter().map(|it| it.name.clone()).chain(of_volumes).collect();
         let mut layers = Vec::new();
-        for (number, (name, tree)) in (nodes.len() as u64..).zip(names.iter().zip(trees)) {
-            let mounted = Layer::mount(name, tree, need.disk, number).await;
+        for (index, (name, tree)) in names.iter().zip(&placement.trees).enumerate() {
+            let (volumes, number) = (placement.volumes(index), (nodes.len() + index) as u64);
+            let mounted = Layer::mount(name, tree.clone(), volumes, need.disk, number).await;
             let (layer, disk) = mounted.map_err(|error| of_node(name, error))?;
             layers.push((layer, disk.map(|disk| monitored(name, disk, reporting))));
         }
+        let Placement { mounts, shared, .. } = placement;
         let shared_disk = |(volume, (_, disk)): (volumes::Shared, (Layer, Option<NodeDisk>))| {
             Some(Arc::new(SharedDisk { name: volume.name, writers: volume.writers, disk: disk? }))
         };
@@ -114,7 +123,10 @@ impl Storage {
                 root: layer.root(),
                 read_only: spec.read_only,
                 mounts,
-                environment: config.environment(&user.home, entry.host_name()),
+                shm: spec.shm,
+                terminal: None,
+                limits: spec.limits.clone(),
+                environment: config.environment(spec, &user.home, entry.host_name()),
                 user,
                 working_dir: Path::new("/").join(working_dir),
                 pid: None,
@@ -163,7 +175,13 @@ fn member(
     blanks: &Blanks,
 ) -> io::Result<Member> {
     let (config, mut tree) = (&image.config, Tree::new(image.files.clone()));
-    let user = user(&node.name, spec, config, &tree, blanks)?;
+    let accounts = with_mounted_accounts(&tree, spec, blanks)?;
+    let mut user = user(&node.name, spec, config, &accounts)?;
+    for name in &spec.groups {
+        let gid = User::group(name, &accounts).map_err(io::Error::other)?;
+        // No file can belong to a group that the sandbox lacks.
+        user.groups.extend(Ids::current().has(0, &[gid]).then_some(gid));
+    }
     let data = Graft::owned_by(blanks.directory.source().into(), user.uid, user.gid);
     tree.graft(Path::new(DATA), data, &blanks.directory);
     if let Some(shared) = shared_directory(spec) {
@@ -177,7 +195,7 @@ fn member(
     }
     for target in config.volumes.iter().cloned().chain([format!("/{DATA}")]) {
         if mounts.iter().all(|mount| Path::new(&mount.target) != Path::new(&target)) {
-            mounts.push(Mount { source: MountSource::Anonymous, target, read_only: false });
+            mounts.push(Mount::new(MountSource::Anonymous, target, false));
         }
     }
     Ok(Member {
@@ -199,19 +217,15 @@ fn shared_directory(spec: &ContainerSpec) -> Option<MountPoint> {
     };
     (spec.references.is_none() && !spec.mounts.iter().any(covers)).then(|| MountPoint {
         source: Some(SHARED.into()),
+        tmpfs: None,
         target: SHARED.trim_start_matches('/').into(),
         read_only: false,
         is_file: false,
     })
 }
 
-fn user(
-    node: &str,
-    spec: &ContainerSpec,
-    config: &Config,
-    image: &Tree,
-    blanks: &Blanks,
-) -> io::Result<User> {
+/// The image with the mounts that replace its users and groups.
+fn with_mounted_accounts(image: &Tree, spec: &ContainerSpec, blanks: &Blanks) -> io::Result<Tree> {
     let mut tree = image.clone();
     for mount in spec.mounts.iter().filter(|mount| User::DATABASES.contains(&&*mount.target)) {
         if let MountSource::Bind(source) = &mount.source {
@@ -219,7 +233,11 @@ fn user(
             tree.graft(&path, Graft::owned_by(source, 0, 0), &blanks.directory);
         }
     }
-    let find = |name: &str| User::of(name, &tree).map_err(io::Error::other);
+    Ok(tree)
+}
+
+fn user(node: &str, spec: &ContainerSpec, config: &Config, tree: &Tree) -> io::Result<User> {
+    let find = |name: &str| User::of(name, tree).map_err(io::Error::other);
     let user = find(spec.user.as_ref().unwrap_or(&config.user))?;
     let runs_own_entry_point = spec.entrypoint.is_none() && !config.entrypoint.is_empty();
     if user.uid != 0 || spec.user.is_some() || !runs_own_entry_point || !Ids::current().is_single()
@@ -243,7 +261,7 @@ fn user(
 
 /// `layers` has the name of each tree's layer.
 fn mount_point(
-    Placed { origin, target, read_only, is_file }: Placed,
+    Placed { origin, target, read_only, is_file, options }: Placed,
     layers: &[Name],
 ) -> MountPoint {
     let source = match origin {
@@ -251,7 +269,8 @@ fn mount_point(
         Origin::Direct(path) => Some(path),
         Origin::Tmpfs => None,
     };
-    MountPoint { source, target, read_only, is_file }
+    let tmpfs = if let Some(MountOptions::Tmpfs(tmpfs)) = options { Some(tmpfs) } else { None };
+    MountPoint { source, tmpfs, target, read_only, is_file }
 }
 
 /// Makes a failure of the disk itself a harness error.

@@ -15,9 +15,11 @@ use splitbrain_checkers::history::Name;
 use splitbrain_injectors::disk::Base;
 
 use crate::image::{Graft, Tree, User};
-use crate::sandbox::container::{Blanks, KERNEL_DIRECTORIES, Layer, bind_source, is_mounted};
+use crate::sandbox::container::{
+    Blanks, KERNEL_DIRECTORIES, Layer, bind_source, is_mounted, is_plain_device,
+};
 use crate::sandbox::ids::Ids;
-use crate::spec::{Mount, MountSource};
+use crate::spec::{Mount, MountOptions, MountSource};
 
 /// The name of the volume in its own layer, whose root must be a directory.
 const SHARED: &str = "volume";
@@ -50,6 +52,7 @@ pub struct Placed {
     pub target: PathBuf,
     pub read_only: bool,
     pub is_file: bool,
+    pub options: Option<MountOptions>,
 }
 
 /// A volume with several writers.
@@ -64,6 +67,17 @@ pub struct Placement {
     /// Of each member, parents first.
     pub mounts: Vec<Vec<Placed>>,
     pub shared: Vec<Shared>,
+}
+
+impl Placement {
+    /// The directories of a member's tree that it mounts.
+    pub fn volumes(&self, tree: usize) -> Vec<PathBuf> {
+        let own = |mount: &Placed| match &mount.origin {
+            Origin::Tree(index, path) if *index == tree && !mount.is_file => Some(path.clone()),
+            _ => None,
+        };
+        self.mounts.get(tree).into_iter().flatten().filter_map(own).collect()
+    }
 }
 
 /// A mount, by the index of its member.
@@ -121,15 +135,13 @@ impl<'a> Placer<'a> {
             }
         }
         for (path, source, read_only) in &member.files {
-            let (tree, path) = (&self.placement.trees[index], Path::new(path));
             // Replaces a symbolic link, such as the one to systemd's resolv.conf.
-            let mut target = tree.resolve(path.parent().unwrap_or(path))?;
-            target.extend(path.file_name());
+            let target = self.placement.trees[index].resolve_parent(Path::new(path))?;
             if placed.iter().all(|(other, _)| other.target != target) {
                 self.graft(index, &target, self.blanks.file.clone());
-                let origin = Origin::Direct(source.clone());
-                placed
-                    .push((Placed { origin, target, read_only: *read_only, is_file: true }, None));
+                let (origin, read_only) = (Origin::Direct(source.clone()), *read_only);
+                let file = Placed { origin, target, read_only, is_file: true, options: None };
+                placed.push((file, None));
             }
         }
         Ok(placed)
@@ -152,6 +164,9 @@ impl<'a> Placer<'a> {
             (Origin::Tree(index, target.clone()), (uses.len() > 1).then_some(&mount.source));
         let (origin, has_contents) = match mount.source {
             MountSource::Tmpfs => (Origin::Tmpfs, false),
+            _ if is_plain_device(contents.source()) => {
+                (Origin::Direct(contents.source().into()), false)
+            }
             _ if shared.is_some() => (own, self.find_home(this, &uses, &target, &contents)),
             MountSource::Bind(_)
                 if mount.read_only && !has_children() && !Layer::can_copy(&contents) =>
@@ -160,8 +175,13 @@ impl<'a> Placer<'a> {
             }
             _ => (own, true),
         };
+        let Mount { read_only, mut options, .. } = *mount;
+        if let Some(MountOptions::Tmpfs(tmpfs)) = &mut options {
+            let covered = self.members[index].image.find(&mount.target);
+            tmpfs.mode = tmpfs.mode.or(covered.map(|directory| directory.mode));
+        }
         self.graft(index, &target, if has_contents { contents } else { self.blank(is_file) });
-        Ok((Placed { origin, target, read_only: mount.read_only, is_file }, shared))
+        Ok((Placed { origin, target, read_only, is_file, options }, shared))
     }
 
     /// The mounts that must see the same files as this one, itself included.
@@ -216,13 +236,17 @@ impl<'a> Placer<'a> {
                 let (is_empty, graft) = (image.list(&path).ok()?.is_empty(), image.at(&path));
                 Some(((is_empty, graft.file().ok()?.owner.0 == 0), graft))
             };
-            let seed = uses.iter().filter_map(seed).min_by_key(|(rank, _)| *rank);
+            let copying = uses.iter().filter(|(_, it)| it.options != Some(MountOptions::NoCopy));
+            let seed = copying.filter_map(seed).min_by_key(|(rank, _)| *rank);
             return Ok(seed.map_or_else(|| self.blank(false), |(_, graft)| graft));
         };
         let unreadable =
             |error| io::Error::other(format!("cannot mount {}: {error}", path.display()));
         let source = bind_source(path).map_err(io::Error::other)?;
         let source = source.unwrap_or_else(|| self.blanks.directory.source().into());
+        if let Some(MountOptions::Inline(file)) = mount.options {
+            return Ok(Graft::owned_by(source, file.uid, file.gid));
+        }
         let metadata = File::open(&source).and_then(|file| file.metadata()).map_err(unreadable)?;
         // Root may drop to the user that owns the files on the host. Any other user must be able to use them.
         let (uid, gid) = match self.members[index].user {
@@ -253,7 +277,13 @@ impl<'a> Placer<'a> {
         let working_dir =
             self.placement.trees[index].resolve(Path::new(&self.members[index].working_dir))?;
         self.ensure(index, &mounts, &working_dir, false);
-        Ok(mounts)
+        // An inline file is in place already, and could not be replaced if it were a mount point.
+        let is_in_place = |file: &Placed| {
+            let mut covering = mounts.iter().filter(|it| file.target.starts_with(&it.target));
+            matches!(file.options, Some(MountOptions::Inline(_)))
+                && covering.all(|it| it.origin == Origin::Tree(index, it.target.clone()))
+        };
+        Ok(mounts.iter().filter(|mount| !is_in_place(mount)).cloned().collect())
     }
 
     /// Makes a path exist as a member sees it through these mounts.
@@ -298,7 +328,7 @@ mod tests {
         let mount = |text: &&str| {
             let parts: Vec<&str> = text.split(':').collect();
             let source = MountSource::Volume(parts[0].into());
-            Mount { source, target: parts[1].into(), read_only: parts.len() > 2 }
+            Mount::new(source, parts[1], parts.len() > 2)
         };
         let member = |(name, mounts): &(&str, &[&str])| Member {
             name: (*name).into(),

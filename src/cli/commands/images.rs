@@ -141,6 +141,9 @@ fn check(
     {
         return Ok(());
     }
-    let found = User::of(user, &Tree::new(image.files.clone()));
-    found.map(drop).map_err(|reason| format!("{source} cannot run as `{user}`: {reason}"))
+    let files = Tree::new(image.files.clone());
+    let groups = container.groups.iter().try_for_each(|name| User::group(name, &files).map(drop));
+    User::of(user, &files)
+        .and(groups)
+        .map_err(|reason| format!("{source} cannot run as `{user}`: {reason}"))
 }

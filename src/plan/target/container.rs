@@ -118,8 +118,9 @@ impl Settings {
             },
             target: fill(&volume.target),
             read_only: volume.read_only,
+            options: None,
         });
-        let tmpfs = |it| Mount { source: MountSource::Tmpfs, target: fill(it), read_only: false };
+        let tmpfs = |it| Mount::new(MountSource::Tmpfs, fill(it), false);
         Some(ContainerSpec {
             image: ImageRef::new(source(folder, &self.image.as_ref()?.fill(&host_values))),
             entrypoint: words(&self.entrypoint),

@@ -2,20 +2,25 @@
 //!
 //! It is an overlay file system on tmpfs, or a simulated disk with the tree as its base. Overlayfs cannot
 //! show other owners or grafts without copying those files, so the disk also serves a tree that has many.
+//!
+//! As in Docker, volumes are on another device than the root, which MinIO requires. They are mounted from
+//! the overlay's upper directory, or from a second mount of the disk.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, Metadata, Permissions};
 use std::io;
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown, symlink};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::errno::Errno;
 use nix::libc;
+use nix::mount::MsFlags;
 use splitbrain_injectors::disk::{self, Base, BaseFile};
 
 use super::STATE;
+use super::step::Step;
 use crate::image::{Graft, Tree};
 use crate::sandbox::NodeDisk;
 use crate::sandbox::data_paths::{backing_of, data_directories, data_of};
@@ -29,6 +34,8 @@ const COPIED_FILES: usize = 1000;
 pub(crate) struct Layer {
     name: String,
     tree: Tree,
+    /// Directories of the tree. None is inside another.
+    volumes: Vec<PathBuf>,
 }
 
 /// Sources for mount points and missing directories.
@@ -52,20 +59,36 @@ impl Blanks {
     }
 }
 
+/// The files that Docker adds to every image, each with its path. Call it once, after [`Blanks::create`].
+pub(crate) fn engine_files() -> io::Result<[(&'static str, Graft); 2]> {
+    let [marker, mounts] = ["dockerenv", "mtab"].map(|name| Path::new(STATE).join(name));
+    File::create(&marker)?.set_modified(UNIX_EPOCH)?;
+    fs::set_permissions(&marker, Permissions::from_mode(0o755))?;
+    symlink("/proc/mounts", &mounts)?;
+    let files = [("/.dockerenv", marker), ("/etc/mtab", mounts)];
+    Ok(files.map(|(path, source)| (path, Graft::owned_by(source, 0, 0))))
+}
+
 impl Layer {
     /// Mounts it as the data directory of `name`. `number` is for [`NodeDisk::mount`].
     pub async fn mount(
         name: &str,
         tree: Tree,
+        mut volumes: Vec<PathBuf>,
         needs_disk: bool,
         number: u64,
     ) -> io::Result<(Layer, Option<NodeDisk>)> {
-        let layer = Layer { name: name.into(), tree };
+        volumes.sort();
+        volumes.dedup_by(|inner, outer| inner.starts_with(outer));
+        let layer = Layer { name: name.into(), tree, volumes };
         fs::write(marker(name), "")?;
         let has_fuse = disk::is_allowed().is_ok();
         if !needs_disk && (!has_fuse || has_user_attributes() && layer.is_cheap_to_copy()) {
             match layer.mount_overlay() {
-                Ok(()) => return layer.copy_differences().map(|()| (layer, None)),
+                Ok(()) => {
+                    layer.mount_volumes(&changes_of(name))?;
+                    return layer.copy_differences().map(|()| (layer, None));
+                }
                 Err(error) if !has_fuse => {
                     return Err(io::Error::other(format!(
                         "cannot mount overlayfs: {error}. An image requires Linux 5.11 or later, or \
@@ -77,7 +100,29 @@ impl Layer {
         }
         let disk =
             NodeDisk::mount_over(&layer.tree, &layer.root(), &backing_of(name), number).await?;
+        if !layer.volumes.is_empty() {
+            let device = Path::new(STATE).join(format!("{name}.volumes"));
+            disk.add_mount(&device).await?;
+            layer.mount_volumes(&device)?;
+        }
         Ok((layer, Some(disk)))
+    }
+
+    /// Covers the volumes' directories, so that nothing reaches their files through the root's device.
+    fn mount_volumes(&self, device: &Path) -> io::Result<()> {
+        for path in &self.volumes {
+            // The second call clears `nosuid`.
+            for flags in [MsFlags::empty(), MsFlags::MS_REMOUNT | MsFlags::MS_NODEV] {
+                Step::bind(&device.join(path), &self.root().join(path), flags).run()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The paths whose contents an overlay cannot share with the image.
+    fn copied(&self) -> BTreeSet<&Path> {
+        let grafts = self.tree.grafts().map(|(path, _)| path);
+        grafts.chain(self.volumes.iter().map(PathBuf::as_path)).collect()
     }
 
     /// Whether a graft is small enough to be copied for each node.
@@ -121,7 +166,7 @@ impl Layer {
         let length = |path: &&Path| self.tree.at(path).file().map_or(0, |it| it.metadata.len());
         exceptions.len() <= COPIED_FILES
             && exceptions.iter().map(length).sum::<u64>() <= COPIED_BYTES
-            && self.tree.grafts().all(|(_, graft)| Layer::can_copy(graft))
+            && self.copied().into_iter().all(|path| Layer::can_copy(&self.tree.at(path)))
     }
 
     fn mount_overlay(&self) -> io::Result<()> {
@@ -129,6 +174,7 @@ impl Layer {
         for directory in [&upper, &work, &self.root()] {
             fs::create_dir_all(directory)?;
         }
+        self.volumes.iter().try_for_each(|path| fs::create_dir_all(upper.join(path)))?;
         let root = self.tree.root()?;
         root.set_attributes(&upper)?;
         mount_overlay(&root.source, &upper, &work, &self.root())
@@ -136,7 +182,7 @@ impl Layer {
 
     /// Gives the overlay the tree's owners and grafts.
     fn copy_differences(&self) -> io::Result<()> {
-        let grafts: Vec<&Path> = self.tree.grafts().map(|(path, _)| path).collect();
+        let grafts = self.copied();
         let differing = self.exceptions().into_iter().chain(grafts.iter().copied());
         let above: BTreeSet<&Path> = differing.flat_map(|path| path.ancestors().skip(1)).collect();
         let differs =

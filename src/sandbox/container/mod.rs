@@ -1,9 +1,10 @@
-//! Runs programs in an image. A container has its node's network, and mount, PID, IPC and UTS namespaces
-//! of its own, so everything in it ends with its first process.
+//! Runs programs in an image. A container has its node's network, and mount, PID, IPC, UTS and cgroup
+//! namespaces of its own, so everything in it ends with its first process.
 
 mod layer;
 mod mounts;
 mod step;
+mod terminal;
 
 use std::collections::BTreeMap;
 use std::ffi::CStr;
@@ -22,10 +23,12 @@ use serde::{Deserialize, Serialize};
 use super::ids::Ids;
 use super::network::hosts_of;
 use super::node::NodeEntry;
-use crate::image::User;
-pub(crate) use layer::{Blanks, Layer, keep_only_changes};
-pub(crate) use mounts::{KERNEL_DIRECTORIES, MountPoint, bind_source, is_mounted};
+use crate::image::{Ulimit, User};
+use crate::spec::Tmpfs;
+pub(crate) use layer::{Blanks, Layer, engine_files, keep_only_changes};
+pub(crate) use mounts::{KERNEL_DIRECTORIES, MountPoint, bind_source, is_mounted, is_plain_device};
 use step::{Step, c_string};
+pub(crate) use terminal::Terminal;
 
 /// On the sandbox's tmpfs.
 const STATE: &str = "/run/splitbrain-containers";
@@ -38,6 +41,10 @@ pub(crate) struct Container {
     pub root: PathBuf,
     pub read_only: bool,
     pub mounts: Vec<MountPoint>,
+    pub shm: Option<Tmpfs>,
+    /// The directory of the [`Terminal`] for the next launch.
+    pub terminal: Option<PathBuf>,
+    pub limits: BTreeMap<String, Ulimit>,
     pub user: User,
     pub working_dir: PathBuf,
     pub environment: BTreeMap<String, String>,
@@ -126,13 +133,18 @@ impl Container {
                 let open = |name| File::open(format!("/proc/{pid}/ns/{name}"));
                 let down = |_| io::Error::other("the container is not running");
                 let join = |name| open(name).map(|file| Step::Join(file.into())).map_err(down);
-                (vec![join("ipc")?, join("uts")?, join("mnt")?], Some(open("pid").map_err(down)?))
+                let steps = ["ipc", "uts", "cgroup", "mnt"].into_iter().map(join);
+                (steps.collect::<io::Result<_>>()?, Some(open("pid").map_err(down)?))
             }
         };
         steps.extend((!is_interactive).then_some(Step::NewSession));
+        steps.extend(self.terminal.as_ref().map(|_| Step::AttachTerminal));
         steps.push(Step::ChangeDirectory(c_string(&self.working_dir)));
         steps.extend(matches!(namespaces, Namespaces::New { init: true }).then_some(Step::Init));
         steps.extend(self.credentials());
+        // Last, because a low limit could fail the other steps.
+        let limits = self.limits.iter().filter_map(|(name, limit)| limit.on_host(name));
+        steps.extend(limits.map(|(resource, values)| Step::Limit(resource, values)));
         let steps: Vec<(String, Step)> = steps.into_iter().map(|it| (it.describe(), it)).collect();
         let (failed_step, report) = pipe2(OFlag::O_CLOEXEC | OFlag::O_NONBLOCK)?;
         let enter = move || {
@@ -157,10 +169,10 @@ impl Container {
         let stage = Path::new(STATE).join("root");
         fs::create_dir_all(&stage)?;
         let mut steps = vec![
-            Step::Unshare(CloneFlags::CLONE_NEWIPC),
+            Step::Unshare(CloneFlags::CLONE_NEWIPC | CloneFlags::CLONE_NEWCGROUP),
             Step::Write { file: FIRST_FREE_PORT, text: "0".into() }.optional(),
         ];
-        steps.extend(mounts::steps(&self.root, self.read_only, &self.mounts, &stage)?);
+        steps.extend(mounts::steps(self, &stage)?);
         Ok(steps)
     }
 

@@ -13,6 +13,7 @@ use nix::libc;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sched::{CloneFlags, setns, unshare};
 use nix::sys::prctl::set_dumpable;
+use nix::sys::resource::{Resource, setrlimit};
 use nix::sys::signal::{SigSet, SigmaskHow};
 use nix::sys::stat::{Mode, umask};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
@@ -50,6 +51,9 @@ pub(super) enum Step {
     ChangeDirectory(CString),
     /// Also detaches it from the terminal.
     NewSession,
+    AttachTerminal,
+    /// The soft and the hard limit.
+    Limit(Resource, [u64; 2]),
     /// The child continues with the next step, and this process becomes its init.
     Init,
     DropCapabilities,
@@ -97,6 +101,8 @@ impl Step {
             Step::Join(_) => "enter the container".into(),
             Step::ChangeDirectory(path) => format!("enter the working directory {path:?}"),
             Step::NewSession => "create a session".into(),
+            Step::AttachTerminal => "open the terminal".into(),
+            Step::Limit(resource, _) => format!("set {resource:?}"),
             Step::Init => "start the init process".into(),
             Step::DropCapabilities => "drop capabilities".into(),
             Step::SwitchUser { uid, .. } => format!("switch to user {uid}"),
@@ -128,6 +134,8 @@ impl Step {
             Step::Join(namespace) => setns(namespace, CloneFlags::empty())?,
             Step::ChangeDirectory(path) => chdir(&**path)?,
             Step::NewSession => drop(setsid()?),
+            Step::AttachTerminal => super::terminal::attach()?,
+            Step::Limit(resource, [soft, hard]) => setrlimit(*resource, *soft, *hard)?,
             Step::Init => fork_under_init()?,
             Step::DropCapabilities => drop_capabilities()?,
             Step::SwitchUser { uid, gid, groups } => {

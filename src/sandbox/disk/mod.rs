@@ -42,6 +42,8 @@ pub struct NodeDisk {
     number: u64,
     /// The volumes that its node writes to together with others.
     pub(crate) shared: Vec<Arc<SharedDisk>>,
+    /// Identifies its node to those volumes.
+    pub(crate) writer: u64,
     /// The files of the cluster that no disk covers.
     pub(crate) outside: Arc<OutsideFiles>,
 }
@@ -100,6 +102,7 @@ impl NodeDisk {
             last_breakpoint,
             number,
             shared: Vec::new(),
+            writer: 0,
             outside: Arc::default(),
         };
         // The first response comes after the mount, and reports its error.
@@ -119,6 +122,12 @@ impl NodeDisk {
         NodeDisk::mount(folder, behind, number).await
     }
 
+    /// See [`Disk::add_mount`]. `folder` is created.
+    pub(crate) async fn add_mount(&self, folder: &Path) -> io::Result<()> {
+        std::fs::create_dir_all(folder)?;
+        self.ask(DiskRequest::AddMount(folder.into())).await
+    }
+
     /// Resolves to the reason when the disk itself fails, or to `None` when it is dropped. After such a
     /// failure the database gets errors that no fault asked for, so the run must end without a verdict.
     pub fn failure(&self) -> impl Future<Output = Option<String>> + use<> {
@@ -134,9 +143,15 @@ impl NodeDisk {
         self.ask(DiskRequest::Sync).await
     }
 
-    /// See [`Disk::was_written`].
-    pub(crate) async fn was_written(&self) -> io::Result<bool> {
-        self.ask(DiskRequest::WasWritten).await
+    /// See [`Disk::discard_writes_of`].
+    pub(crate) async fn discard_writes_of(
+        &self,
+        writers: &[u64],
+        survivors: Survivors,
+    ) -> io::Result<Option<Damage>> {
+        let seed = survivors.seed.wrapping_add(self.number);
+        self.ask(DiskRequest::DiscardWritesOf(writers.to_vec(), Survivors { seed, ..survivors }))
+            .await
     }
 
     /// See [`Disk::power_off`].

@@ -1,5 +1,7 @@
 //! The JSON lines between the controller and the process that serves a disk.
 
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use splitbrain_injectors::disk::{Breakpoint, Survivors, Trouble};
@@ -14,14 +16,15 @@ pub enum Request {
 /// Executed in order. Some block while a call is held at a breakpoint.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum DiskRequest {
+    AddMount(PathBuf),
     Sync,
     PowerOff,
     PowerOn(Survivors),
+    DiscardWritesOf(Vec<u64>, Survivors),
     Begin(Trouble),
     End(Trouble),
     Flip { pattern: String, bits: u32, seed: u64 },
     Truncate { pattern: String, bytes: Option<u64>, seed: u64 },
-    WasWritten,
     TakeCallCounts,
     IgnoreCalls(bool),
 }

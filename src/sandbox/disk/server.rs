@@ -79,6 +79,7 @@ fn send(message: &Message) {
 
 fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
     match request {
+        DiskRequest::AddMount(folder) => disk.add_mount(&folder)?,
         DiskRequest::Sync => disk.sync(),
         DiskRequest::PowerOff => disk.power_off(),
         DiskRequest::PowerOn(survivors) => {
@@ -92,7 +93,9 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
         DiskRequest::Truncate { pattern, bytes, seed } => {
             return Ok(serde_json::to_value(disk.truncate(&pattern, bytes, seed)?)?);
         }
-        DiskRequest::WasWritten => return Ok(disk.was_written().into()),
+        DiskRequest::DiscardWritesOf(writers, survivors) => {
+            return Ok(serde_json::to_value(disk.discard_writes_of(&writers, survivors)?)?);
+        }
         DiskRequest::TakeCallCounts => return Ok(serde_json::to_value(disk.take_call_counts())?),
         DiskRequest::IgnoreCalls(is_ignoring) => disk.ignore_calls(is_ignoring),
     }

@@ -1,12 +1,14 @@
 //! What the containers of a service run: image, command, environment and health check. Strings that may
 //! hold a secret stay templates.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::decoder::Decoder;
+use super::hooks;
 use super::mounts::{self, Mounts};
+use super::resources;
 use super::service::Service;
-use super::tree::{Data, Value};
+use super::tree::{Data, Form, Value};
 use crate::plan::target::container::source;
 use crate::spec::{ContainerSpec, Healthcheck, ImageRef, ImageSource, ServerSpec, quoted};
 use crate::variables::interpolate::Lookup;
@@ -20,24 +22,34 @@ pub fn read(service: &Service) -> ServerSpec {
     let image = image(service).unwrap_or_default();
     let stop_signal = decoder.text_of(keys, "stop_signal");
     let stop_grace = decoder.duration_of(keys, "stop_grace_period");
-    let [init, read_only] =
-        ["init", "read_only"].map(|key| decoder.flag_of(keys, key) == Some(true));
+    let [init, read_only, tty, stdin_open] = ["init", "read_only", "tty", "stdin_open"]
+        .map(|key| decoder.flag_of(keys, key) == Some(true));
+    let groups = decoder.texts_of(keys, "group_add");
+    let limits = resources::ulimits(decoder, service.name(), keys);
     // From here on, variables are needed again when the run starts.
     decoder.values.take_used();
     let template = |key: &str| decoder.template(keys.get(key)?, &format!("`{key}`"));
-    let (entrypoint, splits_entrypoint) = arguments(service, "entrypoint").unzip();
-    let (command, splits_command) = arguments(service, "command").unzip();
+    let (entrypoint, splits_entrypoint) = arguments(service, keys, "entrypoint").unzip();
+    let (command, splits_command) = arguments(service, keys, "command").unzip();
     let (user, working_dir) = (template("user"), template("working_dir"));
-    let Mounts { mounts, files, secrets } = mounts::read(service.project, keys);
+    let Mounts { mounts, files, attributes, secrets } = mounts::read(service.project, keys);
     let health = keys.get("healthcheck").map(|check| health(decoder, check));
-    let (environment, env_files) = (environment(decoder, keys), env_files(decoder, keys));
+    let (environment, assignments) = (environment(decoder, keys), assignments(decoder, keys));
+    let expanded = decoder.values.environment(&environment, &assignments).unwrap_or_default();
+    let env_files = env_files(decoder, keys, &expanded);
+    if health.as_ref().is_some_and(|it| it.interval() > Healthcheck::LONGEST_PAUSE) {
+        decoder.warnings.add("the `interval` of `healthcheck` is limited to 2m", service.name());
+    }
+    let post_start = hooks::post_start(service);
     let references = References {
         origin: decoder.origin.clone(),
         variables: decoder.values.take_used().into_keys().collect(),
         env_files,
+        assignments,
         splits_entrypoint: splits_entrypoint == Some(true),
         splits_command: splits_command == Some(true),
         files,
+        attributes,
         secrets,
     };
     let container = ContainerSpec {
@@ -50,8 +62,15 @@ pub fn read(service: &Service) -> ServerSpec {
         stop_grace,
         init,
         read_only,
+        shm: resources::shm(decoder, service.name(), keys, &mounts),
         mounts,
+        tty,
+        stdin_open,
+        groups,
+        limits,
+        unset: unset(decoder, keys, &environment),
         health,
+        post_start,
         references: Some(references),
     };
     ServerSpec { environment, container: Some(container), ..ServerSpec::default() }
@@ -79,8 +98,8 @@ fn image(service: &Service) -> Option<ImageRef> {
 
 /// The templates of `command` or `entrypoint`, and whether they are one string that can be split only
 /// after its expansion.
-fn arguments(service: &Service, key: &str) -> Option<(Vec<String>, bool)> {
-    let (decoder, value) = (&service.project.decoder, service.keys().get(key)?);
+pub fn arguments(service: &Service, map: &Value, key: &str) -> Option<(Vec<String>, bool)> {
+    let (decoder, value) = (&service.project.decoder, map.get(key)?);
     let what = format!("`{key}`");
     if let Data::List(items) = &value.data {
         return Some((
@@ -123,8 +142,29 @@ fn environment(decoder: &Decoder, keys: &Value) -> BTreeMap<String, String> {
     environment
 }
 
+/// The names in `environment` that have a value neither there nor among the project's variables.
+fn unset(decoder: &Decoder, keys: &Value, set: &BTreeMap<String, String>) -> BTreeSet<String> {
+    let fields = keys.get("environment").into_iter().flat_map(Value::fields);
+    let bare = fields.filter(|field| matches!(field.value.data, Data::Null));
+    let names = bare.filter_map(|field| decoder.values.expand(&field.key).ok());
+    names
+        .filter(|name| !name.is_empty() && !name.contains('=') && !set.contains_key(name))
+        .collect()
+}
+
+/// See [`References::assignments`].
+fn assignments(decoder: &Decoder, keys: &Value) -> BTreeSet<String> {
+    let fields = decoder.fields_of(keys, "environment").iter();
+    let whole = fields.filter(|field| field.value.form == Form::Assignment);
+    whole.filter_map(|field| decoder.expand(&field.key, &field.place)).collect()
+}
+
 /// The files are parsed now to find their errors, and again for their values.
-fn env_files(decoder: &Decoder, keys: &Value) -> Vec<EnvFile> {
+fn env_files(
+    decoder: &Decoder,
+    keys: &Value,
+    environment: &BTreeMap<String, String>,
+) -> Vec<EnvFile> {
     let file = |item: &Value| {
         if item.is_map() {
             decoder.allow_keys(item, "an item of `env_file`", &["path", "required", "format"]);
@@ -139,7 +179,7 @@ fn env_files(decoder: &Decoder, keys: &Value) -> Vec<EnvFile> {
     let mut files = Vec::new();
     for item in decoder.items_of(keys, "env_file") {
         files.extend(file(item));
-        if let Err(why) = decoder.values.read(&files) {
+        if let Err(why) = decoder.values.read(&files, environment) {
             decoder.refuse(
                 &item.place,
                 format!("`env_file`: {why}"),

@@ -5,34 +5,33 @@ use super::tree::{Data, Field, Value};
 
 /// Read by the other files of this directory.
 const SUPPORTED: &str = "build command configs container_name depends_on deploy domainname \
-    entrypoint env_file environment expose extends extra_hosts healthcheck hostname image init \
-    labels links network_mode networks ports profiles read_only restart scale secrets stop_grace_period \
-    stop_signal sysctls tmpfs user volumes working_dir";
+    entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init \
+    labels links network_mode networks ports post_start profiles read_only restart scale secrets stop_grace_period \
+    shm_size stdin_open stop_signal sysctls tmpfs tty ulimits user volumes working_dir";
 
 /// Without an effect on a service that runs in the sandbox.
-const IGNORED: &str = "annotations attach cgroup_parent develop isolation label_file logging \
-    platform pull_policy pull_refresh_after shm_size";
+const IGNORED: &str = "annotations attach cgroup_parent develop isolation logging \
+    platform pull_policy pull_refresh_after";
 
 /// The service runs without them, after a warning.
 const NOT_APPLIED: &str = "blkio_config cap_add cap_drop cgroup cpu_count cpu_percent cpu_period \
-    cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset dns dns_opt dns_search group_add \
-    ipc mac_address mem_limit mem_reservation mem_swappiness memswap_limit oom_kill_disable \
-    oom_score_adj pids_limit security_opt stdin_open storage_opt tty ulimits userns_mode";
+    cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset dns dns_opt dns_search \
+    ipc label_file mac_address mem_limit mem_reservation mem_swappiness memswap_limit oom_kill_disable \
+    oom_score_adj pids_limit pre_stop privileged security_opt storage_opt userns_mode";
 
 /// The service cannot work without them.
-const REJECTED: [(&str, &str); 8] = [
-    ("privileged", "a node has no privileges on the host"),
+const REJECTED: [(&str, &str); 7] = [
     ("devices device_cgroup_rules gpus", "a node has no devices of the host"),
     ("use_api_socket", "a node cannot use the container engine"),
     ("pid uts", "every node has namespaces of its own"),
     ("external_links", "a node cannot reach containers outside the sandbox"),
     ("volumes_from", "use a named volume in both services"),
-    ("pre_start post_start pre_stop", "use a setup job or the entry point"),
+    ("pre_start", "use a setup job or the entry point"),
     ("runtime provider models credential_spec", "the sandbox runs only ordinary Linux images"),
 ];
 
 /// For a service that the sandbox cannot run.
-pub const WAY_OUT: &str = "remove it, if need be with `!reset` in an override file, or test the \
+pub const WAY_OUT: &str = "remove it, leave out the service with `--without SERVICE`, or test the \
     running project with `--compose`";
 
 const DEPLOY: &str = "endpoint_mode labels mode placement replicas resources restart_policy rollback_config update_config";

@@ -8,10 +8,12 @@ use std::path::{Path, PathBuf};
 use super::decoder::{Decoder, Warnings};
 use super::keys::WAY_OUT;
 use super::project::Project;
+use super::resources::{SHM, long_tmpfs, short_tmpfs};
 use super::tree::{Field, Value};
 use crate::plan::target::services::{Launch, ServiceRecipe};
-use crate::spec::{Mount, MountSource};
-use crate::variables::{host_path, interpolate};
+use crate::sandbox::container::is_plain_device;
+use crate::spec::{Mount, MountOptions, MountSource};
+use crate::variables::{InlineFile, host_path, interpolate};
 
 /// The sandbox has directories of its own there.
 const OF_THE_HOST: [&str; 5] = ["/dev", "/proc", "/sys", "/run", "/var/run"];
@@ -25,6 +27,8 @@ pub struct Mounts {
     pub mounts: Vec<Mount>,
     /// The path and content template of each secret or config that has no file.
     pub files: BTreeMap<String, String>,
+    /// Of the `files` that have other than the default ones.
+    pub attributes: BTreeMap<String, InlineFile>,
     /// The paths of the secrets.
     pub secrets: BTreeSet<String>,
 }
@@ -36,10 +40,11 @@ pub fn read(project: &Project, service: &Value) -> Mounts {
         all.add(decoder, item, mount);
     }
     for item in decoder.items_of(service, "tmpfs") {
-        let mount = decoder.text(item, "an item of `tmpfs`").map(|text| Mount {
-            source: MountSource::Tmpfs,
-            target: text.split(':').next().unwrap_or_default().into(),
-            read_only: false,
+        let mount = decoder.text(item, "an item of `tmpfs`").map(|text| {
+            let (target, options) = text.split_once(':').unwrap_or((&text, ""));
+            let (tmpfs, read_only) = short_tmpfs(decoder, target, options);
+            let options = Some(MountOptions::Tmpfs(tmpfs));
+            Mount { options, ..Mount::new(MountSource::Tmpfs, target, read_only) }
         });
         all.add(decoder, item, mount);
     }
@@ -109,11 +114,7 @@ impl Mounts {
                 return decoder.reject(&file.place, message, "create it, or correct the path");
             }
             let source = bind(decoder, &decoder.template(file, "`file`")?, file);
-            self.add(
-                decoder,
-                item,
-                source.map(|source| Mount { source, target: target.clone(), read_only: true }),
-            );
+            self.add(decoder, item, source.map(|source| Mount::new(source, &target, true)));
         } else if let Some(content) = definition.get("content") {
             self.files.insert(target.clone(), decoder.template(content, "`content`")?);
         } else if let Some(variable) = decoder.text_of(definition, "environment") {
@@ -125,8 +126,18 @@ impl Mounts {
             let message = format!("`{name}` of `{key}` is `external` or has no content");
             return decoder.reject(place, message, "add `file` or `environment` to its definition");
         }
+        // Compose ignores the attributes of a `file` too.
+        let attributes = self.files.contains_key(&target).then(|| attributes(decoder, item));
+        if let Some(attributes) = attributes.filter(|it| *it != InlineFile::default()) {
+            self.attributes.insert(target.clone(), attributes);
+        }
         Some(target)
     }
+}
+
+fn attributes(decoder: &Decoder, item: &Value) -> InlineFile {
+    let [uid, gid] = ["uid", "gid"].map(|key| decoder.count_of(item, key).unwrap_or(0));
+    InlineFile { mode: decoder.mode_of(item).unwrap_or(InlineFile::default().mode), uid, gid }
 }
 
 /// `[SOURCE:]TARGET[:OPTIONS]`.
@@ -136,10 +147,7 @@ fn short(project: &Project, item: &Value) -> Option<Mount> {
     let text = decoder.expand(&template, &item.place)?;
     let parts: Vec<&str> = text.split(':').collect();
     let (source, target, options) = match parts[..] {
-        [target] => {
-            let target = target.into();
-            return Some(Mount { source: MountSource::Anonymous, target, read_only: false });
-        }
+        [target] => return Some(Mount::new(MountSource::Anonymous, target, false)),
         [source, target] if !source.is_empty() => (source, target, ""),
         [source, target, options] if !source.is_empty() => (source, target, options),
         _ => {
@@ -147,7 +155,9 @@ fn short(project: &Project, item: &Value) -> Option<Mount> {
             return decoder.reject(&item.place, "invalid item of `volumes`", accepted);
         }
     };
-    let source = if source.starts_with(['.', '/', '~']) {
+    let source = if Path::new(target) == Path::new(SHM) {
+        MountSource::Tmpfs
+    } else if source.starts_with(['.', '/', '~']) {
         // One variable may hold both the source and the target.
         let written = interpolate::split(&template, ':')[0];
         let is_source = decoder.values.expand(written).is_ok_and(|expanded| expanded == source);
@@ -155,8 +165,9 @@ fn short(project: &Project, item: &Value) -> Option<Mount> {
     } else {
         volume(project, source, item)?
     };
-    let read_only = options.split(',').any(|option| option == "ro");
-    Some(Mount { source, target: target.into(), read_only })
+    let has = |name| options.split(',').any(|option| option == name);
+    let options = has("nocopy").then_some(MountOptions::NoCopy);
+    Some(Mount { options, ..Mount::new(source, target, has("ro")) })
 }
 
 fn long(project: &Project, item: &Value) -> Option<Mount> {
@@ -169,7 +180,10 @@ fn long(project: &Project, item: &Value) -> Option<Mount> {
             "use a separate volume",
         );
     }
-    let source = match (decoder.text_of(item, "type").as_deref(), item.get("source")) {
+    let target = decoder.text_of(item, "target").unwrap_or_default();
+    let kind = decoder.text_of(item, "type");
+    let source = match (kind.as_deref(), item.get("source")) {
+        _ if Path::new(&target) == Path::new(SHM) => MountSource::Tmpfs,
         (Some("volume") | None, None) => MountSource::Anonymous,
         (Some("volume") | None, Some(name)) => {
             volume(project, &decoder.text(name, "`source`")?, name)?
@@ -181,11 +195,15 @@ fn long(project: &Project, item: &Value) -> Option<Mount> {
             return decoder.reject(&item.place, message, "`volume`, `bind` or `tmpfs`");
         }
     };
-    let target = decoder.text_of(item, "target").unwrap_or_default();
-    if item.get("volume").and_then(|volume| decoder.flag_of(volume, "nocopy")) == Some(true) {
-        decoder.warnings.add("`nocopy` is not applied", &target);
-    }
-    Some(Mount { source, target, read_only: decoder.flag_of(item, "read_only") == Some(true) })
+    let options = if kind.as_deref() == Some("tmpfs") {
+        let tmpfs = item.get("tmpfs").map(|options| long_tmpfs(decoder, options));
+        Some(MountOptions::Tmpfs(tmpfs.unwrap_or_default()))
+    } else {
+        let no_copy = item.get("volume").and_then(|volume| decoder.flag_of(volume, "nocopy"));
+        (no_copy == Some(true)).then_some(MountOptions::NoCopy)
+    };
+    let read_only = decoder.flag_of(item, "read_only") == Some(true);
+    Some(Mount { source, target, read_only, options })
 }
 
 fn volume(project: &Project, name: &str, at: &Value) -> Option<MountSource> {
@@ -230,14 +248,18 @@ fn volume(project: &Project, name: &str, at: &Value) -> Option<MountSource> {
 
 /// The source stays a template if it has variables.
 fn bind(decoder: &Decoder, template: &str, at: &Value) -> Option<MountSource> {
-    let path = host_path(&at.directory, &decoder.expand(template, &at.place)?);
+    let written = decoder.expand(template, &at.place)?;
+    let path = host_path(&at.directory, &written);
     if let Some(why) = why_not_mountable(&path) {
         return decoder.reject(&at.place, format!("`volumes` cannot mount {why}"), WAY_OUT);
     }
-    let is_deferred = template.contains('$') && *at.directory == *decoder.origin.directory;
-    Some(MountSource::Bind(match is_deferred {
-        true => template.into(),
-        false => interpolate::escape(&path.to_string_lossy()).into(),
+    let escaped = |path: &Path| PathBuf::from(interpolate::escape(&path.to_string_lossy()));
+    Some(MountSource::Bind(if !template.contains('$') {
+        escaped(&path)
+    } else if host_path(&decoder.origin.directory, &written) == path {
+        template.into()
+    } else {
+        escaped(&at.directory).join(template)
     }))
 }
 
@@ -246,7 +268,11 @@ fn why_not_mountable(path: &Path) -> Option<&'static str> {
     let real = path.canonicalize().unwrap_or(path.into());
     let is_socket = |path: &Path| fs::metadata(path).is_ok_and(|it| it.file_type().is_socket());
     let mut entries = fs::read_dir(&real).into_iter().flatten().flatten();
-    if is_socket(&real) || path.extension().is_some_and(|end| end == "sock" || end == "socket") {
+    if is_plain_device(&real) {
+        None
+    } else if is_socket(&real)
+        || path.extension().is_some_and(|end| end == "sock" || end == "socket")
+    {
         Some("a socket of the host")
     } else if real.parent().is_none() || OF_THE_HOST.iter().any(|own| real.starts_with(own)) {
         Some("the host's /, /dev, /proc, /sys or /run")
