@@ -142,17 +142,8 @@ impl Entry {
 
 /// Reads a YAML text; a text that does not parse is one mistake with its place.
 pub fn parse(source: &Arc<Source>) -> Result<Node, Box<Mistake>> {
-    parse_as(source, true)
-}
-
-/// As [`parse`], but ignores tags such as `!reset` instead of rejecting them.
-pub fn parse_with_tags(source: &Arc<Source>) -> Result<Node, Box<Mistake>> {
-    parse_as(source, false)
-}
-
-fn parse_as(source: &Arc<Source>, rejects_tags: bool) -> Result<Node, Box<Mistake>> {
     let text = without_empty_end(&source.text);
-    let mut root = tree(text, rejects_tags).map_err(|error| {
+    let mut root = tree(text).map_err(|error| {
         let mistake = does_not_parse(source, &error, "YAML");
         let hidden = || unseen_cause(source, text, &error);
         let unquoted = || unquoted_start(&mistake.place);
@@ -178,13 +169,13 @@ fn without_empty_end(text: &str) -> &str {
     text
 }
 
-fn tree(text: &str, rejects_tags: bool) -> Result<Node, Box<serde_yaml::Error>> {
+fn tree(text: &str) -> Result<Node, Box<serde_yaml::Error>> {
     let options = serde_yaml::options! {
         duplicate_keys: DuplicateKeyPolicy::LastWins,
         merge_keys: MergeKeyPolicy::AsOrdinary,
         non_finite_float_policy: NonFiniteFloatPolicy::AsString,
         strict_booleans: true,
-        reject_unsupported_tags: rejects_tags,
+        reject_unsupported_tags: true,
         with_snippet: false,
         // Large Compose files use a few anchors very often. The other limits still bound the expansion.
         budget: serde_yaml::budget! { enforce_alias_anchor_ratio: false },
@@ -196,7 +187,7 @@ fn tree(text: &str, rejects_tags: bool) -> Result<Node, Box<serde_yaml::Error>> 
 fn unseen_cause(source: &Arc<Source>, text: &str, error: &serde_yaml::Error) -> Option<Mistake> {
     let line = |error: &serde_yaml::Error| error.location().map(|location| location.line());
     let before = line(error)?;
-    if tree(&invisible::without(text), true).is_err_and(|after| line(&after) <= Some(before)) {
+    if tree(&invisible::without(text)).is_err_and(|after| line(&after) <= Some(before)) {
         return None;
     }
     let end = byte_at(text, before as usize + 1, 1);

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use super::MAX_FILE_MIB;
 use super::interpolate::{Lookup, expand};
 
 /// Variables by name.
 pub type Assignments = BTreeMap<String, String>;
 
-/// The variables of the caller, then those that the file has assigned so far.
-struct Layered<'a>(&'a dyn Lookup, &'a Assignments);
+/// The variables of the caller, then further ones, such as those that a file has assigned so far.
+pub struct Layered<'a>(pub &'a dyn Lookup, pub &'a Assignments);
 
 impl Lookup for Layered<'_> {
     fn get(&self, name: &str) -> Option<String> {
@@ -21,9 +22,9 @@ impl Lookup for Layered<'_> {
 /// # Errors
 /// The line and the cause. The message quotes nothing, since any line may hold a secret.
 pub fn parse(text: &str, outer: &dyn Lookup, assigned: &mut Assignments) -> Result<(), String> {
-    let mut rest = text.trim_start();
+    let (mut rest, mut room) = (text.trim_start(), MAX_FILE_MIB << 20);
     while !rest.is_empty() {
-        let after = statement(rest, outer, assigned).map_err(|why| {
+        let after = statement(rest, outer, assigned, &mut room).map_err(|why| {
             let line = text[..text.len() - rest.len()].matches('\n').count() + 1;
             format!("line {line}: {why}")
         })?;
@@ -42,11 +43,12 @@ pub fn parse_raw(text: &str, outer: &dyn Lookup, assigned: &mut Assignments) {
     }
 }
 
-/// Reads one comment or assignment, and returns what follows it.
+/// Reads one comment or assignment, and returns what follows it. The value takes bytes from `room`.
 fn statement<'t>(
     text: &'t str,
     outer: &dyn Lookup,
     assigned: &mut Assignments,
+    room: &mut usize,
 ) -> Result<&'t str, String> {
     let first_line = |text: &'t str| text.split_once('\n').unwrap_or((text, ""));
     if text.starts_with('#') {
@@ -77,6 +79,8 @@ fn statement<'t>(
             (expand(value.trim_end(), &values)?, rest)
         }
     };
+    let too_large = || format!("the values are larger than {MAX_FILE_MIB} MiB in total");
+    *room = room.checked_sub(value.len()).ok_or_else(too_large)?;
     assigned.insert(name.into(), value);
     Ok(rest)
 }
@@ -94,6 +98,18 @@ fn quoted(text: &str, quote: char) -> Result<(String, &str), String> {
             (Some('n'), '"') => value.push('\n'),
             (Some('r'), '"') => value.push('\r'),
             (Some('t'), '"') => value.push('\t'),
+            (Some('a'), '"') => value.push('\x07'),
+            (Some('b'), '"') => value.push('\x08'),
+            (Some('v'), '"') => value.push('\x0b'),
+            (Some('f'), '"') => value.push('\x0c'),
+            (Some('0'), '"') => {
+                let digits = chars.as_str().get(..3).filter(|digits| !digits.starts_with('+'));
+                let byte = digits.and_then(|digits| u8::from_str_radix(digits, 8).ok());
+                value.push(byte.map_or('\\', char::from));
+                if byte.is_some() {
+                    chars.nth(2);
+                }
+            }
             (Some('\\'), '"') => value.push('\\'),
             (Some('$'), '"') => value += "$$",
             (Some(other), _) => value.extend(['\\', other]),

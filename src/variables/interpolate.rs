@@ -1,6 +1,11 @@
 //! `$NAME` and `${NAME}` with their modifiers, as section "Interpolation" of the Compose specification
 //! defines them.
 
+/// How much longer than its template a value may be. Linux limits a variable or an argument to 128 KiB.
+const MAX_GROWTH_MIB: usize = 1;
+/// The limit for references in the defaults of other references.
+const MAX_DEPTH: usize = 64;
+
 /// Where the values come from.
 pub trait Lookup {
     fn get(&self, name: &str) -> Option<String>;
@@ -12,25 +17,49 @@ pub trait Lookup {
 /// Replaces every reference in `text`.
 ///
 /// # Errors
-/// A malformed reference, or a variable that `?` requires. The message contains no value.
+/// A malformed reference, a variable that `?` requires, or an exceeded limit. The message contains no value.
 pub fn expand(text: &str, values: &dyn Lookup) -> Result<String, String> {
+    expand_nested(text, values, 0)
+}
+
+fn expand_nested(text: &str, values: &dyn Lookup, depth: usize) -> Result<String, String> {
+    if depth > MAX_DEPTH {
+        return Err(format!("variable references are nested more than {MAX_DEPTH} levels deep"));
+    }
     let (mut expanded, mut rest) = (String::new(), text);
     while let Some((before, after)) = rest.split_once('$') {
         expanded += before;
         let name = name_at(after);
         rest = if let Some(braced) = after.strip_prefix('{') {
             let end = closing_brace(braced).ok_or_else(|| malformed(braced))?;
-            expanded += &braced_value(&braced[..end], values)?;
+            expanded += &braced_value(&braced[..end], values, depth)?;
             &braced[end + 1..]
         } else if name.is_empty() {
             expanded.push('$');
             after.strip_prefix('$').unwrap_or(after)
         } else {
-            expanded += &braced_value(name, values)?;
+            expanded += &braced_value(name, values, depth)?;
             &after[name.len()..]
         };
+        if expanded.len() > text.len() + (MAX_GROWTH_MIB << 20) {
+            return Err(format!("a value expands to more than {MAX_GROWTH_MIB} MiB"));
+        }
     }
     Ok(expanded + rest)
+}
+
+/// Replaces the name in each reference for which `renamed` returns another.
+pub fn rename(text: &str, renamed: impl Fn(&str) -> Option<String>) -> String {
+    let (mut result, mut rest) = (String::new(), text);
+    while let Some(dollar) = rest.find('$') {
+        let length = 1 + usize::from(rest[dollar + 1..].starts_with(['$', '{']));
+        let (before, after) = rest.split_at(dollar + length);
+        let name = if before.ends_with("$$") { "" } else { name_at(after) };
+        result += before;
+        result += renamed(name).as_deref().unwrap_or(name);
+        rest = &after[name.len()..];
+    }
+    result + rest
 }
 
 /// A text that [`expand`] turns into `literal`.
@@ -63,16 +92,23 @@ fn name_at(text: &str) -> &str {
     if text.starts_with(|c: char| c.is_ascii_digit()) { "" } else { &text[..end] }
 }
 
-/// The position of the brace that closes one just before `text`.
+/// The position of the brace that closes one just before `text`. Like Compose, it skips the character after
+/// each opening brace, and takes the last brace of the line if they do not balance.
 fn closing_brace(text: &str) -> Option<usize> {
-    let mut depth = 1;
-    text.bytes().position(|byte| {
+    let (mut depth, mut bytes) = (1, text.bytes().enumerate());
+    while let Some((position, byte)) = bytes.next() {
         depth += i32::from(byte == b'{') - i32::from(byte == b'}');
-        depth == 0
-    })
+        if depth == 0 {
+            return Some(position);
+        }
+        if byte == b'{' {
+            bytes.next();
+        }
+    }
+    text.lines().next()?.rfind('}')
 }
 
-fn braced_value(reference: &str, values: &dyn Lookup) -> Result<String, String> {
+fn braced_value(reference: &str, values: &dyn Lookup, depth: usize) -> Result<String, String> {
     let name = name_at(reference);
     let modifier = &reference[name.len()..];
     if name.is_empty() {
@@ -92,7 +128,9 @@ fn braced_value(reference: &str, values: &dyn Lookup) -> Result<String, String> 
     };
     match (modifier.split_at_checked(1), value) {
         (Some(("-" | "?", _)), Some(value)) => Ok(value),
-        (Some(("-", other)), None) | (Some(("+", other)), Some(_)) => expand(other, values),
+        (Some(("-", other)), None) | (Some(("+", other)), Some(_)) => {
+            expand_nested(other, values, depth + 1)
+        }
         (Some(("+", _)), None) => Ok(String::new()),
         (Some(("?", "")), None) => Err(format!("the required variable {name} has no value")),
         (Some(("?", why)), None) => {

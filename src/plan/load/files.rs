@@ -42,6 +42,13 @@ pub fn find(
     if let Some(found) = built_in(kind) {
         return Some(found);
     }
+    if kind == Kind::Target && compose::has_listed_files(written.as_ref()) {
+        let folder = std::path::absolute(written).ok();
+        let name = name_of(&Path::new(written).join(compose::DEFAULT_NAMES[0]));
+        // No file stands for the project, so its errors point at the variable.
+        let source = Source::new(written, compose::FILE_VARIABLE);
+        return Some(Found { name, kind: None, folder, source });
+    }
     let in_directory = compose::default_file(Path::new(written)).filter(|_| kind == Kind::Target);
     let path = in_directory.as_deref().unwrap_or(Path::new(written));
     match std::fs::read(path) {

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::tree::{Data, Field, Value};
+use super::scalar;
+use super::tree::{Data, Field, Form, Value};
 use crate::document::mistakes::Mistake;
 use crate::document::source::Place;
 use crate::plan::yaml::fields::Reader;
@@ -115,7 +116,21 @@ impl Decoder<'_> {
     }
 
     pub fn count_of(&self, map: &Value, key: &str) -> Option<u32> {
-        self.parsed_of(map, key, "a whole number", |text| text.parse().ok())
+        self.number_of(map, key, "a whole number", 10)
+    }
+
+    /// The permissions in `mode`. A string is octal.
+    pub fn mode_of(&self, map: &Value) -> Option<u32> {
+        self.number_of(map, "mode", "an octal mode such as `0440`", 8)
+    }
+
+    /// An integer of YAML, or a string with digits in this `radix`.
+    fn number_of(&self, map: &Value, key: &str, accepted: &str, radix: u32) -> Option<u32> {
+        let plain = map.get(key).filter(|value| value.form == Form::Plain).and_then(Value::scalar);
+        self.parsed_of(map, key, accepted, |text| match plain.and_then(scalar::integer) {
+            Some(number) => number.try_into().ok(),
+            None => u32::from_str_radix(text, radix).ok(),
+        })
     }
 
     pub fn duration_of(&self, map: &Value, key: &str) -> Option<Duration> {

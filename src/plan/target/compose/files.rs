@@ -1,105 +1,140 @@
-//! Finds and parses Compose files, and resolves `extends`.
+//! Selects the Compose files and `.env` files of a project, as `docker compose` does.
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::env;
+use std::path::{self, Path, PathBuf};
 
-use super::decoder::Decoder;
-use super::merge::{merge, normalise};
-use super::tree::{Converter, Data, Value};
-use crate::document;
-use crate::document::source::{Place, Source};
-use crate::plan::yaml::fields::Reader;
-use crate::support::names::instead_of;
-use crate::variables::read_text;
+use super::decoder::Warnings;
+use crate::variables::interpolate::Lookup;
+use crate::variables::{EnvFile, Origin};
 
 /// The names that `docker compose` looks for, in its order.
 pub const DEFAULT_NAMES: [&str; 4] =
     ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
-/// The limit for chains of `extends` and `include`, which only a cycle reaches.
-pub const DEEPEST: usize = 16;
+/// The variable that lists the files of a project.
+pub const FILE_VARIABLE: &str = "COMPOSE_FILE";
+
+/// How the user named a project.
+pub enum Selection {
+    /// A directory, or a file with a default name, stands for what `docker compose` reads in that
+    /// directory. Any other file is read alone.
+    Path(PathBuf),
+    /// Exactly these files, as with `-f`.
+    Files(Vec<PathBuf>),
+}
+
+impl Selection {
+    /// The files, and the origin of their variables. Any `env_files` replace `.env`.
+    ///
+    /// # Errors
+    /// If there is no Compose file, or a file of variables is invalid.
+    pub fn resolve(
+        &self,
+        env_files: &[PathBuf],
+        warnings: &Warnings,
+    ) -> Result<(Vec<PathBuf>, Origin), String> {
+        let start = match self {
+            Selection::Path(path) if path.is_dir() => path,
+            Selection::Path(file) => parent(file),
+            Selection::Files(files) => parent(files.first().ok_or("the list of files is empty")?),
+        };
+        let mut origin = origin(start, env_files);
+        let listed = listed_files(start, &origin)?;
+        let is_among =
+            |files: &[PathBuf], file: &Path| files.iter().any(|it| real(it) == real(file));
+        let files = match self {
+            Selection::Files(files) => files.clone(),
+            Selection::Path(path) if path.is_dir() && !listed.is_empty() => listed.clone(),
+            Selection::Path(path) if path.is_dir() => {
+                let missing = || format!("{} has no Compose file", path.display());
+                with_override(&default_file(path).ok_or_else(missing)?)
+            }
+            Selection::Path(file) if !has_default_name(file) => vec![file.clone()],
+            Selection::Path(file) if is_among(&listed, file) => listed.clone(),
+            Selection::Path(file) => with_override(file),
+        };
+        for file in listed.iter().filter(|file| !is_among(&files, file)) {
+            let difference = "COMPOSE_FILE is ignored, because the target names other files than";
+            warnings.add(difference, &file.to_string_lossy());
+        }
+        origin.directory = absolute(parent(&files[0]));
+        if chosen_env_files(start, env_files).is_none() && real(&origin.directory) != real(start) {
+            origin.defaults = default_env_file(&origin.directory);
+        }
+        Ok((files, origin))
+    }
+}
 
 /// The Compose file of a directory.
 pub fn default_file(directory: &Path) -> Option<PathBuf> {
     DEFAULT_NAMES.iter().map(|name| directory.join(name)).find(|path| path.is_file())
 }
 
-/// A file and, if it has a default name, the override file that `docker compose` merges into it.
-pub fn with_override(file: &Path) -> Vec<PathBuf> {
-    let is_default = DEFAULT_NAMES.iter().any(|name| file.ends_with(name));
+pub fn has_default_name(file: &Path) -> bool {
+    DEFAULT_NAMES.iter().any(|name| file.ends_with(name))
+}
+
+/// Whether it is a directory for which the environment or `.env` sets [`FILE_VARIABLE`].
+pub fn has_listed_files(path: &Path) -> bool {
+    path.is_dir() && listed_files(path, &origin(path, &[])).is_ok_and(|files| !files.is_empty())
+}
+
+/// The `.env` of a directory, if it has one.
+pub fn default_env_file(directory: &Path) -> Vec<EnvFile> {
+    let path = absolute(&directory.join(".env"));
+    Vec::from_iter(path.is_file().then_some(EnvFile { path, raw: false }))
+}
+
+pub fn parent(file: &Path) -> &Path {
+    file.parent().unwrap_or(file)
+}
+
+pub fn absolute(path: &Path) -> PathBuf {
+    path::absolute(Path::new(".").join(path)).map_or(path.into(), |it| it.components().collect())
+}
+
+/// The path without symbolic links, if it exists.
+pub fn real(path: &Path) -> PathBuf {
+    let path = absolute(path);
+    path.canonicalize().unwrap_or(path)
+}
+
+fn with_override(file: &Path) -> Vec<PathBuf> {
     let names = ["compose", "docker-compose"]
         .into_iter()
         .flat_map(|stem| ["yml", "yaml"].map(|end| format!("{stem}.override.{end}")));
-    let found = names.map(|name| file.with_file_name(name)).find(|it| is_default && it.is_file());
+    let found = names.map(|name| file.with_file_name(name)).find(|it| it.is_file());
     [file.to_path_buf()].into_iter().chain(found).collect()
 }
 
-/// The text of a file that is named `at`.
-pub fn source(decoder: &Decoder, path: &Path, at: &Place) -> Option<Arc<Source>> {
-    match read_text(path) {
-        Ok(text) => Some(Source::new(path.to_string_lossy(), text)),
-        Err(error) => {
-            let message = format!("cannot read {}: {error}", path.display());
-            decoder.reject(at, message, "the path of a Compose file")
-        }
-    }
-}
-
-/// The tree of a file whose relative paths start in `directory`.
-pub fn tree(decoder: &Decoder, source: &Arc<Source>, directory: &Path) -> Option<Value> {
-    let mut root = parse(decoder, source, directory)?;
-    let written = root.clone();
-    if let Data::Map(sections) = &mut root.data
-        && let Some(section) = sections.iter_mut().find(|section| section.key == "services")
-        && let Data::Map(services) = &mut section.value.data
-    {
-        for service in services {
-            if let Some(extended) = extended(decoder, &written, &service.value, 0) {
-                service.value = extended;
-            }
-        }
-    }
-    Some(root)
-}
-
-fn parse(decoder: &Decoder, source: &Arc<Source>, directory: &Path) -> Option<Value> {
-    let parsed = document::parse_with_tags(source);
-    let node = parsed.map_err(|mistake| decoder.reader.note(*mistake)).ok()?;
-    let reader = Reader::new(source);
-    let mut root = Converter { reader: &reader, directory: directory.into() }.value(&node);
-    reader.into_mistakes().into_iter().for_each(|mistake| decoder.reader.note(mistake));
-    normalise(&mut root);
-    Some(root)
-}
-
-/// A service of the file `root`, merged into the one that it `extends`.
-fn extended(decoder: &Decoder, root: &Value, service: &Value, depth: usize) -> Option<Value> {
-    let Some(extends) = service.get("extends") else { return Some(service.clone()) };
-    if depth == DEEPEST {
-        return decoder.reject(
-            &extends.place,
-            "`extends` forms a cycle",
-            "remove one of its steps",
-        );
-    }
-    let name = decoder.text(extends.get("service").unwrap_or(extends), "`extends.service`")?;
-    let other = match extends.get("file") {
-        Some(file) => {
-            let path = decoder.path(file, "`extends.file`")?;
-            Some(parse(decoder, &source(decoder, &path, &file.place)?, path.parent()?)?)
-        }
-        None => None,
+fn origin(directory: &Path, env_files: &[PathBuf]) -> Origin {
+    let dotenv = match chosen_env_files(directory, env_files) {
+        Some(paths) => paths.iter().map(|it| EnvFile { path: absolute(it), raw: false }).collect(),
+        None => default_env_file(directory),
     };
-    let root = other.as_ref().unwrap_or(root);
-    let services = decoder.fields_of(root, "services");
-    let Some(base) = services.iter().find(|service| service.key == name) else {
-        let accepted = instead_of(&name, services.iter().map(|service| service.key.as_str()));
-        return decoder.reject(&extends.place, format!("unknown service `{name}`"), accepted);
+    let current = env::current_dir().map(|it| ("PWD".into(), it.to_string_lossy().into()));
+    Origin { dotenv, fixed: current.into_iter().collect(), ..Origin::default() }
+}
+
+/// The files that the target or the environment chooses in place of `.env`.
+fn chosen_env_files(directory: &Path, of_target: &[PathBuf]) -> Option<Vec<PathBuf>> {
+    let variable = |name| env::var(name).unwrap_or_default();
+    let files = match of_target {
+        [] => split_paths(directory, &variable("COMPOSE_ENV_FILES"), ","),
+        _ => of_target.to_vec(),
     };
-    let mut merged = extended(decoder, root, &base.value, depth + 1)?;
-    merge(&mut merged, service.clone());
-    if let Data::Map(fields) = &mut merged.data {
-        fields.retain(|field| field.key != "extends");
-    }
-    Some(Value { place: service.place.clone(), ..merged })
+    let is_disabled =
+        ["1", "t", "true"].contains(&&*variable("COMPOSE_DISABLE_ENV_FILE").to_lowercase());
+    (is_disabled || !files.is_empty()).then_some(files)
+}
+
+fn listed_files(directory: &Path, origin: &Origin) -> Result<Vec<PathBuf>, String> {
+    let values = origin.load()?;
+    let separator = values.get("COMPOSE_PATH_SEPARATOR").filter(|it| !it.is_empty());
+    let list = values.get(FILE_VARIABLE).unwrap_or_default();
+    Ok(split_paths(directory, &list, separator.as_deref().unwrap_or(":")))
+}
+
+fn split_paths(directory: &Path, list: &str, separator: &str) -> Vec<PathBuf> {
+    list.split(separator).filter(|path| !path.is_empty()).map(|path| directory.join(path)).collect()
 }

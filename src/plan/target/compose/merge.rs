@@ -1,89 +1,181 @@
 //! Merges a later file, or an extending service, into an earlier one: section "Merge and override" of the
-//! Compose specification.
+//! Compose specification, as the package `override` of compose-go implements it.
 
-use super::tree::{Data, Field, Tag, Value};
-use crate::variables::interpolate;
+use std::collections::HashMap;
+use std::mem;
 
-/// Service keys whose list form means a map. Those marked `true` have items such as `NAME=VALUE`.
-const MAPS: [(&str, bool); 5] = [
-    ("environment", true),
-    ("labels", true),
-    ("sysctls", true),
-    ("depends_on", false),
-    ("networks", false),
-];
+use super::decoder::Decoder;
+use super::tree::{Data, Field, Form, Value};
+use crate::variables::Values;
 
-/// Service keys whose string form means a list of one item.
-const LISTS: [&str; 2] = ["env_file", "tmpfs"];
+/// That release skips an item that a merged list already has, even if another item has overridden it.
+pub const RESTORED: &str =
+    "an override restores an earlier value, which Compose 5.5 may ignore but this run applies";
 
-/// Lists that are replaced instead of appended to.
-const COMMANDS: [&str; 3] = ["command", "entrypoint", "test"];
+/// Maps are merged key by key, lists are appended, and anything else is replaced. `path` has the keys from
+/// the top of the file to the two values.
+pub fn merge(earlier: &mut Value, later: Value, path: &[&str]) {
+    match path {
+        ["services", _, "command" | "entrypoint"]
+        | ["services", _, "healthcheck", "test"]
+        | ["services", _, "ulimits", _] => {
+            return *earlier = later;
+        }
+        ["services", _, "environment" | "labels" | "sysctls"] => earlier.form = Form::Pairs,
+        _ => {}
+    }
+    match (&mut earlier.data, later.data) {
+        (Data::Map(fields), Data::Map(others)) if earlier.form == Form::Pairs => {
+            fields.extend(others)
+        }
+        (Data::Map(fields), Data::Map(others)) => {
+            for other in others {
+                match fields.iter_mut().find(|field| field.key == other.key) {
+                    Some(field) => {
+                        merge(&mut field.value, other.value, &[path, &[&other.key]].concat());
+                    }
+                    None => fields.push(other),
+                }
+            }
+        }
+        (Data::List(pools), Data::List(others))
+            if matches!(path, ["networks", _, "ipam", "config"]) =>
+        {
+            *pools = others.into_iter().map(|other| merged_pool(pools, other)).collect();
+        }
+        (Data::List(items), Data::List(others))
+            if matches!(path, [_, _, "post_start" | "group_add"]) =>
+        {
+            for other in others {
+                if !items.iter().any(|item| is_equal(item, &other)) {
+                    items.push(other);
+                }
+            }
+        }
+        (Data::List(items), Data::List(others)) => items.extend(others),
+        (_, Data::Null) => {}
+        (_, data) => *earlier = Value { data, ..later },
+    }
+}
 
-/// Brings the services of a file into the forms that [`merge`] and the readers expect.
-pub fn normalise(file: &mut Value) {
-    let services = fields_mut(file).iter_mut().filter(|field| field.key == "services");
-    for service in services.flat_map(|services| fields_mut(&mut services.value)) {
-        for Field { key, value, .. } in fields_mut(&mut service.value) {
-            if let Some((_, has_values)) = MAPS.iter().find(|(name, _)| name == key)
-                && let Some(map) = as_map(value, *has_values)
+fn is_equal(one: &Value, other: &Value) -> bool {
+    match (&one.data, &other.data) {
+        (Data::List(items), Data::List(others)) => {
+            items.len() == others.len() && items.iter().zip(others).all(|(a, b)| is_equal(a, b))
+        }
+        (Data::Map(fields), Data::Map(others)) => {
+            let is_shared = |own: &Field| {
+                other.field(&own.key).is_some_and(|it| is_equal(&own.value, &it.value))
+            };
+            fields.len() == others.len() && fields.iter().all(is_shared)
+        }
+        (Data::Scalar(text), Data::Scalar(other)) => text == other,
+        pair => matches!(pair, (Data::Null, Data::Null)),
+    }
+}
+
+/// A later address pool, with the other keys of the earlier pool for its subnet.
+fn merged_pool(earlier: &[Value], later: Value) -> Value {
+    let subnet = later.get("subnet").and_then(Value::scalar);
+    let same = earlier.iter().find(|pool| pool.get("subnet").and_then(Value::scalar) == subnet);
+    let Some(mut pool) = same.cloned() else { return later };
+    merge(&mut pool, later, &[]);
+    pool
+}
+
+/// The keys that a document marks with `!reset` or `!override`, each as its path from the top.
+pub struct Resets(Vec<Vec<String>>);
+
+impl Resets {
+    /// Also removes the values with `!reset` from the document.
+    pub fn take(value: &mut Value) -> Resets {
+        let mut paths = Vec::new();
+        if let Data::Map(fields) = &mut value.data {
+            for field in fields.iter_mut() {
+                let below = Resets::take(&mut field.value).0;
+                let below = if field.replaces { vec![Vec::new()] } else { below };
+                paths
+                    .extend(below.into_iter().map(|rest| [vec![field.key.clone()], rest].concat()));
+            }
+            fields.retain(|field| field.value.form != Form::Reset);
+        }
+        Resets(paths)
+    }
+
+    /// Removes the keys from an earlier value at `path`.
+    pub fn apply(&self, earlier: &mut Value, path: &[&str]) {
+        for reset in &self.0 {
+            if let Some((start, [parents @ .., key])) = reset.split_at_checked(path.len())
+                && start == path
+                && let Some(map) = parents.iter().try_fold(&mut *earlier, |map, it| map.get_mut(it))
+                && map.form != Form::Pairs
             {
-                value.data = map;
-            } else if LISTS.contains(&key.as_str()) && matches!(value.data, Data::Scalar(_)) {
-                value.data = Data::List(vec![value.clone()]);
+                map.remove(key);
             }
         }
     }
 }
 
-fn fields_mut(value: &mut Value) -> &mut [Field] {
-    match &mut value.data {
-        Data::Map(fields) => fields,
-        _ => &mut [],
-    }
-}
-
-/// `None` unless it is a list of strings. Of two items with one name, the last counts.
-fn as_map(list: &Value, has_values: bool) -> Option<Data> {
-    let Data::List(items) = &list.data else { return None };
-    let mut fields: Vec<Field> = Vec::new();
-    for item in items {
-        let Data::Scalar(text) = &item.data else { return None };
-        let key = if has_values { interpolate::split(text, '=')[0] } else { text };
-        let data = text.get(key.len() + 1..).map_or(Data::Null, |value| Data::Scalar(value.into()));
-        fields.retain(|field| field.key != key);
-        let place = item.place.clone();
-        fields.push(Field { key: key.into(), place, tag: None, value: item.with(data) });
-    }
-    Some(Data::Map(fields))
-}
-
-/// Maps are merged key by key, lists are appended, and anything else is replaced. The readers let the last
-/// item for a mount point or a port win.
-pub fn merge(earlier: &mut Value, later: Value) {
-    match (&mut earlier.data, later.data) {
-        (Data::Map(fields), Data::Map(others)) => {
-            others.into_iter().for_each(|other| merge_field(fields, other));
+/// Lets each item of a service replace an earlier one for the same variable, mount point or the like. Call
+/// it after each document.
+pub fn deduplicate(root: &mut Value, decoder: &Decoder) {
+    let values = &decoder.values;
+    let text = |field: &Field| field.value.scalar().map(|template| values.expand(template));
+    for service in root.get_mut("services").into_iter().flat_map(Value::fields_mut) {
+        for Field { key, value, .. } in service.value.fields_mut() {
+            let is_restored = match &mut value.data {
+                Data::List(items) => keep_last(
+                    items,
+                    |item| identity(key, item, values),
+                    |a, b| a.directory == b.directory && is_equal(a, b),
+                ),
+                Data::Map(pairs) => {
+                    keep_last(pairs, |pair| Some(pair.key.clone()), |a, b| text(a) == text(b))
+                }
+                _ => false,
+            };
+            if is_restored {
+                decoder.warnings.add(RESTORED, &format!("`{key}` of {}", service.key));
+            }
         }
-        (Data::List(items), Data::List(others)) => items.extend(others),
-        (Data::Map(_) | Data::List(_), Data::Null) => {}
-        (_, data) => *earlier = Value { data, ..later },
     }
 }
 
-fn merge_field(fields: &mut Vec<Field>, later: Field) {
-    let is_command = COMMANDS.contains(&later.key.as_str()) && !later.value.is_map();
-    let has_value = !matches!(later.value.data, Data::Null);
-    match fields.iter_mut().find(|field| field.key == later.key) {
-        Some(field) if later.tag.is_some() || is_command && has_value => *field = later,
-        Some(field) => merge(&mut field.value, later.value),
-        None => fields.push(later),
+/// Keeps the last item of each identity, in the position of the first. Returns whether one of them restores
+/// an item that another had replaced.
+fn keep_last<T>(
+    items: &mut Vec<T>,
+    identity: impl Fn(&T) -> Option<String>,
+    is_equal: impl Fn(&T, &T) -> bool,
+) -> bool {
+    let (mut positions, mut groups) = (HashMap::new(), Vec::<Vec<T>>::new());
+    for item in mem::take(items) {
+        match identity(&item).map(|it| *positions.entry(it).or_insert(groups.len())) {
+            Some(position) if position < groups.len() => groups[position].push(item),
+            _ => groups.push(vec![item]),
+        }
     }
+    let mut is_restored = false;
+    for mut group in groups {
+        let Some(last) = group.pop() else { continue };
+        is_restored |=
+            group.iter().map(|it| is_equal(it, &last)).skip_while(|same| !*same).any(|same| !same);
+        items.push(last);
+    }
+    is_restored
 }
 
-/// Removes what `!reset` marks. Call it after the last merge.
-pub fn remove_reset(value: &mut Value) {
-    if let Data::Map(fields) = &mut value.data {
-        fields.retain(|field| field.tag != Some(Tag::Reset));
-        fields.iter_mut().for_each(|field| remove_reset(&mut field.value));
+fn identity(list: &str, item: &Value, values: &Values) -> Option<String> {
+    let text = |value: &Value| values.expand(value.scalar()?).ok();
+    let text_of = |key| text(item.get(key).unwrap_or(item));
+    match list {
+        "volumes" => text_of("target")?.split(':').take(2).last().map(Into::into),
+        "secrets" | "configs" => item.get("target").and_then(text).or_else(|| {
+            let directory = if list == "secrets" { "/run/secrets" } else { "" };
+            Some(format!("{directory}/{}", text_of("source")?))
+        }),
+        "env_file" => Some(format!("{}/{}", item.directory.display(), text_of("path")?)),
+        "extra_hosts" => text(item),
+        _ => None,
     }
 }

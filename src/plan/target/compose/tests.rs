@@ -1,3 +1,8 @@
+mod generate;
+mod loading;
+mod model;
+mod oracle;
+
 use std::fs;
 use std::os::unix::net::UnixListener;
 use std::time::Duration;
@@ -9,10 +14,10 @@ use crate::plan::tests::registry;
 use crate::spec::{Awaited, ImageSource, MountSource, NodeRole, ServerSpec, Site, TargetSpec};
 
 /// A directory with these files. The first is the target.
-struct Project(TempDir, String);
+pub(super) struct Project(TempDir, String);
 
 impl Project {
-    fn of(files: &[(&str, &str)]) -> Project {
+    pub fn of(files: &[(&str, &str)]) -> Project {
         let directory = tempfile::tempdir().unwrap();
         for (name, text) in files {
             let path = directory.path().join(name);
@@ -23,7 +28,7 @@ impl Project {
         Project(directory, target)
     }
 
-    fn load(&self) -> Result<TargetSpec, Vec<String>> {
+    pub fn load(&self) -> Result<TargetSpec, Vec<String>> {
         let loaded = load_target_spec(&self.1.as_str().into(), &[], &registry(&[]));
         loaded.map_err(|all| {
             all.iter().map(|it| format!("{}: {}", it.place.line(), it.message)).collect()
@@ -66,7 +71,7 @@ services:
     logging: { driver: none }
   migrate: { <<: *app, depends_on: [db], networks: [back] }
   worker: { <<: *app, deploy: { replicas: 2 }, labels: [splitbrain.may-exit=true] }
-  debug: { image: x, profiles: [debug], privileged: true }
+  debug: { image: x, profiles: [debug], pid: host }
   db:
     image: postgres:${SHOP_TAG:-16}
     container_name: shop-db
@@ -83,7 +88,7 @@ fn an_ordinary_file_becomes_services() {
     assert_eq!(target.nodes.all_names().join(" "), "web worker-1 worker-2 db migrate");
     assert_eq!(target.nodes.get("migrate").unwrap().role, NodeRole::Job);
     assert_eq!(environment(&target, "web"), ["A=own", "B=two", "C=true"]);
-    assert_eq!(environment(&target, "migrate"), ["A=1.10", "B=two"]);
+    assert_eq!(environment(&target, "migrate"), ["A=1.1", "B=two"]);
 
     let [web, db] = ["web", "db"].map(|node| server(&target, node).container.clone().unwrap());
     assert_eq!(web.command.unwrap(), ["serve", "--title", "a b", "{data}"]);
@@ -112,7 +117,11 @@ fn an_ordinary_file_becomes_services() {
     assert!(of("web").restarts_only_at_start && !of("worker-1").restarts_only_at_start);
     assert_eq!(
         target.stack.warnings,
-        ["`mem_limit` is not applied: web", "only TCP `ports` are published: web"]
+        [
+            "`mem_limit` is not applied: web",
+            "all networks of a service share one interface, `eth0`: web",
+            "only TCP `ports` are published: web"
+        ]
     );
 }
 
@@ -124,16 +133,16 @@ fn a_target_file_adds_a_driver_and_profiles() {
     };
     let with_driver = target("driver: postgres\nservice: db").unwrap();
     assert_eq!(with_driver.nodes.topology().label("n1"), "n1 (db)");
-    assert!(target("profiles: [debug]").unwrap_err()[0].contains("`privileged` is not supported"));
+    assert!(target("profiles: [debug]").unwrap_err()[0].contains("`pid` is not supported"));
     assert!(target("profiles: [none]").unwrap_err()[0].contains("no service has the profile"));
 }
 
 #[test]
 fn overrides_extends_and_includes_are_merged() {
     let base = "include: [cache/compose.yaml]\nservices:\n  a:\n    extends: { file: lib/base.yaml, service: base }\n    \
-                command: [one]\n    environment: [A=1, B=1]\n    ports: ['1:1']\n    expose: [7]\n    privileged: true";
+                command: [one]\n    environment: [A=1, B=1]\n    ports: ['1:1']\n    expose: [7]\n    pid: host";
     let later = "services:\n  a:\n    command: [two]\n    environment: { B: 2 }\n    volumes: ['./new:/b']\n    \
-                 ports: !override ['2:2']\n    expose: [8]\n    privileged: !reset null";
+                 ports: !override ['2:2']\n    expose: [8]\n    pid: !reset null";
     let project = Project::of(&[
         ("compose.yaml", base),
         ("compose.override.yaml", later),
@@ -155,7 +164,7 @@ fn overrides_extends_and_includes_are_merged() {
     );
     assert_eq!(target.nodes.get("a").unwrap().service.as_ref().unwrap().ports, [2, 7, 8]);
     assert_eq!(container("cache").image.source, ImageSource::Engine("redis".into()));
-    assert_eq!(target.stack.compose_files.len(), 3);
+    assert_eq!(target.stack.compose_files.len(), 4);
 }
 
 #[test]
@@ -191,7 +200,7 @@ secrets: { token: { environment: SHOP_SECRET } }
 #[test]
 fn all_that_the_sandbox_cannot_run_is_rejected_with_its_key() {
     let cases = [
-        ("privileged: true", "`privileged`"),
+        ("gpus: all", "`gpus`"),
         ("network_mode: host", "`network_mode`"),
         ("network_mode: 'service:s0'", "`network_mode`"),
         ("volumes: ['/var/run/docker.sock:/d']", "`volumes` cannot mount a socket"),
@@ -205,6 +214,10 @@ fn all_that_the_sandbox_cannot_run_is_rejected_with_its_key() {
         ("networks: [nowhere]", "`nowhere` is not defined"),
         ("networks: { default: { ipv4_address: 10.0.0.2 } }", "`ipv4_address`"),
         ("devices: [/dev/kvm]", "`devices`"),
+        ("ulimits: { files: 1 }", "unknown key `files`"),
+        ("ulimits: { nofile: { soft: -1, hard: 5 } }", "exceeds its hard limit"),
+        ("ulimits: { nofile: { soft: 5 } }", "lacks a limit"),
+        ("shm_size: much", "invalid value of `shm_size`"),
         ("pid: host", "`pid`"),
         ("enviroment: {}", "unknown key `enviroment`"),
         ("environment: { A: '${SHOP_NOTHING:?}' }", "SHOP_NOTHING has no value"),
@@ -233,6 +246,22 @@ fn all_that_the_sandbox_cannot_run_is_rejected_with_its_key() {
 }
 
 #[test]
+fn limits_and_mounts_that_differ_from_docker_get_a_warning() {
+    let file = r#"
+services:
+  same: { image: x, tty: true, ulimits: { core: 0 }, volumes: ["/dev/null:/a"], tmpfs: ["/b:size=1m"] }
+  other: { image: x, ulimits: { nofile: -1 }, volumes: ["/dev/shm:/dev/shm"], tmpfs: ["/c:nr_inodes=9"] }
+"#;
+    let warnings = Project::of(&[("compose.yaml", file)]).load().unwrap().stack.warnings;
+    assert!(warnings[0].starts_with("`ulimits.nofile` is lowered"), "{warnings:?}");
+    let others = [
+        "a mount on /dev/shm is replaced by a private, empty one: other",
+        "the `tmpfs` option `nr_inodes` is not applied: /c",
+    ];
+    assert_eq!(warnings[1..], others);
+}
+
+#[test]
 fn a_bind_mount_inside_that_of_another_service_gets_a_warning() {
     let file = r#"
 services:
@@ -245,6 +274,13 @@ services:
         target.stack.warnings,
         ["a bind mount inside that of another service is a separate copy: proxy"]
     );
+}
+
+#[test]
+fn a_privileged_service_runs_without_privileges_after_a_warning() {
+    let project =
+        Project::of(&[("compose.yaml", "services: { a: { image: x, privileged: true } }")]);
+    assert_eq!(project.load().unwrap().stack.warnings, ["`privileged` is not applied: a"]);
 }
 
 #[test]

@@ -1,7 +1,10 @@
 //! The ports of a service, in the short syntax of Compose.
 
 use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::RangeInclusive;
+
+use splitbrain_checkers::history::Name;
 
 use super::ServiceRecipe;
 
@@ -14,6 +17,10 @@ pub struct Port {
     pub target: u16,
     /// Where the user's command reaches the replicas on localhost, in their order.
     pub published: Option<RangeInclusive<u16>>,
+    /// The host's address that it is published on, unless that includes `localhost`.
+    address: Option<Ipv4Addr>,
+    /// It is not published on `localhost` as well, because another service has the same port.
+    is_only_at_address: bool,
 }
 
 impl Port {
@@ -30,23 +37,64 @@ impl Port {
             None | Some("" | "0") => None,
             Some(published) => Some(range(published)?),
         };
+        let address = parts.next().and_then(|address| address.parse::<Ipv4Addr>().ok());
+        let address = address.filter(|it| !it.is_unspecified() && *it != Ipv4Addr::LOCALHOST);
+        let new =
+            |target, published| Port { target, published, address, is_only_at_address: false };
         if targets.len() == 1 {
-            return Some(vec![Port { target: *targets.start(), published }]);
+            return Some(vec![new(*targets.start(), published)]);
         }
         if published.as_ref().is_some_and(|published| published.len() != targets.len()) {
             return None;
         }
         let mut published = published.into_iter().flatten();
-        let port = |target| Port { target, published: published.next().map(|port| port..=port) };
+        let port = |target| new(target, published.next().map(|port| port..=port));
         Some(targets.take(LONGEST_RANGE).map(port).collect())
     }
+
+    fn of_replica(&self, replica: u32) -> Option<u16> {
+        self.published.clone()?.nth(replica as usize - 1)
+    }
+
+    fn overlaps(&self, other: &Port) -> bool {
+        let both = self.published.as_ref().zip(other.published.as_ref());
+        both.is_some_and(|(own, other)| own.start() <= other.end() && other.start() <= own.end())
+    }
+}
+
+/// Lets services publish the same port on different addresses. Returns those that lose a port, because its
+/// address is not on the loopback interface.
+pub fn separate_addresses(services: &mut [ServiceRecipe]) -> Vec<Name> {
+    let all: Vec<_> = services.iter().map(|it| (it.name.clone(), it.ports.clone())).collect();
+    let mut unpublished = Vec::new();
+    for ServiceRecipe { name, ports, .. } in services {
+        for port in ports {
+            let Some(address) = port.address else { continue };
+            let others = all.iter().filter(|(other, _)| other != name).flat_map(|(_, ports)| ports);
+            let rivals: Vec<_> =
+                others.filter(|it| it.overlaps(port)).map(|it| it.address).collect();
+            port.is_only_at_address = !rivals.is_empty() && !rivals.contains(&port.address);
+            if port.is_only_at_address && !address.is_loopback() {
+                unpublished.push(name.clone());
+            }
+        }
+    }
+    unpublished
 }
 
 impl ServiceRecipe {
     /// The published ports of a replica, with their targets. Replicas count from 1.
     pub fn published(&self, replica: u32) -> BTreeMap<u16, u16> {
-        let own =
-            |port: &Port| Some((port.published.clone()?.nth(replica as usize - 1)?, port.target));
+        let own = |port: &Port| Some((port.of_replica(replica)?, port.target));
+        self.ports.iter().filter(|port| !port.is_only_at_address).filter_map(own).collect()
+    }
+
+    /// The same for loopback addresses other than `localhost`.
+    pub fn published_at(&self, replica: u32) -> BTreeMap<SocketAddrV4, u16> {
+        let own = |port: &Port| {
+            let address = port.address.filter(Ipv4Addr::is_loopback)?;
+            Some((SocketAddrV4::new(address, port.of_replica(replica)?), port.target))
+        };
         self.ports.iter().filter_map(own).collect()
     }
 }
