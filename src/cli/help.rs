@@ -19,11 +19,11 @@ const COMMAND_HEADINGS: [(&str, &str); 5] = [
 /// Each heading with its flags. They are not set at the declarations, because released structs
 /// declare most of these flags.
 const FLAG_HEADINGS: [(&str, &[&str]); 8] = [
-    ("Target", &["target", "set", "control", "node", "node-count", "latency"]),
+    ("Target", &["target", "set", "without", "control", "node", "node-count", "latency"]),
     ("Existing cluster", &["attach", "compose", "yes"]),
-    ("Schedule", &["fault", "time", "max-partition", "seed", "only", "exclude"]),
+    ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),
     ("Search", &["for", "keep-going", "no-shrink"]),
-    ("Clients", &["rate", "concurrency", "routing", "command-timeout"]),
+    ("Clients", &["rate", "concurrency", "routing", "command-timeout", "after-recovery"]),
     ("Checks", &["expect", "assume", "diverges", "fail-fast"]),
     ("Parallel runs", &["at-once", "plan", "image", "parts", "part", "collect"]),
     ("Output", &["results", "json", "cuts-per-year", "rules"]),

@@ -29,6 +29,9 @@ pub struct TargetSource {
     /// Run this Maelstrom program as every node. Quote it together with its arguments
     #[arg(long, value_name = "PROGRAM", group = "source")]
     pub node: Option<String>,
+    /// Leave out this service of the target's Compose file (repeatable)
+    #[arg(long, value_name = "SERVICE", value_delimiter = ',', group = "source")]
+    pub without: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, Args)]
@@ -66,10 +69,11 @@ enum Flag {
     Attach,
     Compose,
     Node,
+    Without,
 }
 
 impl Flag {
-    const ALL: [Flag; 4] = [Flag::Set, Flag::Attach, Flag::Compose, Flag::Node];
+    const ALL: [Flag; 5] = [Flag::Set, Flag::Attach, Flag::Compose, Flag::Node, Flag::Without];
 
     fn name(self) -> &'static str {
         match self {
@@ -77,6 +81,7 @@ impl Flag {
             Flag::Attach => "attach",
             Flag::Compose => "compose",
             Flag::Node => "node",
+            Flag::Without => "without",
         }
     }
 }
@@ -84,7 +89,7 @@ impl Flag {
 impl TargetUse {
     /// Why the command cannot use the flag, and what works instead.
     fn rejection(self, flag: Flag) -> Option<&'static str> {
-        use Flag::{Attach, Compose, Node, Set};
+        use Flag::{Attach, Compose, Node, Set, Without};
         Some(match (self, flag) {
             (Self::Cost, Attach | Compose) => {
                 "`cost` is not supported on an existing cluster, because it measures in the \
@@ -102,6 +107,10 @@ impl TargetUse {
                 "a Maelstrom program runs in the sandbox. Run `splitbrain heal` without a target to \
                  clean up this host, or use `--attach` or `--compose` for an existing cluster"
             }
+            (Self::Doctor | Self::Heal, Without) => {
+                "it applies to a Compose file in the sandbox. Remove the target to work on this \
+                 host, or use `--compose` for a running project"
+            }
             (Self::Matrix, Set) => {
                 "each row of the target's `matrix:` has its own settings. Add a row to a copy of \
                  the target file, or use `run` or `audit`"
@@ -110,10 +119,10 @@ impl TargetUse {
                 "`targets install` installs the software for all settings. Remove the flag"
             }
             (Self::Run | Self::DriverTest, _)
-            | (Self::Cost, Set | Node)
+            | (Self::Cost, Set | Node | Without)
             | (Self::Doctor | Self::Heal, Set | Attach | Compose)
-            | (Self::Matrix, Attach | Compose | Node)
-            | (Self::Install, Node) => return None,
+            | (Self::Matrix, Attach | Compose | Node | Without)
+            | (Self::Install, Node | Without) => return None,
         })
     }
 
@@ -172,6 +181,7 @@ impl TargetArgs {
             Source::Attach(_) => Some(Flag::Attach),
             Source::Compose(_) => Some(Flag::Compose),
             Source::Node(_) => Some(Flag::Node),
+            Source::Without(_) => Some(Flag::Without),
         });
         for flag in flags.chain((!self.set.is_empty()).then_some(Flag::Set)) {
             if let Some(reason) = usage.rejection(flag) {
@@ -185,6 +195,9 @@ impl TargetArgs {
             }
             [] if matches!(given, Source::Compose(_)) && usage.works_without_driver() => {
                 targets.push(TargetRef { base: String::new(), source: given });
+            }
+            [] if matches!(given, Source::Without(_)) => {
+                return Err(format!("`{flag}` needs `--target` with a Compose file"));
             }
             [] => return Err(format!("`{flag}` needs a target, which selects the driver")),
             [target] => {
@@ -211,7 +224,8 @@ impl TargetSource {
             true => path::absolute(value).map_or(value.into(), |it| it.to_string_lossy().into()),
             false => value.to_string(),
         });
-        node.or(attach).or(compose.map(Source::Compose)).unwrap_or_default()
+        let without = (!self.without.is_empty()).then(|| Source::Without(self.without.join(",")));
+        node.or(attach).or(compose.map(Source::Compose)).or(without).unwrap_or_default()
     }
 }
 

@@ -77,6 +77,8 @@ pub(crate) enum TargetSource {
     Compose(String),
     /// `--node 'PROGRAM ARGUMENTS'`
     Node(String),
+    /// `--without SERVICE,...`: the target's Compose project describes them, except for these services.
+    Without(String),
 }
 
 impl TargetSource {
@@ -106,7 +108,14 @@ impl TargetSource {
             TargetSource::Attach(addresses) => Some(("--attach", addresses)),
             TargetSource::Compose(project) => Some(("--compose", project)),
             TargetSource::Node(program) => Some(("--node", program)),
+            TargetSource::Without(services) => Some(("--without", services)),
         }
+    }
+
+    /// The services of `--without`.
+    pub fn omitted(&self) -> impl Iterator<Item = &str> {
+        let services = if let TargetSource::Without(all) = self { Some(all) } else { None };
+        services.into_iter().flat_map(|all| all.split(','))
     }
 }
 

@@ -56,16 +56,39 @@ impl User {
 #[test]
 #[ignore = "long: make test-all"]
 fn the_guide_finds_the_double_charge_and_passes_the_fix() {
+    follow(section(MANUAL, "## Compose files"), "was charged");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_http_workload_finds_the_double_charge_without_test_code() {
+    let guide = section(include_str!("../../docs/your-application.md"), "## An HTTP workload");
+    assert!(guide.contains(include_str!("../../examples/payments/http.yaml")));
+    assert!(guide.contains(include_str!("../../examples/payments/orders.yaml")));
+    follow(guide, "Duplicate element");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_test_with_the_fixture_finds_the_double_charge() {
+    let (user, test) = (User::new(), "splitbrain up --target compose.yaml -- pytest");
+    let printed = user.shell(&format!("cd examples/payments; {test}"), 1);
+    assert!(printed.contains("[4711, 4711"), "{printed}");
+    user.shell(&format!("cd examples/payments; patch shop.py fix.patch; {test}"), 0);
+}
+
+/// Runs the commands of a guide, which fail with this `symptom` and then pass.
+fn follow(guide: &'static str, symptom: &str) {
     let user = User::new();
     let (mut directory, mut outcomes) = (".", Vec::new());
-    for (command, shown) in commands(section(MANUAL, "## Compose files")) {
+    for (command, shown) in commands(guide) {
         if let Some(name) = command.strip_prefix("cd ") {
             directory = name;
         } else if command != "docker compose pull" {
             let printed =
                 user.shell(&format!("cd {directory}; {command}"), (shown == Some("FAIL")).into());
             assert!(printed.starts_with(shown.unwrap_or_default()), "{command}\n{printed}");
-            assert_eq!(printed.contains("was charged"), shown == Some("FAIL"), "{printed}");
+            assert_eq!(printed.contains(symptom), shown == Some("FAIL"), "{printed}");
             outcomes.extend(shown.filter(|word| ["FAIL", "PASS"].contains(word)));
         }
     }
@@ -182,4 +205,35 @@ fn patroni_loses_writes_in_a_failover_as_on_docker() {
     let verdict: serde_json::Value =
         serde_json::from_str(&user.shell("cat results/*/latest/verdict.json", 0)).unwrap();
     assert_eq!(verdict["verdict"]["kind"], "neither", "{verdict:#}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_project_of_several_files_runs_and_replays_without_its_sidecar() {
+    let user = User::new();
+    let server = |name: &str, address: &str| {
+        format!(
+            "services:\n  {name}:\n    image: ./app.tar\n    ports: ['{address}:8080:80']\n    \
+             command: sh -c 'echo {name}-$WORD | tee /tmp/name; exec httpd -f -h /tmp'\n"
+        )
+    };
+    let sidecar = "  sidecar: { image: none, volumes: [./engine.sock:/engine.sock] }";
+    user.write(".env", "COMPOSE_FILE=a.yaml:more.yaml");
+    user.write("a.yaml", &(server("a", "127.0.0.1") + sidecar));
+    user.write("more.yaml", "include: [{ path: b.yaml, env_file: b.env }]");
+    user.write("b.yaml", &server("b", "127.0.0.2"));
+    user.write("b.env", "WORD=inner");
+    user.write("w.yaml", "phases: [{ healthy: 1s }, { pause: a, for: 1s }, { healthy: 1s }]");
+    let command = "sh -ec 'until [ -e $SPLITBRAIN_DONE ]; do sleep 0.2; \
+                   curl -sf localhost:8080/name | grep -x a-; \
+                   curl -sf 127.0.0.2:8080/name | grep -x b-inner; done'";
+    let run =
+        |arguments, exit| user.shell(&format!("splitbrain run {arguments} -- {command}"), exit);
+    assert!(run("w.yaml -t .", 254).contains("--without"));
+    run("w.yaml -t . --without sidecar", 0);
+    run("results/*/latest", 0);
+
+    user.write("t.yaml", "{ compose: ., without: [sidecar], errors: [b-inner] }");
+    assert!(run("w.yaml -t t.yaml", 1).contains("b-inner"));
+    user.0.assert_nothing_is_left();
 }

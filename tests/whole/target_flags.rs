@@ -10,11 +10,12 @@ use crate::support::splitbrain;
 
 /// A flag with a value that the planner rejects, a target for it, and a part of the planner's error.
 /// That error shows that the command used the flag.
-const PROBES: [(&str, &str, &str, &str); 4] = [
+const PROBES: [(&str, &str, &str, &str); 5] = [
     ("--set", "unknown-setting=1", "etcd", "unknown setting `unknown-setting`"),
     ("--attach", "nowhere", "etcd", "`nowhere` is not of the form HOST:PORT"),
     ("--compose", "kv", "etcd", "missing.sock"),
     ("--node", "./missing", "maelstrom", "there is no program"),
+    ("--without", "proxy", "etcd", "`--without` requires a Compose file"),
 ];
 
 /// A command, whether it also takes its target as a positional argument, and the flags that it rejects,
@@ -29,8 +30,16 @@ const COMMANDS: [Row; 11] = [
     ("driver-test", true, &[]),
     ("hunt", false, &[]),
     ("cost", false, &[("--attach", "`start:` or `--node`"), ("--compose", "`start:` or `--node`")]),
-    ("doctor", false, &[("--node", "`splitbrain doctor` without a target")]),
-    ("heal", false, &[("--node", "`splitbrain heal` without a target")]),
+    (
+        "doctor",
+        false,
+        &[("--node", "`splitbrain doctor` without a target"), ("--without", "`--compose`")],
+    ),
+    (
+        "heal",
+        false,
+        &[("--node", "`splitbrain heal` without a target"), ("--without", "`--compose`")],
+    ),
     ("matrix", true, &[("--set", "use `run` or `audit`")]),
     (
         "targets install --dry-run",

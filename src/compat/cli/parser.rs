@@ -117,7 +117,10 @@ impl FromArgMatches for BasicCommand {
             }
             Some((name, matches)) if MAINTENANCE.contains(&name) => {
                 let existing = ExistingCluster::from_arg_matches(matches)?;
-                RunOptions { source: TargetSource { existing, node: None }, ..Default::default() }
+                RunOptions {
+                    source: TargetSource { existing, ..Default::default() },
+                    ..Default::default()
+                }
             }
             _ => RunOptions::default(),
         };

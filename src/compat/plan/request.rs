@@ -14,7 +14,8 @@ pub struct Request {
     /// A built-in name or the path of a YAML file.
     pub workload: String,
     /// A built-in name or the path of a YAML file; empty: the workload's own. A plan has that one here.
-    /// It may be followed by `--attach`, `--compose` or `--node` and a value, separated by spaces.
+    /// It may be followed by `--attach`, `--compose`, `--node` or `--without` and a value, separated by
+    /// spaces.
     pub target: String,
     /// `NAME=VALUE` of each `--set`; those of the workload are added in a plan.
     pub set: Vec<String>,
@@ -94,8 +95,12 @@ impl From<&str> for TargetRef {
             let (base, value) = text.split_once(&format!(" {flag} "))?;
             Some(TargetRef { base: base.into(), source: source(value.into()) })
         };
-        let sources: [fn(String) -> TargetSource; 3] =
-            [TargetSource::Attach, TargetSource::Compose, TargetSource::Node];
+        let sources: [fn(String) -> TargetSource; 4] = [
+            TargetSource::Attach,
+            TargetSource::Compose,
+            TargetSource::Node,
+            TargetSource::Without,
+        ];
         let first = sources.into_iter().filter_map(split).min_by_key(|it| it.base.len());
         let alone =
             text.strip_prefix("--compose ").map(|value| TargetSource::Compose(value.into()));
@@ -130,11 +135,12 @@ mod tests {
 
     #[test]
     fn a_reference_survives_printing_and_parsing() {
-        use TargetSource::{Attach, Compose, Node, Recipe};
+        use TargetSource::{Attach, Compose, Node, Recipe, Without};
         for (base, source, arguments) in [
             ("etcd", Recipe, "--target etcd"),
             ("etcd", Attach("a:1,b:2".into()), "--target etcd --attach a:1,b:2"),
             ("my db.yaml", Compose("kv".into()), "--target 'my db.yaml' --compose kv"),
+            ("app", Without("a,b".into()), "--target app --without a,b"),
             ("m", Node("a --attach b".into()), "--target m --node 'a --attach b'"),
         ] {
             let target = TargetRef { base: base.into(), source };

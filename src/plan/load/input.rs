@@ -11,7 +11,7 @@ use crate::plan::arguments::Arguments;
 use crate::plan::registry::Registry;
 use crate::plan::target::maelstrom::use_program;
 use crate::plan::target::recipe::{self, Recipe};
-use crate::plan::target::{attached, login};
+use crate::plan::target::{attached, compose, login};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{NodeSpec, RunRequest, TargetRef, TargetSource};
 
@@ -49,7 +49,8 @@ pub fn open(
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Opened> {
     let found = files::find(reader, bytes, name, kind, registry)?;
-    let root = document::parse(&found.source).map_err(|mistake| mistakes.push(*mistake)).ok()?;
+    let parse = if kind == Kind::Target { compose::parse_target } else { document::parse };
+    let root = parse(&found.source).map_err(|mistake| mistakes.push(*mistake)).ok()?;
     let kind = found.kind.or_else(|| Kind::of(&root, registry)).unwrap_or(kind);
     Some(Opened { found, root, kind })
 }
@@ -81,6 +82,15 @@ fn as_line(target: &TargetRef) -> (String, Range<usize>, Range<usize>) {
 }
 
 impl Opened {
+    /// A workload without clients, whose one fault `--fault` replaces.
+    pub fn fault_frame() -> Opened {
+        let text = "phases: [{ healthy: 1s }, { pause: one, for: 24h }, { healthy: 1s }]";
+        let source = Source::new("inject", text);
+        let root = document::parse(&source).expect("it is YAML");
+        let found = Found { name: "inject".into(), kind: None, folder: None, source };
+        Opened { found, root, kind: Kind::Workload }
+    }
+
     pub fn is_built_in(&self) -> bool {
         self.found.kind.is_some()
     }
@@ -127,18 +137,20 @@ pub fn read_recipe(
 ) -> Read<(String, Recipe)> {
     let folder = file.found.folder.clone();
     file.read(|reader, root, name| {
+        let (text, _, bytes) = as_line(target);
+        let line = Reader::new(&Source::new(COMMAND_LINE, text));
+        let without =
+            Vec::from_iter(target.source.omitted().map(|it| (it.into(), line.place(&bytes))));
         let recipe = match target.attaches() {
             true if target.has_no_driver() => Recipe::without_driver(),
             true => matches!(target.source, TargetSource::Compose(_))
                 .then(|| attached::read_errors_only(reader, root))
                 .flatten()
                 .unwrap_or_else(|| attached::read_without_nodes(reader, root, registry)),
-            false => recipe::read(reader, root, registry),
+            false => recipe::read_without(reader, root, registry, &without),
         };
         let mut recipe = Recipe { folder, ..recipe };
         login::settle(&mut recipe, &reader.source);
-        let (text, _, bytes) = as_line(target);
-        let line = Reader::new(&Source::new(COMMAND_LINE, text));
         let flag = attached::Flag { line: &line, bytes, file: root, registry, pinned };
         let mut name = name.to_string();
         match &target.source {
@@ -152,7 +164,14 @@ pub fn read_recipe(
             TargetSource::Node(program) => {
                 name = use_program(&line, &flag.bytes, program, &mut recipe).unwrap_or(name);
             }
-            TargetSource::Recipe => {}
+            TargetSource::Without(_)
+                if root.entry("compose").is_none()
+                    && !compose::is_compose(&reader.source.name, root) =>
+            {
+                let message = "`--without` requires a Compose file, or a target with `compose`";
+                line.refuse(&flag.bytes, message, "remove the flag");
+            }
+            TargetSource::Recipe | TargetSource::Without(_) => {}
         }
         line.into_mistakes().into_iter().for_each(|mistake| reader.note(mistake));
         (name, recipe)

@@ -20,9 +20,9 @@ use super::layer::{LAYER, Layer, NodeCount};
 use super::matrix::{Claim, Labels, Row};
 use super::services::Services;
 use super::template::{Scope, Template};
-use super::{attached, compose, container, layer, login, matrix, needs, services};
+use super::{attached, compose, container, layer, login, matrix, needs, services, storage};
 use crate::document;
-use crate::document::source::Source;
+use crate::document::source::{Place, Source};
 use crate::document::{Entry, Node};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
@@ -38,7 +38,7 @@ const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 21] = [
+pub const OTHERS: [Field; 23] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -68,6 +68,7 @@ pub const OTHERS: [Field; 21] = [
         Shape::List(&Shape::Fields(&matrix::ROW)),
     ),
     hunt::FIELD,
+    storage::FIELD,
     login::FIELDS[0],
     login::FIELDS[1],
     login::FIELDS[2],
@@ -76,6 +77,7 @@ pub const OTHERS: [Field; 21] = [
     services::FIELDS[2],
     services::FIELDS[3],
     services::FIELDS[4],
+    services::WITHOUT,
 ];
 
 /// The fields of an entry of `when`, beside those that it changes.
@@ -107,6 +109,8 @@ pub struct Recipe {
     pub when: Vec<When>,
     /// Name and values of each setting, the default first.
     pub settings: BTreeMap<String, Vec<String>>,
+    /// Further settings of the driver, which have a value only if `--set` gives one.
+    pub optional_settings: BTreeMap<String, Vec<String>>,
     pub lists: BTreeMap<String, List>,
     pub(crate) needs: Vec<Need>,
     pub version: Option<Template>,
@@ -145,19 +149,37 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 
 /// Reads a target; mistakes are with the reader.
 pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
-    let mut recipe = read_fields(reader, root, registry);
+    read_without(reader, root, registry, &[])
+}
+
+/// As [`read`], but leaves out these services of a Compose project.
+pub fn read_without(
+    reader: &Reader,
+    root: &Node,
+    registry: &Registry,
+    without: &[(String, Place)],
+) -> Recipe {
+    let mut recipe = read_fields(reader, root, registry, without);
     if !compose::is_compose(&reader.source.name, root) {
         recipe.warnings.extend(warnings::of_file(root));
     }
     recipe
 }
 
-fn read_fields(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
+fn read_fields(
+    reader: &Reader,
+    root: &Node,
+    registry: &Registry,
+    without: &[(String, Place)],
+) -> Recipe {
     if attached::is_attached(root) {
         return attached::read(reader, root, registry);
     }
     if compose::is_compose(&reader.source.name, root) {
-        return Recipe { services: services::of_compose_file(reader), ..Recipe::without_driver() };
+        return Recipe {
+            services: services::of_compose_file(reader, without),
+            ..Recipe::without_driver()
+        };
     }
     let has_services = services::are_in(root);
     // A driver's section or login shows that `driver` was forgotten.
@@ -198,9 +220,13 @@ fn read_fields(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     let names = lists::read(reader, &fields, &mut recipe);
     if has_services {
         driver::inherit_limits(&fields, registry, &mut recipe);
-        recipe.services = services::read(reader, &fields, &names);
+        recipe.services = services::read(reader, &fields, &names, without);
+        recipe.services.storage =
+            storage::of_services(reader, &fields, &recipe.driver, &recipe.services);
     }
-    recipe.base = layer::read(reader, &fields, &names).over(recipe.base);
+    let own = layer::read(reader, &fields, &names);
+    recipe.services.add_errors(own.errors.as_deref().unwrap_or_default());
+    recipe.override_with(own);
     NodeCount::validate(reader, &fields, &recipe.settings);
     require_ready(reader, &fields, &recipe.base);
     if let (Some(entry), Some(_), false) = (fields.get("primary"), &recipe.base.leader, has_driver)
@@ -208,7 +234,7 @@ fn read_fields(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
         let message = "a command in `primary` requires a driver";
         reader.refuse(&entry.key_bytes, message, "add `driver`, or remove `primary`");
     }
-    recipe.when = when(reader, &fields, &recipe.settings, &names, has_image, has_services);
+    recipe.when.extend(when(reader, &fields, &recipe.settings, &names, has_image, has_services));
     recipe.read_rest(reader, &fields, &names);
     recipe
 }

@@ -5,23 +5,26 @@ mod port;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
 use splitbrain_checkers::history::Name;
 
-use super::compose::{self, Request};
+use super::compose::{self, Request, Selection};
 use super::layer::Layer;
 use super::recipe::texts;
+use super::storage::Storage;
 use crate::document::mistakes::Mistake;
 use crate::document::source::Place;
 use crate::document::{Entry, Kind, Node};
 use crate::plan::rules::MOST_NODES;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::{Awaited, Deployment, NodeRole, ServerSpec};
+use crate::spec::{Awaited, Deployment, NetworkSpec, NodeRole, ServerSpec};
 use crate::support::names::instead_of;
-use crate::variables::host_path;
-pub use port::Port;
+use crate::variables::join_or_home;
+pub use port::{Port, separate_addresses};
 
 /// The network of a service that names none.
 pub const DEFAULT_NETWORK: &str = "default";
@@ -39,6 +42,8 @@ pub const FIELDS: [Field; 5] = [
     ("service", "db", Shape::List(&Shape::Text)),
 ];
 
+pub const WITHOUT: Field = ("without", "[watchtower]", Shape::List(&Shape::Text));
+
 /// Top-level fields that only a target of identical nodes has.
 const OF_IDENTICAL_NODES: [&str; 6] = ["nodes", "flags", "beside", "recover", "members", "names"];
 
@@ -46,10 +51,26 @@ const OF_IDENTICAL_NODES: [&str; 6] = ["nodes", "flags", "beside", "recover", "m
 #[derive(Debug, Clone, Default)]
 pub struct Services {
     pub all: Vec<ServiceRecipe>,
+    pub(crate) addressing: Addressing,
+    pub storage: Storage,
     /// The name of the Compose project.
     pub project: Option<String>,
     pub compose_files: Vec<PathBuf>,
     pub warnings: Vec<String>,
+}
+
+/// The networks of a Compose project, and the addresses in their declared subnets.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Addressing {
+    pub networks: BTreeMap<String, NetworkSpec>,
+    /// By service and replica: each network with the address on it, the primary one first.
+    pub replicas: BTreeMap<(Name, u32), Vec<(String, Ipv4Addr)>>,
+}
+
+impl Addressing {
+    pub fn of(&self, service: &Name, replica: u32) -> &[(String, Ipv4Addr)] {
+        self.replicas.get(&(service.clone(), replica)).map_or(&[], Vec::as_slice)
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -90,13 +111,18 @@ pub fn has_field(name: &str) -> bool {
 }
 
 /// Reads the services of a target file. `names` are the settings and lists that templates may use.
-pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Services {
+pub fn read(
+    reader: &Reader,
+    fields: &Fields,
+    names: &[String],
+    without: &[(String, Place)],
+) -> Services {
     refuse_fields_of_nodes(reader, fields, true);
     let (entry, services) = match (fields.get("services"), fields.get("compose")) {
         (Some(entry), None) => {
             (entry, Some(Services { all: file::read(reader, entry, names), ..Services::default() }))
         }
-        (None, Some(entry)) => (entry, named_in_file(reader, fields, entry)),
+        (None, Some(entry)) => (entry, named_in_file(reader, fields, entry, without)),
         (_, Some(entry)) => {
             let message = "`compose` cannot be combined with `services`";
             reader.refuse(&entry.key_bytes, message, "remove one of them");
@@ -111,39 +137,48 @@ pub fn read(reader: &Reader, fields: &Fields, names: &[String]) -> Services {
 }
 
 /// Reads the Compose file that `reader` has open, as `docker compose` does in its directory.
-pub fn of_compose_file(reader: &Reader) -> Services {
-    let (files, place) =
-        (compose::with_override(reader.source.name.as_ref()), reader.place(&(0..0)));
-    let request =
-        Request { files, first: Some(reader.source.clone()), env_files: Vec::new(), place };
-    let services = compose::read(reader, request, None);
+pub fn of_compose_file(reader: &Reader, without: &[(String, Place)]) -> Services {
+    let request = Request {
+        selection: Selection::Path(reader.source.name.as_str().into()),
+        place: reader.place(&(0..0)),
+        env_files: Vec::new(),
+        profiles: None,
+        without: without.to_vec(),
+    };
+    let services = compose::read(reader, request);
     services.iter().for_each(|services| services.validate(reader, &reader.place(&(0..0))));
     services.unwrap_or_default()
 }
 
 /// Reads the Compose files that a target file names. Like `-f`, a list leaves out the override file.
-fn named_in_file(reader: &Reader, fields: &Fields, entry: &Entry) -> Option<Services> {
+fn named_in_file(
+    reader: &Reader,
+    fields: &Fields,
+    entry: &Entry,
+    without: &[(String, Place)],
+) -> Option<Services> {
     let list =
         |name: &str| Some(texts(reader, &fields.get(name)?.value, name, fields.example(name)));
     let directory = Path::new(&reader.source.name).parent().unwrap_or(Path::new(""));
     let paths = |name| {
         let paths = list(name).into_iter().flatten();
-        paths.map(|(path, _)| host_path(directory, &path)).collect::<Vec<_>>()
+        paths.map(|(path, _)| join_or_home(directory, &path)).collect::<Vec<_>>()
     };
-    let files = match (&entry.value.kind, paths("compose")) {
-        (Kind::List(_), files) => files,
-        (_, files) => compose::with_override(files.first()?),
+    let placed = |name| {
+        let all = list(name)?.into_iter();
+        Some(all.map(|(text, bytes)| (text, reader.place(&bytes))).collect::<Vec<_>>())
     };
-    let env_files =
-        paths("env-file").iter().filter_map(|it| std::path::absolute(it).ok()).collect();
-    let request =
-        Request { files, first: None, env_files, place: reader.place(&entry.value.bytes) };
-    let placed = |(profile, bytes)| (profile, reader.place(&bytes));
-    compose::read(
-        reader,
-        request,
-        list("profiles").map(|all| all.into_iter().map(placed).collect()),
-    )
+    let request = Request {
+        selection: match entry.value.kind {
+            Kind::List(_) => Selection::Files(paths("compose")),
+            _ => Selection::Path(paths("compose").pop()?),
+        },
+        place: reader.place(&entry.value.bytes),
+        env_files: paths("env-file"),
+        profiles: placed("profiles"),
+        without: [&placed("without").unwrap_or_default(), without].concat(),
+    };
+    compose::read(reader, request)
 }
 
 /// Rejects the fields that mean nothing without another one.
@@ -151,8 +186,10 @@ pub fn refuse_unused(reader: &Reader, fields: &Fields) {
     let has = |name| fields.get(name).is_some();
     for (name, required, is_met) in [
         ("service", "`services` or `compose`", has("services") || has("compose")),
+        ("storage", "`services` or `compose`", has("services") || has("compose")),
         ("profiles", "`compose`", has("compose")),
         ("env-file", "`compose`", has("compose")),
+        ("without", "`compose`", has("compose")),
     ] {
         if let Some(entry) = fields.get(name).filter(|_| !is_met) {
             reader.refuse(&entry.key_bytes, format!("`{name}` requires {required}"), "remove it");
@@ -166,6 +203,8 @@ pub fn refuse_fields_of_nodes(reader: &Reader, fields: &Fields, is_top_level: bo
         let accepted = match &*entry.key {
             key if OF_IDENTICAL_NODES.contains(&key) => "remove it",
             key if key == "sysctl" || !has_field(key) => continue,
+            "errors" if is_top_level => continue,
+            _ if fields.get("compose").is_some() => "use the equivalent key in a Compose file",
             _ if is_top_level => "move it into a service",
             _ => "use the setting as a placeholder in a service",
         };
@@ -177,6 +216,17 @@ pub fn refuse_fields_of_nodes(reader: &Reader, fields: &Fields, is_top_level: bo
 impl Services {
     fn names(&self) -> impl Iterator<Item = &str> {
         self.all.iter().map(|service| service.name.as_str())
+    }
+
+    /// Adds log patterns to every service.
+    pub fn add_errors(&mut self, patterns: &[String]) {
+        for service in &mut self.all {
+            let own = match &mut service.launch {
+                Launch::Layer(layer) => layer.errors.get_or_insert_default(),
+                Launch::Compose(server) => &mut server.errors,
+            };
+            own.extend_from_slice(patterns);
+        }
     }
 
     /// Makes the services that `service` names the driver's.

@@ -7,6 +7,7 @@ recipe attached when:
   driver: The driver, or a built-in target whose driver and requests are reused.
   about: One-line description of the target.
   access: "How nodes are reached: sandbox (the default), local, namespace, docker or ssh."
+  storage: The services that hold the data behind a front end, as one list per replica group. `[]` means none.
   operations: "The register operations that the target supports. Default: the driver's."
   failover-allowance: "Time after the start of a partition that does not count against availability. Default: 5s."
   failover: "`false` if no node ever takes over from an isolated leader. A run then does not wait for that."
@@ -43,6 +44,7 @@ recipe when services:
     file by default.
   profiles: "The Compose profiles to enable. Default: COMPOSE_PROFILES."
   env-file: "Files with the variables of the Compose file. Default: its `.env`."
+  without: The services of the Compose project to leave out. `--without` adds to them.
   service: The services that the driver connects to, each as NAME or NAME:PORT.
   settings: The values that `--set` can choose for each setting. The first is the default.
   when: Overrides that apply to certain settings. Later entries win.
