@@ -50,10 +50,8 @@ impl<'a> Sandboxed<'a> {
         reporting: &Reporting,
     ) -> Result<Sandboxed<'a>, HarnessFault> {
         let target = &plan.target;
-        let addresses: Vec<_> =
-            target.nodes.all().iter().map(|node| (node.name.clone(), node.ip)).collect();
-        let mut network = Network::create_with(inside, &addresses, &target.sysctl, plan.hosts())
-            .map_err(failed)?;
+        let mut network =
+            Network::create_with(inside, &target.sysctl, plan.hosts()).map_err(failed)?;
         wiring::apply(target, &mut network).map_err(failed)?;
         let needs = plan.workload.needs();
         if needs.links {

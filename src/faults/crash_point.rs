@@ -24,6 +24,8 @@ pub(crate) struct FileEvent {
 pub(crate) enum HeldCall {
     /// The process is killed in the call.
     Crash,
+    /// The same, after its node has become silent.
+    PowerCut,
     /// The call completes, but returns only when the process resumes.
     Pause,
     /// The call proceeds once the fault is in effect.
@@ -35,7 +37,8 @@ impl FaultSpec {
     pub(crate) fn held_call(&self) -> Option<HeldCall> {
         match &self.fault {
             _ if !self.starts_at_call() => None,
-            name if name == KILL.name || name == POWER_CUT.name => Some(HeldCall::Crash),
+            name if name == KILL.name => Some(HeldCall::Crash),
+            name if name == POWER_CUT.name => Some(HeldCall::PowerCut),
             name if name == PAUSE.name => Some(HeldCall::Pause),
             // The others need the node's processes or its disk to respond.
             _ => (self.shape().is_some() || self.is_link()).then_some(HeldCall::Proceed),

@@ -38,6 +38,12 @@ pub trait Server: Send + Sync {
         self.freeze().await
     }
 
+    /// Cuts or restores the power of the node's network. Without power it neither closes nor refuses
+    /// connections. Cut it between [`halt`](Server::halt) and [`kill`](Server::kill).
+    async fn set_powered(&self, _is_powered: bool) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Resumes all processes.
     async fn thaw(&self) -> io::Result<()>;
 

@@ -4,12 +4,15 @@
 //! A client host is on its node's side of every fault between nodes. Without client hosts, clients run in
 //! their node's network namespace, where their packets cannot be distinguished from the server's.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
-use super::topology::ipv6_of;
+use super::Family;
+use super::subnet::{DEFAULT, RESERVED, Subnet};
+use super::topology::{BRIDGE_IP, ipv6_of};
 
 /// Stands for all clients as one end of a link. A node of this name takes precedence.
 pub(crate) const CLIENTS: &str = "clients";
@@ -26,10 +29,12 @@ pub(crate) fn is_clients(word: &str, nodes: &[Name]) -> bool {
     word == CLIENTS && !nodes.iter().any(|node| node.as_str() == CLIENTS)
 }
 
-/// Whether the address is in the range of the nodes: 10.77.0.7, 10.77.1.7 or fd77::7.
+/// Whether the address is in the range of the nodes: 10.77.0.7, 10.77.1.7, fd77::7, or in a declared subnet.
+/// The command has no route to any other unicast address.
 pub(crate) fn is_node_address(address: IpAddr) -> bool {
     match address {
-        IpAddr::V4(ip) => matches!(ip.octets(), [10, 77, 0 | 1, 1..CLIENT_OFFSET]),
+        IpAddr::V4(ip) if RESERVED.contains(&ip) => (1..CLIENT_OFFSET).contains(&ip.octets()[3]),
+        IpAddr::V4(ip) => !(ip.is_loopback() || ip.is_multicast() || ip.is_broadcast()),
         IpAddr::V6(ip) => {
             (1..CLIENT_OFFSET).any(|last| ip == ipv6_of(Ipv4Addr::new(10, 77, 0, last)))
         }
@@ -46,9 +51,19 @@ pub(crate) fn node_of_client_host(host: &str) -> Option<&str> {
     host.strip_prefix(CLIENTS)?.strip_prefix('@')
 }
 
-/// The name and IPv4 address of every host: the nodes in cluster order, then their client hosts.
+/// Every host: the nodes in cluster order, then their client hosts.
+///
+/// Each has a *base address* in 10.77.0.0/24, which determines its MAC and IPv6 addresses. It is also the
+/// host's only IPv4 address, unless subnets are declared.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Hosts(Vec<(Name, Ipv4Addr)>);
+pub(crate) struct Hosts {
+    all: Vec<(Name, Ipv4Addr)>,
+    nodes: usize,
+    declared: Vec<Subnet>,
+    /// The IPv4 addresses by base address, where they differ from it.
+    assigned: BTreeMap<Ipv4Addr, Vec<Ipv4Addr>>,
+    pub is_ipv4_only: bool,
+}
 
 impl Hosts {
     /// The clients of 10.77.0.1 get 10.77.0.129.
@@ -57,16 +72,78 @@ impl Hosts {
             let [a, b, c, last] = ip.octets();
             (client_host(node), Ipv4Addr::new(a, b, c, last.saturating_add(CLIENT_OFFSET)))
         });
-        Hosts(nodes.iter().cloned().chain(clients).collect())
+        Hosts {
+            all: nodes.iter().cloned().chain(clients).collect(),
+            nodes: nodes.len(),
+            declared: Vec::new(),
+            assigned: BTreeMap::new(),
+            is_ipv4_only: false,
+        }
     }
 
     pub fn with_command_host(mut self) -> Hosts {
-        self.0.push((COMMAND_HOST.into(), COMMAND_IP));
+        self.all.push((COMMAND_HOST.into(), COMMAND_IP));
         self
     }
 
+    /// Call it last. `of_nodes` has the nodes' addresses by base address. The bridge and the client hosts
+    /// take the highest free addresses of each subnet, so that its access lists admit them.
+    pub fn with_subnets(
+        self,
+        declared: Vec<Subnet>,
+        of_nodes: BTreeMap<Ipv4Addr, Vec<Ipv4Addr>>,
+    ) -> Hosts {
+        let taken: Vec<Ipv4Addr> = of_nodes.values().flatten().copied().collect();
+        let mut assigned = of_nodes;
+        for subnet in &declared {
+            let descending = subnet.range.hosts().rev();
+            let mut free = descending.filter(|ip| subnet.can_assign(*ip) && !taken.contains(ip));
+            let clients = self.all[self.nodes..].iter().map(|(_, base)| *base);
+            for base in [BRIDGE_IP].into_iter().chain(clients) {
+                let ip = if base == self.gateway() { Some(subnet.gateway) } else { free.next() };
+                assigned.entry(base).or_insert_with(|| vec![base]).extend(ip);
+            }
+        }
+        Hosts { declared, assigned, ..self }
+    }
+
+    /// The name and base address of every host.
     pub fn addresses(&self) -> &[(Name, Ipv4Addr)] {
-        &self.0
+        &self.all
+    }
+
+    pub(super) fn nodes(&self) -> &[(Name, Ipv4Addr)] {
+        &self.all[..self.nodes]
+    }
+
+    /// The IPv4 addresses of the host or bridge with this base address. The first is the primary one.
+    pub fn ipv4(&self, base: Ipv4Addr) -> Vec<Ipv4Addr> {
+        self.assigned.get(&base).cloned().unwrap_or_else(|| vec![base])
+    }
+
+    /// As [`Hosts::ipv4`], in either family.
+    pub fn ips(&self, base: Ipv4Addr, family: Family) -> Vec<IpAddr> {
+        match family {
+            Family::Ipv4 => self.ipv4(base).into_iter().map(IpAddr::V4).collect(),
+            Family::Ipv6 => vec![ipv6_of(base).into()],
+        }
+    }
+
+    /// The default subnet, then the declared ones.
+    pub(super) fn subnets(&self) -> Vec<Subnet> {
+        let default = Subnet { range: DEFAULT, gateway: self.gateway() };
+        [&[default], &self.declared[..]].concat()
+    }
+
+    /// The subnet of a host's address.
+    pub fn subnet_of(&self, ip: Ipv4Addr) -> Subnet {
+        let all = self.subnets();
+        *all.iter().find(|subnet| subnet.range.contains(&ip)).unwrap_or(&all[0])
+    }
+
+    /// The base address of the gateway of all subnets. In Docker that is the machine where the tests run.
+    pub fn gateway(&self) -> Ipv4Addr {
+        if self.has(&COMMAND_HOST.into()) { COMMAND_IP } else { BRIDGE_IP }
     }
 
     /// The links between hosts that make up a link of a fault. Either end is a node or `clients`.
@@ -80,7 +157,7 @@ impl Hosts {
                 Some(_) if is_client_link => !self.has(end),
                 Some(node) => node == end.as_str(),
             };
-            self.0.iter().map(|(host, _)| host).filter(belongs).cloned().collect()
+            self.all.iter().map(|(host, _)| host).filter(belongs).cloned().collect()
         };
         let receivers = hosts_of(&link.to);
         let mut links = Vec::new();
@@ -97,7 +174,7 @@ impl Hosts {
     }
 
     pub(super) fn has(&self, name: &Name) -> bool {
-        self.0.iter().any(|(host, _)| host == name)
+        self.all.iter().any(|(host, _)| host == name)
     }
 }
 
@@ -139,6 +216,18 @@ mod tests {
             links.iter().any(|link| link.to_string().contains(COMMAND_HOST))
         };
         assert!(includes("clients", "n1") && includes("n2", "clients") && !includes("n1", "n2"));
+    }
+
+    #[test]
+    fn the_command_is_the_gateway_and_other_hosts_take_the_free_addresses() {
+        let (base, lan) = (|i| Ipv4Addr::new(10, 77, 0, i), |i| Ipv4Addr::new(172, 20, 0, i));
+        let subnet = Subnet { range: "172.20.0.0/29".parse().unwrap(), gateway: lan(1) };
+        let of_nodes = [(base(1), vec![lan(6), lan(3)]), (base(2), vec![lan(2)])];
+        let hosts = hosts(true).with_command_host().with_subnets(vec![subnet], of_nodes.into());
+        assert_eq!(hosts.ipv4(COMMAND_IP), [COMMAND_IP, lan(1)]);
+        assert_eq!(hosts.ipv4(BRIDGE_IP), [BRIDGE_IP, lan(5)]);
+        assert_eq!(hosts.ipv4(base(129)), [base(129), lan(4)]);
+        assert_eq!(hosts.ipv4(base(130)), [base(130)], "the subnet is full");
     }
 
     #[test]

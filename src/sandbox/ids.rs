@@ -85,6 +85,11 @@ impl Ids {
             && gids.iter().all(|gid| outer(&self.groups, *gid).is_some())
     }
 
+    /// The highest group ID.
+    pub fn last_group(&self) -> u32 {
+        self.groups.iter().map(|extent| extent.inner + (extent.count - 1)).max().unwrap_or(0)
+    }
+
     /// Whether root is the only user.
     pub fn is_single(&self) -> bool {
         !self.has(1, &[1])

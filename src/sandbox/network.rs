@@ -1,9 +1,9 @@
 //! A bridge, and one network namespace per node: `eth0` with 10.77.0.i and fd77::i.
 //!
-//! Each node has exactly these two addresses (no link-local one), fixed hardware addresses and
-//! fixed neighbour tables. So a rule for two source addresses cuts a node off completely, and a
-//! heal takes effect at once instead of after the next neighbour solicitation. A second IPv4 address,
-//! where a recipe wants one, differs from the first in what rules do not look at.
+//! A host has only the addresses in [`Hosts`] (no link-local one), a fixed MAC address and a fixed
+//! neighbour table. So rules for those source addresses isolate it completely, and a heal takes effect at
+//! once instead of after the next neighbour solicitation. A second IPv4 address, where a recipe wants one,
+//! differs from the first only in bits that the rules mask.
 
 use std::collections::BTreeMap;
 use std::ffi::CString;
@@ -26,6 +26,7 @@ use splitbrain_injectors::writes::Tracer;
 use super::clock::NodeClock;
 use super::enter::Inside;
 use super::hosts::{COMMAND_HOST, Hosts, client_host};
+use super::ids::Ids;
 use super::memory::MemoryGroup;
 use super::node::NodeEntry;
 use super::outside::OutsideFiles;
@@ -33,7 +34,8 @@ use super::private_tmp::PrivateTmp;
 use super::probe::{Family, Station};
 use super::sysctl;
 use super::topology::{
-    BRIDGE_IP, command_hosts_file, hosts_file, ipv6_of, links_batch, node_batch, second_ip_of,
+    BRIDGE_IP, NO_TCP_BY_DEFAULT_ROUTE, command_hosts_file, hosts_file, ipv6_of, links_batch,
+    node_batch, second_ip_of,
 };
 
 /// The /etc/hosts of a node.
@@ -85,12 +87,28 @@ pub struct Network {
 struct NetworkNode {
     name: Name,
     host_name: Box<str>,
+    /// Its base address.
     ip: Ipv4Addr,
+    stopped: Stopped,
     namespace: Arc<OwnedFd>,
     /// Its own, where the sandbox has started clocks.
     clock: Option<Arc<Clock>>,
     /// Its own, where a planned fault takes some of it.
     memory: Option<Arc<MemoryGroup>>,
+}
+
+/// Whether a node's container has exited and has not been restarted. Clones share the state.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Stopped(Arc<AtomicBool>);
+
+impl Stopped {
+    pub fn get(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
+
+    pub fn set(&self, is_stopped: bool) {
+        self.0.store(is_stopped, Ordering::SeqCst);
+    }
 }
 
 impl Network {
@@ -105,22 +123,21 @@ impl Network {
         nodes: &[(Name, Ipv4Addr)],
         sysctl: &BTreeMap<String, String>,
     ) -> Result<Network, NetworkError> {
-        Network::create_with(inside, nodes, sysctl, Hosts::new(nodes, false))
+        Network::create_with(inside, sysctl, Hosts::new(nodes, false))
     }
 
     /// As [`Network::create`]. `all` has the nodes and then their client hosts, which get the same
     /// `sysctl`. The command's host keeps the defaults: short TCP timeouts would hide its hangs.
     pub(crate) fn create_with(
         inside: &Inside,
-        nodes: &[(Name, Ipv4Addr)],
         sysctl: &BTreeMap<String, String>,
         all: Hosts,
     ) -> Result<Network, NetworkError> {
-        let hosts = all.addresses();
+        let (nodes, hosts) = (all.nodes(), all.addresses());
         validate(nodes, sysctl)?;
         validate_addresses(hosts)?;
-        let ipv6 = ipv6_works();
-        run_ip(&links_batch(hosts, ipv6))?;
+        let ipv6 = !all.is_ipv4_only && ipv6_works();
+        run_ip(&links_batch(&all, ipv6))?;
         sysctl::let_bridge_pass();
         let servers = nodes.iter().map(|(name, ip)| open_node(inside, name, *ip));
         let clients = hosts[nodes.len()..].iter().map(|(name, ip)| open_host(name, *ip));
@@ -143,7 +160,7 @@ impl Network {
         }
         let defaults = BTreeMap::new();
         let set_up = |name: &Name| {
-            set_up_node(name, hosts, ipv6, if &**name == COMMAND_HOST { &defaults } else { sysctl })
+            set_up_node(name, &all, ipv6, if &**name == COMMAND_HOST { &defaults } else { sysctl })
         };
         for result in network.in_each_host(set_up) {
             result?;
@@ -175,7 +192,45 @@ impl Network {
 
     /// The nodes' names and IPv4 addresses in their order.
     pub fn addresses(&self) -> Vec<(Name, Ipv4Addr)> {
-        self.nodes.iter().map(|node| (node.name.clone(), node.ip)).collect()
+        self.nodes.iter().map(|node| (node.name.clone(), self.primary(node))).collect()
+    }
+
+    fn primary(&self, host: &NetworkNode) -> Ipv4Addr {
+        self.hosts.ipv4(host.ip)[0]
+    }
+
+    /// Every address of a host in one family.
+    pub(crate) fn ips(&self, host: &str, family: Family) -> Vec<IpAddr> {
+        let base = self.node(host).ip;
+        let mut all = self.hosts.ips(base, family);
+        if family == Family::Ipv4 && self.has_second_addresses() {
+            all.push(second_ip_of(base).into());
+        }
+        all
+    }
+
+    /// The address families of the hosts.
+    pub(crate) fn families(&self) -> &'static [Family] {
+        if self.ipv6 { &[Family::Ipv4, Family::Ipv6] } else { &[Family::Ipv4] }
+    }
+
+    pub(crate) fn stopped(&self, node: &str) -> Stopped {
+        self.node(node).stopped.clone()
+    }
+
+    /// Gives the calling thread's network namespace, which is that of `node`, Docker's defaults: ICMP
+    /// sockets for every user, and a default route if it has a `gateway`.
+    pub(crate) fn set_up_container(
+        node: &Name,
+        gateway: Option<Ipv4Addr>,
+    ) -> Result<(), NetworkError> {
+        let last = Ids::current().last_group().min(i32::MAX.unsigned_abs());
+        sysctl::write(node, "net.ipv4.ping_group_range", &format!("0 {last}"))?;
+        let Some(gateway) = gateway else { return Ok(()) };
+        if let Err(error) = run_ip(NO_TCP_BY_DEFAULT_ROUTE) {
+            tracing::warn!("connections of {node} to other networks will time out: {error}");
+        }
+        run_ip(&format!("route add default via {gateway} dev eth0\n"))
     }
 
     /// The nodes and their client hosts.
@@ -193,7 +248,7 @@ impl Network {
     pub fn stations(&self) -> Vec<Station> {
         let station = |node: &NetworkNode| {
             let ipv6 = self.ipv6.then(|| (Family::Ipv6, IpAddr::V6(ipv6_of(node.ip))));
-            let ipv4 = (Family::Ipv4, IpAddr::V4(node.ip));
+            let ipv4 = (Family::Ipv4, IpAddr::V4(self.primary(node)));
             Station {
                 node: node.name.clone(),
                 namespace: Arc::clone(&node.namespace),
@@ -440,7 +495,8 @@ fn open_host(name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
     let file = File::open(&path).map_err(|error| NetworkError::Io(path, error))?;
     let namespace = Arc::new(file.into());
     let host_name = name.as_str().into();
-    Ok(NetworkNode { name: name.clone(), host_name, ip, namespace, clock: None, memory: None })
+    let (name, stopped) = (name.clone(), Stopped::default());
+    Ok(NetworkNode { name, host_name, ip, stopped, namespace, clock: None, memory: None })
 }
 
 fn open_node(inside: &Inside, name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, NetworkError> {
@@ -454,19 +510,21 @@ fn open_node(inside: &Inside, name: &Name, ip: Ipv4Addr) -> Result<NetworkNode, 
 /// Runs in the node's namespace.
 fn set_up_node(
     name: &Name,
-    nodes: &[(Name, Ipv4Addr)],
+    hosts: &Hosts,
     ipv6: bool,
     sysctl: &BTreeMap<String, String>,
 ) -> Result<(), NetworkError> {
     let has_ipv6 = Path::new("/proc/sys/net/ipv6").exists();
     if has_ipv6 {
-        let value = if ipv6 { "0" } else { "1" };
+        // Without IPv6 on its networks, a Docker container still has ::1.
+        let value = if ipv6 || hosts.is_ipv4_only { "0" } else { "1" };
         for scope in ["all", "default"] {
             sysctl::write(name, &format!("net.ipv6.conf.{scope}.disable_ipv6"), value)?;
         }
     }
-    let own = nodes.iter().find(|(other, _)| other == name).expect("one of the nodes").1;
-    run_ip(&node_batch(own, nodes, ipv6))?;
+    let own =
+        hosts.addresses().iter().find(|(other, _)| other == name).expect("one of the nodes").1;
+    run_ip(&node_batch(own, hosts, ipv6))?;
     Network::set_sysctl(name, sysctl)
 }
 

@@ -5,7 +5,8 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 
 use splitbrain_checkers::history::Name;
 
-use super::hosts::COMMAND_IP;
+use super::hosts::{COMMAND_IP, Hosts};
+use super::subnet::DEFAULT;
 
 /// The sandbox's own address on the bridge, from which every node can be reached.
 pub const BRIDGE_IP: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
@@ -29,19 +30,20 @@ fn hardware_address(ip: Ipv4Addr) -> String {
     format!("02:53:42:00:00:{:02x}", ip.octets()[3])
 }
 
+/// Makes a TCP connection fail at once, instead of timing out, if only the default route leads to its
+/// destination.
+pub(super) const NO_TCP_BY_DEFAULT_ROUTE: &str = "rule add pref 100 lookup main suppress_prefixlength 0\n\
+    rule add pref 101 ipproto 6 unreachable\n";
+
 /// Bridge, namespaces and both ends of the veth pairs.
-pub(super) fn links_batch(nodes: &[(Name, Ipv4Addr)], ipv6: bool) -> String {
+pub(super) fn links_batch(hosts: &Hosts, ipv6: bool) -> String {
     let mut batch = format!(
         "link set lo up\n\
-         link add sb0 address {} type bridge forward_delay 0 mcast_snooping 0\n\
-         addr add {BRIDGE_IP}/24 dev sb0\n",
+         link add sb0 address {} type bridge forward_delay 0 mcast_snooping 0\n",
         hardware_address(BRIDGE_IP)
     );
-    if ipv6 {
-        let _ = writeln!(batch, "addr add {}/64 dev sb0 nodad", ipv6_of(BRIDGE_IP));
-    }
-    batch += "link set sb0 up\n";
-    for (name, ip) in nodes {
+    batch += &interface("sb0", BRIDGE_IP, hosts, ipv6);
+    for (name, ip) in hosts.addresses() {
         let (last, address) = (ip.octets()[3], hardware_address(*ip));
         let _ = write!(
             batch,
@@ -50,28 +52,44 @@ pub(super) fn links_batch(nodes: &[(Name, Ipv4Addr)], ipv6: bool) -> String {
              link set sb{last} master sb0 up\n"
         );
     }
-    batch + &neighbours("sb0", nodes.iter().map(|(_, ip)| *ip), ipv6)
+    batch + &neighbours("sb0", BRIDGE_IP, hosts, ipv6)
 }
 
-/// What is done inside a node: addresses, and where all others are.
-pub(super) fn node_batch(own: Ipv4Addr, nodes: &[(Name, Ipv4Addr)], ipv6: bool) -> String {
-    let mut batch = String::from("link set lo up\nlink set eth0 addrgenmode none\n");
-    let _ = writeln!(batch, "addr add {own}/24 dev eth0");
-    if ipv6 {
-        let _ = writeln!(batch, "addr add {}/64 dev eth0 nodad", ipv6_of(own));
+/// The addresses, routes and neighbours of the host with this base address.
+pub(super) fn node_batch(own: Ipv4Addr, hosts: &Hosts, ipv6: bool) -> String {
+    String::from("link set lo up\nlink set eth0 addrgenmode none\n")
+        + &interface("eth0", own, hosts, ipv6)
+        + &neighbours("eth0", own, hosts, ipv6)
+}
+
+/// Every subnet is on-link, because probes cross all links. Firewall rules separate the networks.
+fn interface(device: &str, own: Ipv4Addr, hosts: &Hosts, ipv6: bool) -> String {
+    let (mut batch, mut foreign) = (String::new(), hosts.subnets());
+    for ip in hosts.ipv4(own) {
+        let subnet = hosts.subnet_of(ip);
+        let _ = writeln!(batch, "addr add {ip}/{} dev {device}", subnet.range.prefix_len());
+        foreign.retain(|other| *other != subnet);
     }
-    batch += "link set eth0 up\n";
-    let others = nodes.iter().map(|(_, ip)| *ip).filter(|ip| *ip != own);
-    batch + &neighbours("eth0", others.chain([BRIDGE_IP]), ipv6)
+    if ipv6 {
+        let _ = writeln!(batch, "addr add {}/64 dev {device} nodad", ipv6_of(own));
+    }
+    let _ = writeln!(batch, "link set {device} up");
+    for subnet in foreign {
+        let _ = writeln!(batch, "route add {} dev {device}", subnet.range);
+    }
+    batch
 }
 
-fn neighbours(device: &str, ips: impl Iterator<Item = Ipv4Addr>, ipv6: bool) -> String {
+fn neighbours(device: &str, own: Ipv4Addr, hosts: &Hosts, ipv6: bool) -> String {
     let mut batch = String::new();
-    for ip in ips {
-        let rest = format!("lladdr {} dev {device} nud permanent", hardware_address(ip));
-        let _ = writeln!(batch, "neigh replace {ip} {rest}");
+    let all = hosts.addresses().iter().map(|(_, base)| *base).chain([BRIDGE_IP]);
+    for base in all.filter(|base| *base != own) {
+        let rest = format!("lladdr {} dev {device} nud permanent", hardware_address(base));
+        for ip in hosts.ipv4(base) {
+            let _ = writeln!(batch, "neigh replace {ip} {rest}");
+        }
         if ipv6 {
-            let _ = writeln!(batch, "neigh replace {} {rest}", ipv6_of(ip));
+            let _ = writeln!(batch, "neigh replace {} {rest}", ipv6_of(base));
         }
     }
     batch
@@ -83,7 +101,7 @@ pub(super) fn hosts_file(nodes: &[(Name, Ipv4Addr)], ipv6: bool) -> String {
     let mut text = String::from("127.0.0.1 localhost\n::1 localhost ip6-localhost\n");
     for (name, ip) in nodes {
         let _ = writeln!(text, "{ip} {name}");
-        if ipv6 {
+        if ipv6 && DEFAULT.contains(ip) {
             let _ = writeln!(text, "{} {name}-ipv6", ipv6_of(*ip));
         }
     }
@@ -131,14 +149,15 @@ mod tests {
 
     #[test]
     fn a_node_knows_where_all_others_are() {
-        let batch = node_batch(Ipv4Addr::new(10, 77, 0, 2), &nodes(), true);
+        let hosts = Hosts::new(&nodes(), false);
+        let batch = node_batch(Ipv4Addr::new(10, 77, 0, 2), &hosts, true);
         assert!(batch.contains("addr add 10.77.0.2/24 dev eth0\n"), "{batch}");
         assert!(batch.contains("addr add fd77::2/64 dev eth0 nodad\n"), "{batch}");
         for other in ["10.77.0.1", "fd77::1", "10.77.0.3", "10.77.0.254", "fd77::254"] {
             assert!(batch.contains(&format!("neigh replace {other} lladdr 02:53:42")), "{batch}");
         }
         assert!(!batch.contains("neigh replace 10.77.0.2 "), "{batch}");
-        assert!(!node_batch(Ipv4Addr::new(10, 77, 0, 2), &nodes(), false).contains("fd77"));
+        assert!(!node_batch(Ipv4Addr::new(10, 77, 0, 2), &hosts, false).contains("fd77"));
     }
 
     #[test]

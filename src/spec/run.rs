@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::command::UserCommand;
+use super::command::{UserCommand, with_command};
 use super::{Decisions, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted};
 use crate::sandbox::hosts::Hosts;
 
@@ -41,10 +41,7 @@ impl RunSpec {
 
     /// The hosts of its sandbox.
     pub fn hosts(&self) -> Hosts {
-        let nodes: Vec<_> =
-            self.target.nodes.all().iter().map(|it| (it.name.clone(), it.ip)).collect();
-        let hosts = Hosts::new(&nodes, self.names_clients());
-        if self.command.is_some() { hosts.with_command_host() } else { hosts }
+        self.target.hosts(self.names_clients(), self.command.is_some())
     }
 
     /// The requested target, valid in any directory. `resolve` makes the path of a target file absolute.
@@ -61,14 +58,18 @@ impl RunSpec {
     /// one is repeated from its `directory`. So is a run that lowered its rate.
     pub fn again(&self, directory: &Path) -> String {
         let is_built_in = built_in::text(&self.request.workload).is_some();
-        let again =
-            match is_built_in && self.target.folder.is_none() && self.lowered_rate().is_none() {
-                true => self.request.command(self.seed),
-                false => format!("splitbrain run {}", quoted(&directory.to_string_lossy())),
-            };
+        if is_built_in && self.target.folder.is_none() && self.lowered_rate().is_none() {
+            return with_command(self.request.command(self.seed), self.command.as_ref());
+        }
+        let again = format!("splitbrain run {}", quoted(&directory.to_string_lossy()));
         match &self.command {
-            Some(command) => format!("{again} {}", command.as_options()),
+            Some(command) => format!("{again} {}", command.as_replay_options()),
             None => again,
         }
+    }
+
+    /// Whether it has a command with `--after-recovery`.
+    pub fn tests_after_recovery(&self) -> bool {
+        self.command.as_ref().is_some_and(|command| command.after_recovery)
     }
 }

@@ -1,6 +1,7 @@
 //! The addresses and TCP sockets of this host's network namespaces, from `/proc/PID/net`, which every user can read.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
 use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
@@ -18,15 +19,50 @@ struct Row {
     listens: bool,
 }
 
+/// Ports from here on are usually chosen by the kernel, and change with each start.
+pub const EPHEMERAL: u16 = 32768;
+
 /// The ports on which the namespace of a process accepts connections from outside.
 pub fn listening_ports(process: u32) -> BTreeSet<u16> {
     let open = rows(process).into_iter().filter(|row| row.listens && !row.local.ip().is_loopback());
     open.map(|row| row.local.port()).collect()
 }
 
+/// The listening ports of the calling thread's namespace.
+pub fn own_listening_ports() -> BTreeSet<u16> {
+    rows("thread-self").into_iter().filter(|row| row.listens).map(|row| row.local.port()).collect()
+}
+
+/// The local ports of the TCP sockets that these processes have open. They share one namespace.
+pub fn ports_of(processes: &[i32]) -> BTreeSet<u16> {
+    const INODE_COLUMN: usize = 9;
+    let directories = processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd")));
+    let files = directories.flatten().flatten().flat_map(|entry| fs::read_link(entry.path()));
+    let files: BTreeSet<String> = files.map(|file| file.to_string_lossy().into()).collect();
+    let port = |line: &str| {
+        let socket = format!("socket:[{}]", line.split_whitespace().nth(INODE_COLUMN)?);
+        Some(row(line).filter(|_| files.contains(&socket))?.local.port())
+    };
+    let mut tables = processes.iter().map(|id| table(id, "tcp") + &table(id, "tcp6"));
+    tables.find(|table| !table.is_empty()).unwrap_or_default().lines().filter_map(port).collect()
+}
+
 /// The addresses with which the namespace of a process has TCP connections, open or recently closed.
 pub fn remotes(process: u32) -> BTreeSet<IpAddr> {
     rows(process).into_iter().filter(|row| !row.listens).map(|row| row.remote.ip()).collect()
+}
+
+/// The local port and the peer of each TCP connection in the namespace of a process, open or recently closed.
+pub fn connections(process: u32) -> BTreeSet<(u16, SocketAddr)> {
+    let connected = rows(process).into_iter().filter(|row| !row.listens);
+    connected.map(|row| (row.local.port(), row.remote)).collect()
+}
+
+/// The ports on which the namespace of a process receives datagrams from outside.
+pub fn udp_ports(process: u32) -> BTreeSet<u16> {
+    let tables = ["udp", "udp6"].map(|name| table(process, name));
+    let rows = tables.iter().flat_map(|table| table.lines().filter_map(row));
+    rows.filter(|row| !row.local.ip().is_loopback()).map(|row| row.local.port()).collect()
 }
 
 /// The addresses of the namespace of a process, except loopback and link-local ones.
@@ -97,11 +133,11 @@ pub fn namespaces() -> impl Iterator<Item = u32> {
         .filter(move |id| namespace(*id).is_some_and(|namespace| seen.insert(namespace)))
 }
 
-fn table(process: u32, name: &str) -> String {
+fn table(process: impl Display, name: &str) -> String {
     fs::read_to_string(format!("/proc/{process}/net/{name}")).unwrap_or_default()
 }
 
-fn rows(process: u32) -> Vec<Row> {
+fn rows(process: impl Display + Copy) -> Vec<Row> {
     let tables = ["tcp", "tcp6"].map(|name| table(process, name));
     tables.iter().flat_map(|table| table.lines().filter_map(row)).collect()
 }

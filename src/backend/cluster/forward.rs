@@ -9,8 +9,8 @@ use tokio::io::copy_bidirectional;
 use tokio::net::TcpStream;
 
 use crate::backend::Enter;
-use crate::sandbox::Network;
 use crate::sandbox::hosts::COMMAND_HOST;
+use crate::sandbox::{Network, Stopped};
 use crate::spec::TargetSpec;
 
 /// The pause after a failed `accept`, which usually means that no descriptor is free.
@@ -21,27 +21,29 @@ pub struct Forward {
     listener: TcpListener,
     pub address: SocketAddr,
     node: SocketAddr,
+    stopped: Stopped,
 }
 
 impl Forward {
     /// `port` 0 selects a free one.
     pub fn bind(port: u16, node: SocketAddr) -> io::Result<Forward> {
-        Forward::bind_at((Ipv4Addr::LOCALHOST, port).into(), node)
+        Forward::bind_at((Ipv4Addr::LOCALHOST, port).into(), node, Stopped::default())
     }
 
-    fn bind_at(address: SocketAddr, node: SocketAddr) -> io::Result<Forward> {
+    fn bind_at(address: SocketAddr, node: SocketAddr, stopped: Stopped) -> io::Result<Forward> {
         let listener = TcpListener::bind(address)?;
         listener.set_nonblocking(true)?;
-        Ok(Forward { address: listener.local_addr()?, listener, node })
+        Ok(Forward { address: listener.local_addr()?, listener, node, stopped })
     }
 
     /// Forwards connections on a thread of its own, until the process exits.
     pub fn start(&self, enter: Enter) -> io::Result<()> {
         let (listener, node) = (self.listener.try_clone()?, self.node);
+        let stopped = self.stopped.clone();
         let serve = move || {
             let served = enter().map_err(io::Error::other).and_then(|()| {
                 let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-                runtime.block_on(serve(listener, node))
+                runtime.block_on(serve(listener, node, stopped))
             });
             if let Err(error) = served {
                 tracing::warn!("cannot forward connections to {node}: {error}");
@@ -60,9 +62,16 @@ pub fn publish(target: &TargetSpec, network: &Network) -> io::Result<()> {
     let start = || {
         network.enter(COMMAND_HOST)?;
         for node in target.nodes.all() {
-            let published = target.stack.deployments.get(&node.name).map(|it| &it.published);
-            for (&port, &inner) in published.into_iter().flatten() {
-                let bind = |at: SocketAddr| Forward::bind_at(at, (node.ip, inner).into());
+            let Some(deployment) = target.stack.deployments.get(&node.name) else { continue };
+            for (&address, &inner) in &deployment.published_at {
+                let stopped = network.stopped(&node.name);
+                Forward::bind_at(address.into(), (node.ip, inner).into(), stopped)?
+                    .start(Box::new(|| Ok(())))?;
+            }
+            for (&port, &inner) in &deployment.published {
+                let bind = |at: SocketAddr| {
+                    Forward::bind_at(at, (node.ip, inner).into(), network.stopped(&node.name))
+                };
                 // `localhost` may mean either, and the host may lack IPv6.
                 let ipv6 = bind((Ipv6Addr::LOCALHOST, port).into()).ok();
                 for forward in [bind((Ipv4Addr::LOCALHOST, port).into())?].iter().chain(&ipv6) {
@@ -77,18 +86,22 @@ pub fn publish(target: &TargetSpec, network: &Network) -> io::Result<()> {
         .unwrap_or_else(|cause| std::panic::resume_unwind(cause))
 }
 
-async fn serve(listener: TcpListener, node: SocketAddr) -> io::Result<()> {
+async fn serve(listener: TcpListener, node: SocketAddr, stopped: Stopped) -> io::Result<()> {
     let listener = tokio::net::TcpListener::from_std(listener)?;
     loop {
         match listener.accept().await {
-            Ok((client, _)) => drop(tokio::spawn(relay(client, node))),
+            Ok((client, _)) => drop(tokio::spawn(relay(client, node, stopped.get()))),
             Err(_) => tokio::time::sleep(RETRY).await,
         }
     }
 }
 
-async fn relay(mut client: TcpStream, node: SocketAddr) {
+async fn relay(mut client: TcpStream, node: SocketAddr, is_stopped: bool) {
     let relayed = async {
+        // Docker closes the published ports of a stopped container.
+        if is_stopped {
+            return Err(io::ErrorKind::ConnectionRefused.into());
+        }
         let mut server = TcpStream::connect(node).await?;
         client.set_nodelay(true)?;
         server.set_nodelay(true)?;

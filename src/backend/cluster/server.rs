@@ -34,6 +34,14 @@ impl Server for RunningNode {
         self.all().kill().await
     }
 
+    async fn set_powered(&self, is_powered: bool) -> io::Result<()> {
+        match is_powered {
+            true => self.silence.power_on(),
+            false => self.silence.power_off(self.all().tcp_ports()?),
+        }
+        Arc::clone(&self.silence).apply().await
+    }
+
     async fn stop(&self) -> io::Result<bool> {
         self.all().stop().await
     }
@@ -47,7 +55,9 @@ impl Server for RunningNode {
     }
 
     async fn start(&self) -> io::Result<Option<Instant>> {
-        self.all().start().await
+        let started = self.all().start().await?;
+        self.run_due_hooks().await?;
+        Ok(started)
     }
 
     fn process_names(&self) -> Vec<String> {

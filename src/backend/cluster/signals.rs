@@ -1,6 +1,6 @@
 //! Pauses, kills and restarts some or all processes of a node, each with its descendants.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 use super::family;
 use super::process::RunningProcess;
 use crate::faults::{Server, keep_on};
+use crate::support::netns;
 
 /// How long processes may take to react to a signal.
 const REACTS_WITHIN: Duration = Duration::from_secs(5);
@@ -129,6 +130,17 @@ impl ProcessSet {
             }
         }
         Ok(Killed(signalled))
+    }
+
+    /// Sends SIGSTOP, and does not wait for it to take effect.
+    pub fn send_stop(&self) -> io::Result<()> {
+        self.family()?.into_keys().for_each(|process| send(process, Signal::SIGSTOP));
+        Ok(())
+    }
+
+    /// The local ports of their TCP sockets.
+    pub(super) fn tcp_ports(&self) -> io::Result<BTreeSet<u16>> {
+        Ok(netns::ports_of(&Vec::from_iter(self.family()?.into_keys())))
     }
 
     fn set_paused(&self, is_paused: bool) {

@@ -4,7 +4,6 @@
 use std::cell::RefCell;
 use std::path::Path;
 
-use splitbrain_checkers::history::Name;
 use tokio::sync::mpsc;
 
 use super::loading::{programs_present, target};
@@ -14,7 +13,7 @@ use crate::backend::cluster::{Reporting, RunningCluster, wiring};
 use crate::backend::doctor::{Check, render};
 use crate::cli::{DriverTestArgs, TargetUse};
 pub use crate::compat::cli::commands::driver_test;
-use crate::drivers::{self, NewTables};
+use crate::drivers::{self, NewTables, Patience};
 use crate::faults::Needs;
 use crate::run::driver_test::{Subject, failed};
 use crate::run::recording::start_hint::with_hint;
@@ -22,6 +21,7 @@ use crate::sandbox::{self, Inside, Network, Side};
 use crate::spec::TargetSpec;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
+use crate::workload::REGISTER;
 
 pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
     let name = match arguments.target.select_all(arguments.name.as_slice(), TargetUse::DriverTest) {
@@ -99,7 +99,9 @@ async fn checks(
         prefix: format!("splitbrain-driver-test-{:08x}-", rand::random::<u32>()),
         keys: RefCell::default(),
     };
+    let data_types = [vec![REGISTER.name], driver.types()].concat();
     let Some(inside) = inside else {
+        drivers::announce_tables(target);
         let test = async {
             let checks = subject.test().await;
             let remaining = subject.delete_keys().await;
@@ -111,12 +113,10 @@ async fn checks(
             }
             checks
         };
-        return Ok(NewTables::around(&*driver, &cluster, test).await);
+        return Ok(NewTables::around(&*driver, &cluster, &data_types, test).await);
     };
     inside.link_paths(target.folder.as_deref()).map_err(|error| error.to_string())?;
-    let addresses: Vec<(Name, _)> =
-        target.nodes.all().iter().map(|node| (node.name.clone(), node.ip)).collect();
-    let network = Network::create(inside, &addresses, &target.sysctl);
+    let network = Network::create_with(inside, &target.sysctl, target.hosts(false, false));
     let mut network = network.map_err(|error| error.to_string())?;
     wiring::apply(target, &mut network).map_err(|error| error.to_string())?;
     let (network, expanded) = (network.into(), Expanded::of(target)?);
@@ -134,6 +134,12 @@ async fn checks(
         )
         .await;
         let running = running.map_err(|fault| with_hint(&fault, target))?;
+        let (node, patience) = (&cluster.nodes[0], Patience::of(target));
+        if let Err(why) =
+            drivers::create_tables(&*driver, &cluster, node, &data_types, patience).await
+        {
+            eprintln!("splitbrain: {why}");
+        }
         let checks = subject.test().await;
         running.stop().await;
         Ok(checks)

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::loading::{Planned, planned_with, request};
-use super::{images, outlook};
+use super::{command, images, outlook};
 use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, TargetArgs};
 pub use crate::compat::cli::commands::{plan, plan_with};
@@ -25,7 +25,8 @@ pub(crate) fn execute(
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
     match planned.and_then(|it| it.with_fail_fast(options)) {
         Ok(Planned { mut plan, .. }) => {
-            let missing = match images::pin(&mut plan.target) {
+            let pinned = command::console(&mut plan).and_then(|_| images::pin(&mut plan.target));
+            let missing = match pinned {
                 Ok(missing) => missing,
                 Err(exit) => return exit,
             };
@@ -99,10 +100,11 @@ fn describe(plan: &RunSpec, partition: &FaultSpec, with_rules: bool) -> String {
     if plan.target.is_attached() {
         return text + &attach::planned_rules(&plan.target, &blocked);
     }
-    let (families, second_ip) = ([Family::Ipv4, Family::Ipv6], plan.target.second_ip);
-    let hosts = plan.hosts();
+    let (hosts, second_ip) = (plan.hosts(), plan.target.second_ip);
+    let families: &[Family] =
+        if hosts.is_ipv4_only { &[Family::Ipv4] } else { &[Family::Ipv4, Family::Ipv6] };
     let (none, blocked) = (BTreeSet::new(), blocked.between(&hosts));
-    for rules in rules::switch_texts(&none, &blocked, hosts.addresses(), &families, second_ip) {
+    for rules in rules::switch_texts(&none, &blocked, &hosts, families, second_ip) {
         text += &format!("{} {}\n", rules.node, restore_command(rules.family));
         for line in rules.text.lines() {
             text += &format!("  {line}\n");

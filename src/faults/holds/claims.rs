@@ -36,6 +36,8 @@ pub struct Claims {
     pub pins: BTreeMap<FaultId, Vec<usize>>,
     /// The wrong answers to name lookups, oldest first.
     answers: Vec<(FaultId, Name, Option<Name>)>,
+    /// The power cuts in progress.
+    unpowered: BTreeSet<FaultId>,
     /// Removed from the cluster by a `member` fault.
     pub is_removed: bool,
 }
@@ -97,6 +99,15 @@ impl Claims {
     pub fn restarted(&mut self, processes: &Processes) {
         self.due = &self.due - processes;
         self.dead = &self.dead - processes;
+    }
+
+    /// Returns whether the node has power now.
+    pub fn set_powered(&mut self, fault: FaultId, is_powered: bool) -> bool {
+        match is_powered {
+            true => self.unpowered.remove(&fault),
+            false => self.unpowered.insert(fault),
+        };
+        self.unpowered.is_empty()
     }
 
     pub fn is_dead(&self, process: &str) -> bool {

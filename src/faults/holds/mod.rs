@@ -151,6 +151,11 @@ impl Server for Hold {
         self.pause(Claim::Halted).await
     }
 
+    async fn set_powered(&self, is_powered: bool) -> io::Result<()> {
+        let is_powered = self.node().claims().set_powered(self.fault, is_powered);
+        self.node().server.set_powered(is_powered).await
+    }
+
     async fn thaw(&self) -> io::Result<()> {
         let node = self.node();
         let _signalling = node.signalling.lock().await;

@@ -12,6 +12,7 @@ use splitbrain_checkers::partition::Link;
 
 use super::partitioner::Counters;
 use super::ruleset::{Meter, Ruleset, Selector};
+use crate::sandbox::hosts::Hosts;
 use crate::sandbox::{Family, ipv6_of};
 
 /// The chain that holds our rules.
@@ -40,7 +41,8 @@ pub fn apply_texts(
     families: &[Family],
     second_ip: bool,
 ) -> Vec<RuleText> {
-    switch_texts(&BTreeSet::new(), &Ruleset::dropping(links), nodes, families, second_ip)
+    let hosts = Hosts::new(nodes, false);
+    switch_texts(&BTreeSet::new(), &Ruleset::dropping(links), &hosts, families, second_ip)
 }
 
 /// The texts that replace the rules for the links `old` with those for `new`, in one transaction per host
@@ -48,23 +50,27 @@ pub fn apply_texts(
 pub(crate) fn switch_texts(
     old: &BTreeSet<Link>,
     new: &Ruleset,
-    hosts: &[(Name, Ipv4Addr)],
+    hosts: &Hosts,
     families: &[Family],
     second_ip: bool,
 ) -> Vec<RuleText> {
     let links = new.links();
-    let mut all = texts(&links, hosts, families, |host, family| {
-        let mask = if second_ip && family == Family::Ipv4 { BOTH_OF_A_NODE } else { "" };
-        let selector = |(source, ip): &(Name, Ipv4Addr)| {
+    let mut all = texts(&links, hosts.addresses(), families, |host, family| {
+        let selectors = |(source, base): &(Name, Ipv4Addr)| {
             let link = Link { from: source.clone(), to: host.clone() };
-            (link, Selector::source(format_args!("{}{mask}", address(*ip, family))))
+            let both = (second_ip && family == Family::Ipv4)
+                .then(|| Selector::source(format_args!("{base}{BOTH_OF_A_NODE}")));
+            let mut ips = hosts.ips(*base, family);
+            ips.retain(|ip| both.is_none() || ip != base);
+            let all = both.into_iter().chain(ips.into_iter().map(Selector::source));
+            all.map(move |selector| (link.clone(), selector))
         };
-        let selectors: Vec<_> = hosts.iter().map(selector).collect();
+        let selectors: Vec<_> = hosts.addresses().iter().flat_map(selectors).collect();
         let rules = new.rules(&selectors, family).into_iter();
         let jump = (!receives(old, host)).then(|| format!("-I INPUT 1 -j {CHAIN}"));
         table(jump.into_iter().chain(rules.map(|rule| format!("-A {CHAIN} {rule}"))))
     });
-    let removals = undo_texts(old, hosts, families).into_iter();
+    let removals = undo_texts(old, hosts.addresses(), families).into_iter();
     all.extend(removals.filter(|text| !receives(&links, &text.node)));
     all
 }
@@ -232,7 +238,7 @@ mod tests {
     fn a_switch_keeps_the_jump_where_rules_remain() {
         let old = links(&[("n1", "n2"), ("n1", "n3")]);
         let new = Ruleset::dropping(&links(&[("n1", "n2"), ("n2", "n1")]));
-        let texts = switch_texts(&old, &new, &nodes(), &[Family::Ipv4], false);
+        let texts = switch_texts(&old, &new, &Hosts::new(&nodes(), false), &[Family::Ipv4], false);
         let [n1, n2, n3] = &texts[..] else { panic!("{texts:?}") };
         assert!(n1.text.contains("-I INPUT 1") && !n2.text.contains("INPUT"), "{texts:?}");
         assert_eq!((&*n3.node, &*n3.text), ("n3", UNDO));

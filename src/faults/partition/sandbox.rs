@@ -79,7 +79,7 @@ impl SandboxNemesis {
         let texts = rules::switch_texts(
             &old.as_ref().map(|old| old.rules.links()).unwrap_or_default(),
             &next,
-            hosts.addresses(),
+            &hosts,
             self.prober.families(),
             self.network.has_second_addresses(),
         );

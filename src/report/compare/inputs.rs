@@ -260,6 +260,9 @@ impl Inputs {
             "errors in containers",
             (!errors.is_inherited).then_some(&errors.patterns).filter(|it| !it.is_empty()),
         );
+        for (name, network) in &stack.networks {
+            self.add(Source::Recipe, &format!("network {name}"), network);
+        }
         for (node, deployment) in &stack.deployments {
             self.add(Source::Recipe, &format!("deployment of {node}"), deployment);
         }

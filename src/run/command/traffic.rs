@@ -47,7 +47,8 @@ impl Traffic {
         while let Some(socket) = self.socket() {
             match recvfrom::<LinkAddr>(socket.as_raw_fd(), &mut buffer) {
                 Ok((length, Some(link))) if link.pkttype() == libc::PACKET_OUTGOING => {
-                    if is_for_a_node(&buffer[..length]) == Some(true) {
+                    let is_local = link.hatype() == libc::ARPHRD_LOOPBACK;
+                    if !is_local && is_for_a_node(&buffer[..length]) == Some(true) {
                         *self = Traffic::Seen;
                     }
                 }
@@ -117,6 +118,7 @@ mod tests {
         let probe = segment(PROBE_PORT, TCP_SYN);
         for (destination, protocol, payload, counts) in [
             ("10.77.0.2", IPPROTO_TCP, &syn[..], true),
+            ("172.20.0.2", IPPROTO_TCP, &syn, true),
             ("fd77::12", IPPROTO_TCP, &syn, true),
             ("10.77.0.2", IPPROTO_UDP, &reset, true),
             ("10.77.0.2", IPPROTO_SCTP, &reset, true),

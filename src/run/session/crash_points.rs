@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::Session;
 use crate::backend::cluster::ProcessSet;
-use crate::faults::{FaultId, FileEvent, Firing, HeldCall};
+use crate::faults::{FaultId, FileEvent, Firing, HeldCall, Server};
 use crate::sandbox::NodeBreakpoint;
 use crate::store::CrashPoint;
 use crate::support::error::HarnessFault;
@@ -51,9 +51,9 @@ impl Session {
         hit.breakpoints.retain(|node, _| nodes.contains(node) || *node == hit.event.node);
         let mut injection = pin!(injection);
         match held {
-            HeldCall::Crash => {
+            HeldCall::Crash | HeldCall::PowerCut => {
                 self.holds.claim(id, nodes);
-                self.crash(hit, nodes).await?;
+                self.crash(hit, held, nodes).await?;
             }
             HeldCall::Pause => match timeout(STOPS_WITHIN, &mut injection).await {
                 Ok(injected) => return injected,
@@ -66,9 +66,13 @@ impl Session {
 
     /// Kills the nodes before any of their held calls returns or takes effect. It takes no lock, because
     /// another fault may hold one while it waits for the same processes.
-    async fn crash(&self, hit: Hit, nodes: &[Name]) -> io::Result<()> {
-        let running = nodes.iter().filter_map(|node| self.handles.node(node));
-        let processes = ProcessSet(running.flat_map(|node| node.processes().cloned()).collect());
+    async fn crash(&self, hit: Hit, held: HeldCall, nodes: &[Name]) -> io::Result<()> {
+        let running = || nodes.iter().filter_map(|node| self.handles.node(node));
+        let processes = ProcessSet(running().flat_map(|node| node.processes().cloned()).collect());
+        if held == HeldCall::PowerCut {
+            processes.send_stop()?;
+            try_join_all(running().map(|node| node.set_powered(false))).await?;
+        }
         let killed = processes.send_kill()?;
         let mut breakpoints = hit.breakpoints;
         breakpoints.retain(|node, _| nodes.contains(node));

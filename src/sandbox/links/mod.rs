@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::{self, Impairment, Links, LinksError, Quality};
 
-use super::{Network, Prober, Station, second_ip_of};
+use super::{Network, Prober, Station};
 use crate::support::clock::Clock;
 pub(crate) use probed::{Observed, ProbedLinks, all_links};
 pub use probed::{QualityError, Worse};
@@ -91,14 +91,7 @@ impl SandboxLinks {
     }
 
     fn sources(&self, station: &Station) -> Vec<IpAddr> {
-        let mut sources: Vec<IpAddr> = station.addresses.values().copied().collect();
-        if self.network.has_second_addresses() {
-            let second = |ip: &IpAddr| match ip {
-                IpAddr::V4(ip) => Some(IpAddr::V4(second_ip_of(*ip))),
-                IpAddr::V6(_) => None,
-            };
-            sources.extend(station.addresses.values().filter_map(second));
-        }
-        sources
+        let families = station.addresses.keys();
+        families.flat_map(|family| self.network.ips(&station.node, *family)).collect()
     }
 }

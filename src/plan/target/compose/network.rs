@@ -10,18 +10,22 @@ use super::keys::WAY_OUT;
 use super::project::Project;
 use super::tree::{Data, Value};
 use crate::plan::target::services::{DEFAULT_NETWORK, Port};
+use crate::spec::DOCKER_HOST_NAME;
 
-const ATTACHMENT: [&str; 9] = [
-    "aliases",
+/// The options of a service's network.
+const APPLIED: [&str; 2] = ["aliases", "ipv4_address"];
+const NOT_APPLIED: [&str; 7] = [
     "driver_opts",
     "gw_priority",
     "interface_name",
-    "ipv4_address",
     "ipv6_address",
     "link_local_ips",
     "mac_address",
     "priority",
 ];
+
+/// In `extra_hosts`, the address of the machine that runs the containers.
+const HOST_GATEWAY: &str = "host-gateway";
 
 /// Its networks, with its aliases on each.
 pub fn networks(project: &Project, name: &str, service: &Value) -> BTreeMap<String, Vec<String>> {
@@ -30,9 +34,16 @@ pub fn networks(project: &Project, name: &str, service: &Value) -> BTreeMap<Stri
         && let Some(field) = service.field("network_mode")
     {
         match &*mode {
-            "none" => return BTreeMap::new(),
-            // Not a name that a file can give to a network.
-            "bridge" | "default" => return [("(bridge)".into(), Vec::new())].into(),
+            "none" => {
+                let difference = "the command can reach a service with `network_mode: none`";
+                decoder.warnings.add(difference, name);
+                return BTreeMap::new();
+            }
+            "bridge" | "default" => {
+                decoder.warnings.add("service names also resolve on the default bridge", name);
+                // Not a name that a file can give to a network.
+                return [("(bridge)".into(), Vec::new())].into();
+            }
             _ => {
                 let message = "this `network_mode` is not supported: every node has a network \
                                namespace of its own, and none has the host's";
@@ -46,19 +57,18 @@ pub fn networks(project: &Project, name: &str, service: &Value) -> BTreeMap<Stri
     }
     let attachments = decoder.fields_of(service, "networks");
     if attachments.is_empty() {
-        return [(identity(project, DEFAULT_NETWORK), Vec::new())].into();
+        return [(join(project, DEFAULT_NETWORK), Vec::new())].into();
     }
     let mut networks = BTreeMap::new();
     for attachment in attachments {
         let Some(key) = decoder.expand(&attachment.key, &attachment.place) else { continue };
         let options = &attachment.value;
-        decoder.allow_keys(options, &format!("the network `{key}`"), &ATTACHMENT);
-        for field in ["ipv4_address", "ipv6_address"].iter().filter_map(|key| options.field(key)) {
-            let message =
-                format!("`{}` is not supported: the sandbox assigns addresses", field.key);
-            decoder.refuse(&field.place, message, "remove it, and use the service's name");
-        }
-        for key in ["interface_name", "link_local_ips", "mac_address"] {
+        decoder.allow_keys(
+            options,
+            &format!("the network `{key}`"),
+            &[&APPLIED[..], &NOT_APPLIED].concat(),
+        );
+        for key in NOT_APPLIED {
             if options.get(key).is_some() {
                 decoder.warnings.add(format!("`{key}` is not applied"), name);
             }
@@ -67,17 +77,29 @@ pub fn networks(project: &Project, name: &str, service: &Value) -> BTreeMap<Stri
         if key != DEFAULT_NETWORK {
             project.definition("networks", &key, &at);
         }
-        networks.insert(identity(project, &key), decoder.texts_of(options, "aliases"));
+        networks.insert(join(project, &key), decoder.texts_of(options, "aliases"));
+    }
+    if networks.len() > 1 {
+        decoder.warnings.add("all networks of a service share one interface, `eth0`", name);
     }
     networks
 }
 
-/// The name of a network across all included projects.
-fn identity(project: &Project, key: &str) -> String {
-    let decoder = &project.decoder;
-    let defined = project.root.get("networks").and_then(|networks| networks.get(key));
-    let Some(definition) = defined else { return key.into() };
-    let name = decoder.text_of(definition, "name").unwrap_or(key.into());
+/// The top-level definition of a network.
+pub fn defined<'p>(project: &'p Project, key: &str) -> Option<&'p Value> {
+    project.root.get("networks")?.get(key)
+}
+
+/// Keys with the same `name` are one network.
+pub fn identity(project: &Project, key: &str) -> String {
+    let name = defined(project, key).and_then(|it| project.decoder.text_of(it, "name"));
+    name.unwrap_or(key.into())
+}
+
+/// Checks the definition of a network that a service joins, and returns its [`identity`].
+fn join(project: &Project, key: &str) -> String {
+    let (decoder, name) = (&project.decoder, identity(project, key));
+    let Some(definition) = defined(project, key) else { return name };
     if let Some(driver) = decoder.text_of(definition, "driver")
         && (driver == "host" || driver.ends_with("vlan"))
         && let Some(field) = definition.field("driver")
@@ -91,8 +113,14 @@ fn identity(project: &Project, key: &str) -> String {
         }
         decoder.warnings.add("an `external` network has only this project's services", key);
     }
-    if definition.get("ipam").is_some() {
-        decoder.warnings.add("`ipam` is not applied, and all nodes are in 10.77.0.0/24", key);
+    if decoder.flag_of(definition, "enable_ipv6") == Some(true) {
+        decoder.warnings.add("IPv6 addresses are in fd77::/64, and have no AAAA records", key);
+    }
+    if decoder.flag_of(definition, "enable_ipv4") == Some(false) {
+        decoder.warnings.add("`enable_ipv4` is not applied", key);
+    }
+    if definition.get("driver_opts").is_some() {
+        decoder.warnings.add("`driver_opts` is not applied", key);
     }
     name
 }
@@ -106,35 +134,46 @@ pub fn links(decoder: &Decoder, service: &Value) -> BTreeMap<String, Name> {
     decoder.texts_of(service, "links").into_iter().map(link).collect()
 }
 
-/// `HOST:IP` or `HOST=IP` items, or a map.
-pub fn extra_hosts(decoder: &Decoder, name: &str, service: &Value) -> Vec<(String, IpAddr)> {
-    let Some(hosts) = service.get("extra_hosts") else { return Vec::new() };
+/// `HOST:IP` or `HOST=IP` items, or a map. Returns the names with an address, and those of the gateway.
+pub fn extra_hosts(
+    decoder: &Decoder,
+    name: &str,
+    service: &Value,
+) -> (Vec<(String, IpAddr)>, Vec<String>) {
+    let keys = ["extra_hosts", "environment", "command", "entrypoint"].iter();
+    if keys.filter_map(|key| service.get(key)).any(|value| mentions_host(decoder, value)) {
+        let difference = format!(
+            "`{DOCKER_HOST_NAME}` and `{HOST_GATEWAY}` lead only to the command, not to published \
+             ports or this machine"
+        );
+        decoder.warnings.add(difference, name);
+    }
+    let Some(hosts) = service.get("extra_hosts") else { return Default::default() };
     let mut pairs: Vec<(String, String)> = Vec::new();
-    if hosts.is_map() {
-        for field in hosts.fields() {
-            let addresses = match field.value.data {
-                Data::List(_) => decoder.texts_of(hosts, &field.key),
-                _ => Vec::from_iter(decoder.text_of(hosts, &field.key)),
-            };
-            pairs.extend(addresses.into_iter().map(|address| (field.key.clone(), address)));
-        }
-    } else {
-        for text in decoder.texts_of(service, "extra_hosts") {
-            let (host, address) = text.split_once(['=', ':']).unwrap_or((&text, ""));
-            pairs.push((host.into(), address.into()));
+    for text in decoder.texts_of(service, "extra_hosts") {
+        let (host, address) = text.split_once(['=', ':']).unwrap_or((&text, ""));
+        pairs.push((host.into(), address.into()));
+    }
+    let (mut fixed, mut of_gateway) = (Vec::new(), Vec::new());
+    for (host, address) in pairs {
+        let is_name = !host.contains(char::is_whitespace);
+        match address.trim_matches(['[', ']']).parse() {
+            Ok(ip) if is_name => fixed.push((host, ip)),
+            _ if is_name && address == HOST_GATEWAY => of_gateway.push(host),
+            _ => decoder.refuse(&hosts.place, "invalid item of `extra_hosts`", "`HOST:IP`"),
         }
     }
-    let parse = |(host, address): (String, String)| {
-        let ip = address.trim_matches(['[', ']']).parse::<IpAddr>().ok();
-        if ip.is_none() && address != "host-gateway" || host.contains(char::is_whitespace) {
-            return decoder.reject(&hosts.place, "invalid item of `extra_hosts`", "`HOST:IP`");
-        }
-        if !ip.is_some_and(|ip| ip.is_loopback() || ip.is_unspecified()) {
-            decoder.warnings.add("`extra_hosts` names an address outside the sandbox", name);
-        }
-        Some((host, ip?))
-    };
-    pairs.into_iter().filter_map(parse).collect()
+    (fixed, of_gateway)
+}
+
+/// Whether a value refers to the machine that runs the containers.
+fn mentions_host(decoder: &Decoder, value: &Value) -> bool {
+    match &value.data {
+        Data::Scalar(template) => (decoder.values.expand(template))
+            .is_ok_and(|text| text.contains(DOCKER_HOST_NAME) || text.ends_with(HOST_GATEWAY)),
+        Data::List(items) => items.iter().any(|item| mentions_host(decoder, item)),
+        _ => value.fields().iter().any(|field| mentions_host(decoder, &field.value)),
+    }
 }
 
 /// The TCP ports of `ports`, then those of `expose`.
@@ -167,7 +206,8 @@ fn short_syntax(decoder: &Decoder, key: &str, item: &Value) -> Option<String> {
     let text = |key| decoder.text_of(item, key);
     let (published, target) = (text("published").unwrap_or_default(), text("target"));
     let protocol = text("protocol").unwrap_or("tcp".into());
-    Some(format!("{published}:{}/{protocol}", target.unwrap_or_default()))
+    let host = text("host_ip").unwrap_or_default();
+    Some(format!("{host}:{published}:{}/{protocol}", target.unwrap_or_default()))
 }
 
 /// The `net.*` settings. The others are not per network namespace.

@@ -18,12 +18,11 @@ use crate::spec::{
 impl Recipe {
     /// In the order of their roles. `None` if the recipe does not say how many there are.
     pub(super) fn members(&self, layer: &Layer, settings: &Settings) -> Option<Vec<Member>> {
-        let address = |last| Ipv4Addr::new(10, 77, 0, last);
         if self.services.all.is_empty() {
             let role = if self.is_driverless { NodeRole::Supporting } else { NodeRole::Database };
             let member = |last| {
                 let name = format!("n{last}").into();
-                Member { name, ip: address(last), role, service: None }
+                Member { name, ip: base_address(last), role, service: None }
             };
             return Some(
                 (1..=u8::try_from(layer.nodes.as_ref()?.with(settings)?).ok()?)
@@ -38,6 +37,7 @@ impl Recipe {
             }
             let replica = move |number| Service {
                 ports: ports.clone(),
+                storage_group: self.services.storage.get(&recipe.name).copied(),
                 ..Service::new(&recipe.name, number)
             };
             (1..=recipe.replicas).map(move |number| (replica(number), recipe.role))
@@ -46,11 +46,10 @@ impl Recipe {
         let mut replicas: Vec<(Service, NodeRole)> = replicas.take(MOST_NODES as usize).collect();
         replicas.sort_by_key(|(_, role)| *role);
         let names = node_names(&replicas.iter().map(|(it, role)| (it, *role)).collect::<Vec<_>>());
-        let member = |(last, (name, (service, role)))| Member {
-            name,
-            ip: address(last),
-            role,
-            service: Some(service),
+        let member = |(last, (name, (service, role))): (u8, (_, (Service, _)))| {
+            let declared = self.services.addressing.of(&service.name, service.replica).first();
+            let ip = declared.map_or(base_address(last), |(_, ip)| *ip);
+            Member { name, ip, role, service: Some(service) }
         };
         let members: Vec<Member> = (1..).zip(names.into_iter().zip(replicas)).map(member).collect();
         members.iter().any(|member| member.role != NodeRole::Job).then_some(members)
@@ -67,7 +66,9 @@ impl Recipe {
         let warnings = [&self.warnings[..], &self.services.warnings[..]].concat();
         let (mut nodes, mut stack) =
             (Vec::new(), Stack { compose_files, warnings, ..Stack::default() });
-        for (member, values) in members.iter().zip(self.node_values(settings, members)) {
+        stack.networks = self.services.addressing.networks.clone();
+        let all = members.iter().zip(self.node_values(settings, members));
+        for (number, (member, values)) in (1..).zip(all) {
             let recipe = self.service_of(member);
             let server = match recipe.map(|recipe| &recipe.launch) {
                 None => self.server(layer, &values)?,
@@ -79,7 +80,7 @@ impl Recipe {
                 _ => recipe.ports.first().map(|port| port.target),
             });
             if let Some((recipe, service)) = recipe.zip(member.service.as_ref()) {
-                let deployment = self.deployment(recipe, member, service.replica, &values);
+                let deployment = self.deployment(recipe, member, number, service.replica, &values);
                 stack.deployments.insert(member.name.clone(), deployment);
             }
             let Member { name, ip, role, service } = member.clone();
@@ -137,6 +138,7 @@ impl Recipe {
         &self,
         recipe: &ServiceRecipe,
         member: &Member,
+        number: u8,
         replica: u32,
         values: &Values,
     ) -> Deployment {
@@ -152,11 +154,15 @@ impl Recipe {
         };
         let container =
             self.services.project.as_ref().map(|project| format!("{project}-{numbered}"));
+        deployment.container_name = deployment.container_name.or(container.clone());
+        let declared = self.services.addressing.of(service, replica);
+        deployment.addresses = declared.iter().cloned().collect();
+        deployment.base_address = (!declared.is_empty()).then_some(base_address(number));
         let own = if recipe.replicas == 1 { service.to_string() } else { numbered.clone() };
         if deployment.host_name.is_empty() {
             // Some servers reject host names with other characters.
             let is_plain = own.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
-            let fallback = || format!("node-{}", member.ip.octets()[3]);
+            let fallback = || format!("node-{number}");
             deployment.host_name =
                 Some(own).filter(|own| is_plain && is_free(own)).unwrap_or_else(fallback);
         }
@@ -174,12 +180,19 @@ impl Recipe {
         let dependencies =
             recipe.dependencies.iter().map(|(name, awaited, _)| (name.clone(), *awaited));
         deployment.depends_on = dependencies.collect();
+        deployment.may_be_job &= !self.services.storage.contains_key(service);
         deployment.published = recipe.published(replica);
+        deployment.published_at = recipe.published_at(replica);
         if let Launch::Layer(layer) = &recipe.launch {
             deployment.sysctl = fill_all(&layer.sysctl, values);
         }
         deployment
     }
+}
+
+/// That of the node with this number, from 1.
+fn base_address(number: u8) -> Ipv4Addr {
+    Ipv4Addr::new(10, 77, 0, number)
 }
 
 fn ready(probe: &Probe, values: &Values) -> Ready {
