@@ -1,5 +1,7 @@
 //! Everything that a layer can do to a link, and what it counted.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::quality::{Counted, Quality};
@@ -21,6 +23,10 @@ pub struct Impairment {
     /// The probability, from 0 to 1, that a message is dropped with all later data of its connection in
     /// this direction, retransmissions included. The connection is reset when the layer is removed.
     pub lost_responses: f64,
+    /// For a link that also carries requests: the ports on which the sender listens. Only messages from
+    /// these, and from ports that accept a connection during the layer, are responses. `None`: all are.
+    #[serde(default)]
+    pub server_ports: Option<BTreeSet<u16>>,
     /// A TCP connection that was opened before the layer and sends data during it delivers no more data, FIN
     /// or RST in this direction, even after the layer is removed. Bare ACKs pass.
     #[serde(default)]

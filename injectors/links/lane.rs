@@ -177,10 +177,10 @@ impl Lane {
             Verdict::Pass if self.layers.iter_mut().any(|(_, line)| line.hangs(segment)) => {
                 self.blackholes.hang(*segment, now);
             }
-            Verdict::Pass if !segment.is_message() => return false,
             Verdict::Pass => {
                 let mut layers = self.layers.iter_mut();
-                let drawn = layers.find_map(|(layer, line)| Some((*layer, line.interruption()?)));
+                let drawn =
+                    layers.find_map(|(layer, line)| Some((*layer, line.interruption(segment)?)));
                 match drawn {
                     Some((_, Interruption::Reset)) => self.reset(segment, at),
                     Some((layer, Interruption::LostResponse)) => {

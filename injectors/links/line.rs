@@ -9,7 +9,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::impairment::{Impairment, Tally};
 use super::quality::{OVERTAKEN, backlog, time_for};
-use super::tcp::{SYN, Segment};
+use super::tcp::{ACK, SYN, Segment};
 
 /// What Ethernet adds to a packet.
 const FRAME: u64 = 14;
@@ -76,14 +76,25 @@ impl Line {
         hangs
     }
 
-    /// Draws the fate of a TCP message.
-    pub fn interruption(&mut self) -> Option<Interruption> {
+    /// Draws the fate of a TCP segment. Only messages are interrupted.
+    pub fn interruption(&mut self, segment: &Segment) -> Option<Interruption> {
         let Line { impairment, random, tally, .. } = self;
+        let port = segment.from.port();
+        if let Some(ports) = &mut impairment.server_ports
+            && segment.has(SYN)
+            && segment.has(ACK)
+        {
+            ports.insert(port);
+        }
+        if !segment.is_message() {
+            return None;
+        }
+        let is_response = impairment.server_ports.as_ref().is_none_or(|it| it.contains(&port));
         let mut chance = |share: f64| share > 0.0 && random.random_bool(share.min(1.0));
         if chance(impairment.reset) {
             tally.resets += 1;
             Some(Interruption::Reset)
-        } else if chance(impairment.lost_responses) {
+        } else if is_response && chance(impairment.lost_responses) {
             tally.lost_responses += 1;
             Some(Interruption::LostResponse)
         } else {
@@ -184,6 +195,22 @@ mod tests {
     /// How long each of `count` packets of 1,000 bytes is on its way, one every `gap`.
     fn delays(line: &mut Line, count: u32, gap: Duration) -> Vec<Option<Duration>> {
         (0..count).map(|i| line.take(gap * i, 986).map(|passage| passage.at - gap * i)).collect()
+    }
+
+    #[test]
+    fn only_a_server_port_sends_responses() {
+        let server_ports = Some([80].into());
+        let impairment = Impairment { lost_responses: 1.0, server_ports, ..Impairment::default() };
+        let mut line = Line::new(impairment, Duration::ZERO, 7);
+        let mut is_lost = |port, flags| {
+            let (from, to) = (([10, 77, 0, 1], port).into(), ([10, 77, 0, 2], 9).into());
+            let segment = Segment { from, to, seq: 0, ack: 0, flags, has_data: flags & SYN == 0 };
+            line.interruption(&segment).is_some()
+        };
+        let message = super::super::tcp::PSH | ACK;
+        assert!(is_lost(80, message));
+        assert!(!is_lost(40_000, SYN) && !is_lost(40_000, message));
+        assert!(!is_lost(50_051, SYN | ACK) && is_lost(50_051, message));
     }
 
     #[test]

@@ -80,6 +80,12 @@ impl Effect {
 }
 
 impl FaultRecord {
+    /// Whether it is a link fault that worked, but whose random option selected no packet.
+    pub(crate) fn affected_no_packet(&self) -> bool {
+        let unverified = self.options.effect.as_ref().and_then(|it| it.unverified.as_ref());
+        matches!(unverified, Some(Unverified::NoPacket { .. }))
+    }
+
     /// Whether it is a power cut of nodes that had written nothing.
     pub(crate) fn had_nothing_to_discard(&self) -> bool {
         self.options

@@ -151,6 +151,8 @@ const AUDIT: &[(&str, &str)] = &[
     ("audit/rolling-restart", include_str!("../../workloads/audit/rolling-restart.yaml")),
     ("audit/isolate-services", include_str!("../../workloads/audit/isolate-services.yaml")),
     ("audit/slow-services", include_str!("../../workloads/audit/slow-services.yaml")),
+    ("audit/reset-services", include_str!("../../workloads/audit/reset-services.yaml")),
+    ("audit/mute-services", include_str!("../../workloads/audit/mute-services.yaml")),
     ("audit/pause-services", include_str!("../../workloads/audit/pause-services.yaml")),
     ("audit/kill-services", include_str!("../../workloads/audit/kill-services.yaml")),
     ("audit/skew-services", include_str!("../../workloads/audit/skew-services.yaml")),

@@ -79,6 +79,8 @@ const SERVICES: &[Schedule] = {
     &[
         schedule("isolate-services", Network, "with an isolated service"),
         schedule("slow-services", Network, "with slow links to a service"),
+        schedule("reset-services", Network, "with connection resets"),
+        schedule("mute-services", Network, "with lost responses"),
         schedule("pause-services", Process, "after a pause of a service"),
         schedule("kill-services", Process, "after a kill of a service"),
         schedule("skew-services", Clock, "with clock skew in a service"),

@@ -17,7 +17,7 @@ use crate::analysis::{
     CheckResult, Held, LeaderSpan, Outcome, Reason, Role, RunData, ServerFailure, Source, Status,
     faults_of, unexcused_if,
 };
-use crate::campaign::control::CommandExit;
+use crate::faults::FaultRecord;
 use crate::spec::Assumed;
 use crate::store::command::CommandStatus;
 use crate::support::text;
@@ -126,6 +126,9 @@ pub struct Run {
     /// Power cuts of services that had written nothing. They are not in the score.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub stateless_episodes: usize,
+    /// Resets and lost responses that affected no message of a service. They are not in the score.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub idle_episodes: usize,
     /// The command exited with 0 before the last episode.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub command_exited_early: bool,
@@ -238,9 +241,10 @@ impl ScheduleResult {
         let mut outcome = data.outcome.clone();
         outcome.reasons.retain(|reason| !is_moot(data, reason));
         let refused_episodes = refused_episodes(data);
-        let stateless_episodes =
-            if schedule.is_for_services() { stateless_episodes(data) } else { 0 };
-        let untested = refused_episodes + stateless_episodes;
+        let moot = |why| if schedule.is_for_services() { moot_episodes(data, why) } else { 0 };
+        let stateless_episodes = moot(FaultRecord::had_nothing_to_discard);
+        let idle_episodes = moot(FaultRecord::affected_no_packet);
+        let untested = refused_episodes + stateless_episodes + idle_episodes;
         outcome.reasons.retain(|reason| untested == 0 || reason.source != Source::Fault);
         let mut score = score(data, &outcome);
         score.effort.episodes = score.effort.episodes.saturating_sub(untested);
@@ -265,6 +269,10 @@ impl ScheduleResult {
                 let reason = "no supporting service wrote to its disk".into();
                 Finding::NotTested { cause: Cause::Unsupported, reason }
             }
+            None if idle_episodes > 0 && score.effort.episodes == 0 => {
+                let reason = "the services exchanged too few TCP messages".into();
+                Finding::NotTested { cause: Cause::Unsupported, reason }
+            }
             None => Finding::Clean,
         };
         let run = Run {
@@ -272,6 +280,7 @@ impl ScheduleResult {
             score,
             refused_episodes,
             stateless_episodes,
+            idle_episodes,
             command_exited_early,
             leader_unknown: data.plan.decisions.rotates_leader,
             nodes_stayed_up: !data.plan.workload.ends_nodes(),
@@ -288,15 +297,6 @@ impl ScheduleResult {
             unsupported_by_host: false,
             run: Some(run),
         }
-    }
-
-    /// Adds the command's last line to the counterexample, if its failure is the only one.
-    pub fn quoting(mut self, exit: Option<CommandExit>) -> ScheduleResult {
-        let exit = exit.filter(|_| self.anomalies() == [Anomaly::CommandFailed]);
-        if let Some((run, exit)) = self.run.as_mut().zip(exit) {
-            run.counterexample = Some(exit.explain(&format!("{}.", run.outcome.headline)));
-        }
-        self
     }
 
     /// Makes the failure of the command an unknown result, for a reason other than the faults.
@@ -405,10 +405,10 @@ fn refused_episodes(data: &RunData) -> usize {
     explained_refusals(&episodes.collect::<Vec<_>>(), data.unverified.len())
 }
 
-/// Many services keep no data. Zero unless that explains every unverified fault.
-fn stateless_episodes(data: &RunData) -> usize {
-    let stateless = data.faults.iter().filter(|fault| fault.had_nothing_to_discard()).count();
-    if stateless == data.unverified.len() { stateless } else { 0 }
+/// Many services keep no data, or send little. Zero unless that explains every unverified fault.
+fn moot_episodes(data: &RunData, is_moot: fn(&FaultRecord) -> bool) -> usize {
+    let moot = data.faults.iter().filter(|fault| is_moot(fault)).count();
+    if moot == data.unverified.len() { moot } else { 0 }
 }
 
 /// `episodes` says of each whether the operation was refused, and whether writes were mostly down.
@@ -453,6 +453,15 @@ fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
 }
 
 fn counterexample(data: &RunData) -> Option<String> {
+    // The headline quotes the assertion.
+    if data
+        .outcome
+        .reasons
+        .first()
+        .is_some_and(|it| (it.role(), it.status) == (Some(Role::Command), Status::Fail))
+    {
+        return Some(data.outcome.headline.clone());
+    }
     Some(data.safety_violations().first()?.validity.witness()?.sentence.clone())
 }
 

@@ -146,6 +146,7 @@ impl Episodes<'_> {
         let is_prolonged = matches!(scene.pattern, Pattern::Prolonged(_));
         let is_total = matches!(fault.target, FaultTarget::Nodes(Choice::All | Choice::Majority));
         let is_quick = effect.is(ENDS_PROCESS) && !is_prolonged && (is_total || random.random());
+        let is_on_service = scene.last.as_ref().is_some_and(|variant| variant.service.is_some());
         fault.timing.lasts = match effect {
             _ if is_quick => millis(100, 300, random),
             _ if effect.is(OUTAGE) => {
@@ -163,6 +164,10 @@ impl Episodes<'_> {
                     return Some((fault, from + scale.limit() + plus));
                 }
                 scale.failovers(1.0, 1.3, random) + plus
+            }
+            // An application's test sends few requests, and few of their messages confirm a commit.
+            Effect::LostResponses if is_on_service && fault.is_link() => {
+                millis(8000, 10_000, random)
             }
             Effect::WriteError => millis(400, 700, random),
             Effect::Stall => scale.failovers(3.0, 3.5, random),

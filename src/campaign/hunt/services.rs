@@ -32,6 +32,8 @@ pub const VARIANTS: &[(&str, Row)] = &[
     ("link", (Isolation, 2, "{ node: $SERVICE, hold: true }")),
     ("link", (Stall, 1, "{ node: $SERVICE, flaky: { up: $STALL, down: $STALL } }")),
     ("link", (PacketLoss, 2, "{ node: $SERVICE, reset: $SHARE }")),
+    ("link", (LostResponses, 6, "{ node: $EVERY, reset: 10% }")),
+    ("link", (LostResponses, 4, "{ node: $SERVICE, lost-responses: 20% }")),
     ("pause", (Pause, 2, "$REPLICA")),
     ("pause", (Pause, 1, "$SERVICE")),
     ("clock", (ClockSkew, 3, "{ node: $REPLICA, jump: -60s }")),

@@ -1,5 +1,7 @@
 //! The options of a `link` fault.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
@@ -85,15 +87,20 @@ impl Asked {
             |node: &Name| self.regions.of(cluster.iter().position(|other| other == node)?);
         let distance =
             |link: &Link| self.regions.round_trip(region(&link.from)?, region(&link.to)?);
+        let links = self.selection.links(nodes, topology);
+        let has_clients = links.iter().any(|link| is_clients(&link.to));
         let impair = |link: Link| {
             let mut impairment = self.impairment.clone();
             impairment.quality.delay += distance(&link).unwrap_or_default() / 2;
-            if !is_clients(&link.to) {
+            if has_clients && !is_clients(&link.to) {
                 impairment.lost_responses = 0.0;
+            } else if !has_clients && impairment.lost_responses > 0.0 {
+                // The backend adds the ports when it injects the fault.
+                impairment.server_ports = Some(BTreeSet::new());
             }
             (link, impairment)
         };
-        self.selection.links(nodes, topology).into_iter().map(impair).collect()
+        links.into_iter().map(impair).collect()
     }
 }
 

@@ -148,10 +148,10 @@ impl Injector for BadLinks {
             let message = format!("`{SPARE_CLIENTS}` contradicts `clients`");
             return vec![invalid(SPARE_CLIENTS, message, "remove one of the two")];
         }
-        let has_responses = |links: &Vec<Link>| links.iter().any(|link| is_clients(&link.to));
+        let has_responses = |links: &Vec<Link>| links.iter().any(|link| !is_clients(&link.from));
         if impairment.lost_responses > 0.0 && !outcomes.iter().all(has_responses) {
-            let message = "`lost-responses` requires a link to the clients".into();
-            let accepted = "`to: clients`, or `between: [[clients], [n1]]`";
+            let message = "`lost-responses` requires a link from a server".into();
+            let accepted = "`to: clients`, or `between: [[n1], [n2]]`";
             return vec![invalid("lost-responses", message, accepted)];
         }
         Vec::new()
@@ -291,7 +291,11 @@ mod tests {
             (json!({ "between": ["n1", "n2"], "to": "n3" }), Some("to")),
             (json!({ "between": ["primary", "n1"] }), Some("between")),
             (json!({ "between": ["n1", ["n1", "n2"]] }), Some("between")),
-            (json!({ "lost-responses": "1%" }), Some("lost-responses")),
+            (json!({ "lost-responses": "1%" }), None),
+            (
+                json!({ "between": ["clients", "n1"], "to": "n1", "lost-responses": "1%" }),
+                Some("lost-responses"),
+            ),
             (json!({ "to": "replicas", "spare-clients": true }), None),
             (json!({ "to": "clients", "spare-clients": true }), Some("spare-clients")),
         ] {

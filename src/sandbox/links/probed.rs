@@ -34,6 +34,8 @@ pub(crate) struct ProbedLinks {
 
 #[derive(Default)]
 struct State {
+    /// In the order of the hosts.
+    stations: Vec<Station>,
     faults: u64,
     /// For how long each link may be silent, by fault.
     silences: BTreeMap<u64, BTreeMap<Link, Duration>>,
@@ -103,17 +105,20 @@ impl ProbedLinks {
         let receivers = stations.iter().map(receiver).collect();
         let injector = Links::open(receivers, pairs.iter().map(link).collect(), seed)?;
         injector.set_probe_port(PROBE_PORT);
-        Ok(ProbedLinks { injector, prober, clock, pairs, hosts, state: Mutex::default() })
+        let state = Mutex::new(State { stations: stations.to_vec(), ..State::default() });
+        Ok(ProbedLinks { injector, prober, clock, pairs, hosts, state })
     }
 
     /// Moves the queues of a restarted host to its new network namespace. Its faults go on.
     pub fn relocate(&self, station: &Station) -> Result<(), LinksError> {
         let index = self.hosts.iter().position(|host| *host == station.node).expect("a host");
+        self.state().stations[index] = station.clone();
         self.injector.move_receiver(index, &receiver(station))
     }
 
     /// Impairs these links at one instant, on top of other faults.
-    pub fn inject(&self, impairments: Vec<(Link, Impairment)>) -> Result<Worse, LinksError> {
+    pub fn inject(&self, mut impairments: Vec<(Link, Impairment)>) -> Result<Worse, LinksError> {
+        self.add_server_ports(&mut impairments)?;
         let silences = impairments.iter().map(|(link, it)| (link.clone(), silence(&it.quality)));
         let mut state = self.state();
         state.faults += 1;
@@ -127,6 +132,23 @@ impl ProbedLinks {
             impairments.iter().map(|(link, it)| (index(link), it.clone())).collect();
         let layer = self.injector.impair(&indexed)?;
         Ok(Worse { number, layer, impairments, began: self.clock.now() })
+    }
+
+    /// The injector has not seen which end accepted the connections that are already open.
+    fn add_server_ports(&self, impairments: &mut [(Link, Impairment)]) -> Result<(), LinksError> {
+        for station in &self.state().stations {
+            let sent = impairments.iter_mut().filter(|(link, _)| link.from == station.node);
+            let sets: Vec<_> = sent.filter_map(|(_, it)| it.server_ports.as_mut()).collect();
+            if !sets.is_empty() {
+                let ports = station.listening_ports().map_err(|errno| LinksError::Queue {
+                    node: station.node.to_string(),
+                    error: errno.into(),
+                    hint: "",
+                })?;
+                sets.into_iter().for_each(|set| set.extend(&ports));
+            }
+        }
+        Ok(())
     }
 
     /// Heals a fault, waits for the packets that it delayed, and verifies it.

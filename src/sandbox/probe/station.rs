@@ -1,6 +1,6 @@
 //! Where the probes of a node are sent from and received.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::{AsFd, OwnedFd};
 use std::sync::Arc;
@@ -13,6 +13,7 @@ use splitbrain_checkers::partition::Link;
 use super::ProbeError;
 use super::log::Family;
 use super::socket::ProbeSocket;
+use crate::support::netns;
 
 /// A node that is probed: its network namespace, and its addresses there.
 #[derive(Debug, Clone)]
@@ -52,6 +53,16 @@ impl Station {
             }
         }
         peers
+    }
+
+    /// The TCP ports on which it listens.
+    pub(crate) fn listening_ports(&self) -> nix::Result<BTreeSet<u16>> {
+        let read = || {
+            setns(self.namespace.as_fd(), CloneFlags::CLONE_NEWNET)?;
+            Ok(netns::own_listening_ports())
+        };
+        let ports = thread::scope(|scope| scope.spawn(read).join());
+        ports.unwrap_or_else(|cause| std::panic::resume_unwind(cause))
     }
 
     /// Opens its sockets, from a thread that moves into the namespace. `is_routed`: on all IPv4 addresses.

@@ -135,6 +135,10 @@ fn details(card: &Scorecard, result: &ScheduleResult) -> Vec<String> {
             let services = text::count(run.stateless_episodes, "service", "services");
             details.push(format!("{services} not tested: nothing was written to disk"));
         }
+        if run.idle_episodes > 0 {
+            let services = text::count(run.idle_episodes, "service", "services");
+            details.push(format!("{services} not tested: too few TCP messages"));
+        }
         details.extend(run.command_exited_early.then(|| EARLY_EXIT.into()));
     }
     let reasons = card.outcome.reasons.iter().filter(|reason| reason.name == result.name);

@@ -114,6 +114,8 @@ schedules of `splitbrain audit` (each also runs alone, with `--target NAME`):
   audit/rolling-restart: restarts the nodes one at a time
   audit/isolate-services: partitions each service from all others
   audit/slow-services: delays the packets of each service
+  audit/reset-services: resets connections of each service
+  audit/mute-services: loses responses to and from each service
   audit/pause-services: pauses each service
   audit/kill-services: kills each service
   audit/skew-services: sets the clock of each service forward

@@ -154,7 +154,7 @@ link:
   hang: Connections that are open when the fault starts deliver no more data, even after it ends. New ones work.
   spare-clients: "Affects only the traffic between servers, as in replica lag. Default: false."
   reset: Percentage of TCP messages that are dropped, with a reset of their connection.
-  lost-responses: Percentage of TCP messages to clients that are lost, retransmissions included.
+  lost-responses: Percentage of TCP responses that are lost, retransmissions included.
   regions: The region of each node, in node order. The links get the round-trip times between them.
   distances: Round-trip times between your own `regions`, each pair once.
   between: Affects only the links between these groups of nodes.
