@@ -230,6 +230,24 @@ pub enum TableState {
     HasRows,
 }
 
+/// Why [`Driver::create_tables`] failed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum CreateError {
+    /// The cluster is still forming, which can take minutes.
+    #[error("{0}")]
+    Starting(String),
+    /// Any other error, such as a rejected login.
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<String> for CreateError {
+    fn from(error: String) -> CreateError {
+        CreateError::Failed(error)
+    }
+}
+
 /// The messages that the servers of a cluster have sent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[non_exhaustive]
@@ -328,10 +346,26 @@ pub trait Driver: Send + Sync {
         true
     }
 
-    /// The tables that its clients create on first use. With an existing cluster, those that were missing
-    /// before a run and are empty after it are dropped.
+    /// The tables and streams that it may create, in [`Driver::create_tables`] or on first use, followed by
+    /// their keyspace or database, whose rows are its tables. With an existing cluster, those that were missing
+    /// before a run and are empty after it are dropped, in this order.
     fn tables(&self) -> Vec<&'static str> {
         Vec::new()
+    }
+
+    /// Creates the missing [tables](Driver::tables) of registers and of `data_type`, and changes no existing
+    /// one. Called before the clients connect, and never during faults, so that a lost table stays lost. The
+    /// caller limits the time and retries.
+    ///
+    /// # Errors
+    /// A table may still be missing.
+    async fn create_tables(
+        &self,
+        _data_type: &str,
+        _cluster: &Cluster,
+        _node: &Node,
+    ) -> Result<(), CreateError> {
+        Ok(())
     }
 
     /// The state of one of the [tables](Driver::tables). Creates nothing.

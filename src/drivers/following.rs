@@ -4,7 +4,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Suspended, TableState};
+use splitbrain_targets::driver::{
+    Client, Cluster, CreateError, Driver, Node, Suspended, TableState,
+};
 use splitbrain_targets::sql::Session;
 
 use crate::support::moves::{AddressBook, Moves};
@@ -110,6 +112,16 @@ impl Driver for Following {
     async fn prepare_keys(&self, cluster: &Cluster, keys: &[Name]) -> Result<(), String> {
         let (instance, cluster) = self.now(cluster)?;
         instance.driver.prepare_keys(&cluster, keys).await
+    }
+
+    async fn create_tables(
+        &self,
+        data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        let (driver, cluster, node) = self.at(cluster, node)?;
+        driver.create_tables(data_type, &cluster, &node).await
     }
 
     async fn table_state(

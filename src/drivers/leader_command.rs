@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::{
-    Client, ClientClock, Cluster, Driver, MessageCounts, Node, Suspended, TableState,
+    Client, ClientClock, Cluster, CreateError, Driver, MessageCounts, Node, Suspended, TableState,
 };
 use splitbrain_targets::sql::Session;
 use splitbrain_targets::{bounded, tools};
@@ -169,6 +169,15 @@ impl Driver for LeaderByCommand {
 
     async fn prepare_keys(&self, cluster: &Cluster, keys: &[Name]) -> Result<(), String> {
         self.driver.prepare_keys(cluster, keys).await
+    }
+
+    async fn create_tables(
+        &self,
+        data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        self.driver.create_tables(data_type, cluster, node).await
     }
 
     async fn table_state(

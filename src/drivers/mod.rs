@@ -15,7 +15,7 @@ use splitbrain_targets::containers::Container;
 use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 
 pub(crate) use self::mismatches::observes_mismatches;
-pub use self::tables::NewTables;
+pub use self::tables::{NewTables, Patience, announce_tables, create_tables, table_notice};
 use crate::spec::{NodeSpec, TargetSpec};
 use crate::support::moves::{AddressBook, Moves};
 use following::Following;

@@ -1,13 +1,17 @@
-//! Tables that a driver creates in an existing cluster. Only those that we created are dropped afterwards.
+//! Creates a driver's tables. In an existing cluster, only those that we created are dropped afterwards.
 
 use std::time::Duration;
 
-use splitbrain_targets::driver::{Cluster, Driver, Node, TableState};
-use tokio::time::timeout;
+use splitbrain_targets::driver::{Cluster, CreateError, Driver, Node, TableState};
+use tokio::time::{Instant, sleep, timeout};
 
-/// How long a query may take, and how long dropping a table.
+use crate::spec::TargetSpec;
+use crate::support::screen::say;
+
+/// How long a query may take, and how long creating or dropping tables.
 const QUERY_WITHIN: Duration = Duration::from_secs(3);
-const DROP_WITHIN: Duration = Duration::from_secs(15);
+const CHANGE_WITHIN: Duration = Duration::from_secs(30);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// The driver's tables that did not exist before its first client connected.
 #[derive(Debug, Default)]
@@ -47,7 +51,7 @@ impl NewTables {
             let dropped = match state(driver, cluster, node, table).await {
                 Ok(TableState::Missing) => Ok(()),
                 Ok(TableState::Empty) => {
-                    let dropped = timeout(DROP_WITHIN, driver.drop_table(cluster, node, table));
+                    let dropped = timeout(CHANGE_WITHIN, driver.drop_table(cluster, node, table));
                     dropped.await.unwrap_or_else(|_| Err("timed out".to_string()))
                 }
                 Ok(TableState::HasRows) => Err("it is not empty".to_string()),
@@ -59,22 +63,96 @@ impl NewTables {
         if remaining.is_empty() { Ok(()) } else { Err(remaining.join("; ")) }
     }
 
-    /// Runs `work` and then drops the tables that it created, using the first node that responds.
+    /// Creates the tables of these data types, runs `work`, and drops the new tables again, using the first node
+    /// that responds.
     pub async fn around<T>(
         driver: &dyn Driver,
         cluster: &Cluster,
+        data_types: &[&str],
         work: impl Future<Output = T>,
     ) -> T {
         for node in &cluster.nodes {
             if let Ok(new) = NewTables::find(driver, cluster, node).await {
+                // Without a retry, because the cluster is running. `work` reports the consequences.
+                let created =
+                    create_tables(driver, cluster, node, data_types, Patience::default()).await;
+                created.unwrap_or_else(|why| say(format!("splitbrain: {why}")));
                 let result = work.await;
                 if let Err(why) = new.drop_empty(driver, cluster, node).await {
-                    crate::support::screen::say(format!("splitbrain: {why}"));
+                    say(format!("splitbrain: {why}"));
                 }
                 return result;
             }
         }
         work.await
+    }
+}
+
+/// For how long the creation of tables is retried. The default is not at all.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Patience {
+    /// While the cluster is still forming.
+    starting: Duration,
+    /// After any other error, counted from when the cluster has formed.
+    failing: Duration,
+}
+
+impl Patience {
+    pub fn of(target: &TargetSpec) -> Patience {
+        let failing = Duration::from_secs(30);
+        // Containers need no health check, and Cassandra's nodes join one at a time, a minute apart.
+        let has_images = target.nodes.database().iter().any(|node| node.site.container().is_some());
+        Patience { starting: if has_images { Duration::from_secs(300) } else { failing }, failing }
+    }
+}
+
+/// Creates the missing tables of these data types through one node.
+///
+/// # Errors
+/// A sentence with the driver's last error.
+pub async fn create_tables(
+    driver: &dyn Driver,
+    cluster: &Cluster,
+    node: &Node,
+    data_types: &[&str],
+    patience: Patience,
+) -> Result<(), String> {
+    let (start, mut formed) = (Instant::now(), Instant::now());
+    for data_type in data_types {
+        loop {
+            let created =
+                timeout(CHANGE_WITHIN, driver.create_tables(data_type, cluster, node)).await;
+            match created.unwrap_or_else(|_| Err(CreateError::Failed("timed out".into()))) {
+                Ok(()) => break,
+                Err(CreateError::Starting(_)) if start.elapsed() < patience.starting => {
+                    formed = Instant::now()
+                }
+                Err(CreateError::Failed(_)) if formed.elapsed() < patience.failing => {}
+                Err(error) => {
+                    return Err(format!(
+                        "the driver cannot create its tables at {}: {error}",
+                        node.name
+                    ));
+                }
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+    Ok(())
+}
+
+/// What the driver may create in an existing cluster, as the predicate of a sentence.
+pub fn table_notice(target: &TargetSpec) -> Option<String> {
+    let tables = super::driver(target).ok()?.tables();
+    (!tables.is_empty()).then(|| {
+        format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
+    })
+}
+
+/// Prints the [`table_notice`], for commands without a confirmation.
+pub fn announce_tables(target: &TargetSpec) {
+    if let Some(notice) = table_notice(target) {
+        say(format!("splitbrain: the driver {notice}"));
     }
 }
 
@@ -124,9 +202,36 @@ mod tests {
             Ok(self.0.lock().unwrap().get(table).copied().unwrap_or(TableState::Missing))
         }
 
+        async fn create_tables(
+            &self,
+            data_type: &str,
+            _: &Cluster,
+            _: &Node,
+        ) -> Result<(), CreateError> {
+            match data_type {
+                "forming" => Err(CreateError::Starting("no ring".into())),
+                "forbidden" => Err(CreateError::Failed("denied".into())),
+                _ => Ok(()),
+            }
+        }
+
         async fn drop_table(&self, _: &Cluster, _: &Node, table: &str) -> Result<(), String> {
             self.0.lock().unwrap().remove(table);
             Ok(())
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_forming_cluster_gets_the_long_wait() {
+        let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
+        let (cluster, database) =
+            (Cluster::new(vec![node.clone()], BTreeMap::new()), Database(Mutex::default()));
+        let patience =
+            Patience { starting: Duration::from_secs(9), failing: Duration::from_secs(2) };
+        for (data_type, seconds) in [("forming", 9), ("forbidden", 2), ("register", 0)] {
+            let start = Instant::now();
+            let created = create_tables(&database, &cluster, &node, &[data_type], patience).await;
+            assert_eq!((start.elapsed().as_secs(), created.is_ok()), (seconds, seconds == 0));
         }
     }
 

@@ -14,7 +14,7 @@ use super::record::Recorder;
 use super::{Run, no_thread};
 use crate::backend::Backend;
 use crate::backend::sweeper::Sweeper;
-use crate::drivers;
+use crate::drivers::{self, Patience};
 use crate::spec::RunSpec;
 use crate::spec::data::{Data, Preload, has_registers};
 use crate::store::SQL_ERRORS;
@@ -29,7 +29,8 @@ use crate::workload::setup::{Announce, Prepared, Setup, SetupFailure, key_prefix
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);
-/// The same for a workload without clients, on nodes whose `ready` probes have passed.
+/// The same for a workload without clients, on nodes whose `ready` probes have passed, and after the wait for
+/// tables has run out.
 const OPTIONAL_ANSWER: Duration = Duration::from_secs(3);
 /// The shortest timeout of a preloaded write. The workload's may be too short for a cluster under full load.
 const PRELOAD_TIMEOUT: Duration = Duration::from_secs(5);
@@ -196,8 +197,15 @@ impl Run<'_> {
             join_all(clients.iter().map(|node| node.first_answer(OPTIONAL_ANSWER))).await;
             return Ok(());
         }
+        // A user who may not inspect the tables may still use them, so the responses decide.
+        let not_created = match clients.first() {
+            Some(node) => node.create_tables(Patience::of(target)).await.err(),
+            None => None,
+        };
+        let within = if not_created.is_some() { OPTIONAL_ANSWER } else { FIRST_ANSWER };
+        let cause = not_created.map(|why| format!("Also, {why}\n")).unwrap_or_default();
         for node in clients {
-            node.first_answer(FIRST_ANSWER).await.map_err(|reason| {
+            node.first_answer(within).await.map_err(|reason| {
                 let look = match self.plan.target.is_attached() {
                     true => {
                         let target = self.plan.request.target.arguments();
@@ -206,7 +214,7 @@ impl Run<'_> {
                     false => format!("See the logs in {}", self.folder.nodes().display()),
                 };
                 HarnessFault::Sandbox(format!(
-                    "a client at {} got no response within {FIRST_ANSWER:?}: {reason}\n{look}",
+                    "a client at {} got no response within {within:?}: {reason}\n{cause}{look}",
                     node.node
                 ))
             })?;

@@ -56,6 +56,11 @@ pub(crate) struct WorkloadSpec {
 }
 
 impl WorkloadSpec {
+    /// The data type for which the driver creates tables. A SQL workload has its own.
+    pub fn table_type(&self) -> Option<&'static str> {
+        self.sql.is_none().then_some(self.data_type.name)
+    }
+
     /// Whether the run is judged by its invariant. Otherwise it gets a CAP verdict, which applies to
     /// objects that behave as one copy.
     pub fn is_of_promise(&self) -> bool {

@@ -87,6 +87,13 @@ version: ls "$(dirname "$(realpath "$(command -v couchdb)")")/../lib" | sed -n '
 http:
   port: 5984
 
+  table:
+    inspect: { method: GET, url: "http://{address}/registers" }
+    missing: 404
+    empty: { pointer: /doc_count, equals: 0 }
+    create: { method: PUT, url: "http://{address}/registers" }
+    drop: { method: DELETE, url: "http://{address}/registers" }
+
   read:
     method: GET
     url: http://{address}/registers/{key}

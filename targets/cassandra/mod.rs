@@ -6,6 +6,7 @@
 
 mod collections;
 mod outcome;
+mod schema;
 mod session;
 mod timestamps;
 mod twins;
@@ -22,12 +23,13 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::sync::OnceCell;
 
 use self::collections::{Collections, TABLES, TYPES};
+use self::schema::Schema;
 use self::session::{Levels, Open, Session};
 use self::timestamps::{Times, Timestamps};
 use self::twins::Twins;
 use crate::driver::{
-    ALL_OPERATIONS, Client, ClientClock, ClientClocks, Cluster, Driver, Node, Reply, Request,
-    TableState,
+    ALL_OPERATIONS, Client, ClientClock, ClientClocks, Cluster, CreateError, Driver, Node, Reply,
+    Request, TableState,
 };
 use crate::login::Login;
 use crate::section::Mistake;
@@ -158,9 +160,23 @@ impl Driver for CassandraDriver {
         Ok(Box::new(Collections { session, levels, data_type, has_sent: false }))
     }
 
-    /// The table `registers` is the user's.
     fn tables(&self) -> Vec<&'static str> {
-        TABLES.into_iter().chain([twins::TABLE]).map(|(name, _)| name).collect()
+        let tables = [schema::REGISTERS].into_iter().chain(TABLES).chain([twins::TABLE]);
+        tables.map(|(name, _)| name).chain([schema::KEYSPACE]).collect()
+    }
+
+    async fn create_tables(
+        &self,
+        data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        schema::has_joined(node).await?;
+        Schema::open(&self.login, cluster, node).await?.create(&cluster.nodes).await?;
+        if self.in_twins || TYPES.contains(&data_type) {
+            self.make_tables(&self.session(cluster, node)).await?;
+        }
+        Ok(())
     }
 
     async fn table_state(
@@ -169,12 +185,11 @@ impl Driver for CassandraDriver {
         node: &Node,
         table: &str,
     ) -> Result<TableState, String> {
-        self.session(cluster, node).open().await?.table_state(table).await
+        Schema::open(&self.login, cluster, node).await?.state(table).await
     }
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
-        let open = self.session(cluster, node).open().await?;
-        open.define(&format!("DROP TABLE IF EXISTS splitbrain.{table}")).await
+        Schema::open(&self.login, cluster, node).await?.remove(table).await
     }
 
     async fn primary(&self, _cluster: &Cluster) -> Result<Option<Name>, String> {

@@ -18,7 +18,6 @@ use scylla::statement::{Consistency, SerialConsistency};
 
 use super::timestamps::Timestamps;
 use crate::connecting::{Shared, TimeToConnect};
-use crate::driver::TableState;
 use crate::login::{Login, Way};
 
 const READ: &str = "SELECT value FROM splitbrain.registers WHERE key = ?";
@@ -143,23 +142,6 @@ impl Open {
         self.session.query_unpaged(text, (key,)).await.map(drop).map_err(|error| error.to_string())
     }
 
-    pub async fn table_state(&self, table: &str) -> Result<TableState, String> {
-        let has_rows = async |text: String| {
-            let result = self.session.query_unpaged(text, ()).await;
-            let rows = result.map_err(|error| error.to_string())?.into_rows_result();
-            Ok::<_, String>(rows.map_err(|error| error.to_string())?.rows_num() > 0)
-        };
-        let listed = format!(
-            "SELECT table_name FROM system_schema.tables \
-             WHERE keyspace_name = 'splitbrain' AND table_name = '{table}'"
-        );
-        if !has_rows(listed).await? {
-            return Ok(TableState::Missing);
-        }
-        let any = has_rows(format!("SELECT key FROM splitbrain.{table} LIMIT 1")).await?;
-        Ok(if any { TableState::HasRows } else { TableState::Empty })
-    }
-
     /// Sends a statement that defines something.
     pub async fn define(&self, text: &str) -> Result<(), String> {
         let defined = self.session.query_unpaged(text, ()).await;
@@ -188,7 +170,7 @@ pub async fn version(login: &Login, address: SocketAddrV4, limit: Duration) -> O
 
 /// A session that sends nothing twice and knows no other node. Like the drivers that most people
 /// use, it gives each write the client's time.
-async fn connect(
+pub async fn connect(
     login: &Login,
     address: SocketAddrV4,
     times: Arc<Timestamps>,

@@ -101,3 +101,44 @@ http:
     mismatch: { status: 400, contains: ConditionalCheckFailedException }
 
   replica-read: *read
+
+  delete:
+    method: POST
+    url: http://{address}/
+    headers:
+      X-Amz-Target: DynamoDB_20120810.DeleteItem
+      Content-Type: application/x-amz-json-1.0
+      Authorization: *unsigned
+    body: { TableName: registers, Key: { id: { S: "{key}" } } }
+
+  table:
+    inspect:
+      method: POST
+      url: http://{address}/
+      headers:
+        X-Amz-Target: DynamoDB_20120810.Scan
+        Content-Type: application/x-amz-json-1.0
+        Authorization: *unsigned
+      body: { TableName: registers, Limit: 1, ConsistentRead: true }
+    missing: { status: 400, contains: ResourceNotFoundException }
+    empty: { pointer: /Count, equals: 0 }
+    create:
+      method: POST
+      url: http://{address}/
+      headers:
+        X-Amz-Target: DynamoDB_20120810.CreateTable
+        Content-Type: application/x-amz-json-1.0
+        Authorization: *unsigned
+      body:
+        TableName: registers
+        BillingMode: PAY_PER_REQUEST
+        AttributeDefinitions: [{ AttributeName: id, AttributeType: S }]
+        KeySchema: [{ AttributeName: id, KeyType: HASH }]
+    drop:
+      method: POST
+      url: http://{address}/
+      headers:
+        X-Amz-Target: DynamoDB_20120810.DeleteTable
+        Content-Type: application/x-amz-json-1.0
+        Authorization: *unsigned
+      body: { TableName: registers }

@@ -16,6 +16,7 @@ mod pool;
 mod primary;
 mod secure;
 mod session;
+mod table;
 mod template;
 mod token;
 mod transaction;
@@ -46,13 +47,14 @@ pub(crate) use self::pool::chain;
 pub(crate) use self::pool::{NoAnswer, Pool};
 use self::primary::Primary;
 use self::session::Session;
+use self::table::Table;
 use self::template::{ALL_SLOTS, Scope, Slot, address_of};
 use self::token::Token;
 use self::transaction::{Transaction, Transactions};
 use self::typed::{Common, OfType};
 use self::version::Version;
 use self::watch::{Watch, WatchClient};
-use crate::driver::{Client, Cluster, Driver, Node};
+use crate::driver::{Client, Cluster, CreateError, Driver, Node, TableState};
 use crate::login::{Login, Tls, trusts_nobody};
 use crate::section::{Mistake, Section};
 use crate::transaction::TYPES;
@@ -71,6 +73,7 @@ pub struct HttpDriver {
     token: Option<Arc<Token>>,
     described: Arc<Described>,
     version: Option<Version>,
+    table: Option<Table>,
     /// One connection pool for the clients of a node on one runtime.
     pools: Mutex<HashMap<(tokio::runtime::Id, Name), Link>>,
 }
@@ -186,6 +189,11 @@ impl HttpDriver {
             let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Version::read(inside, &scope, &mut mistakes)
         });
+        let table = section.take(table::FIELD).and_then(|json| {
+            let inside = Section::new(json, section.path(table::FIELD), &mut mistakes)?;
+            let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
+            Table::read(inside, &scope, port, &mut mistakes)
+        });
         let token = section.take(token::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(token::FIELD), &mut mistakes)?;
             let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
@@ -206,6 +214,7 @@ impl HttpDriver {
             .chain(common.session.iter().flat_map(|session| session.calls()))
             .chain(primary.iter().map(|primary| &primary.call))
             .chain(version.iter().map(|version| &version.call))
+            .chain(table.iter().flat_map(Table::calls))
             .chain(token.iter().map(|token| &token.call))
             .any(|call| call.slots().contains(&Slot::Address));
         if config.get("port").is_none() && asks_address {
@@ -240,6 +249,7 @@ impl HttpDriver {
                 port,
             }),
             version,
+            table,
             pools: Mutex::default(),
         })
     }
@@ -256,6 +266,10 @@ impl HttpDriver {
         let (pool, described) = (self.pool(cluster, node), self.described.clone());
         let place = (cluster.clone(), node.clone());
         Box::new(HttpClient::new(described, of_type.clone(), pool, place))
+    }
+
+    fn table(&self) -> Result<&Table, String> {
+        self.table.as_ref().ok_or_else(|| "the `http` section has no `table`".into())
     }
 
     /// New connections.
@@ -317,6 +331,33 @@ impl Driver for HttpDriver {
 
     fn knows_primary(&self) -> bool {
         self.described.primary.is_some()
+    }
+
+    fn tables(&self) -> Vec<&'static str> {
+        self.table.iter().map(|_| table::NAME).collect()
+    }
+
+    async fn create_tables(
+        &self,
+        _data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        let Some(table) = &self.table else { return Ok(()) };
+        Ok(table.set_exists(true, &self.link(cluster), node).await?)
+    }
+
+    async fn table_state(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        _table: &str,
+    ) -> Result<TableState, String> {
+        self.table()?.state(&self.link(cluster), node).await
+    }
+
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, _table: &str) -> Result<(), String> {
+        self.table()?.set_exists(false, &self.link(cluster), node).await
     }
 
     fn deletes(&self) -> bool {

@@ -7,6 +7,7 @@ mod leader;
 mod login;
 mod pointers;
 mod recipes;
+mod table;
 mod transaction;
 mod typed;
 mod watch;

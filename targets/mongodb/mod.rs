@@ -6,6 +6,7 @@
 
 mod causal;
 mod outcome;
+mod schema;
 mod transactions;
 mod view;
 
@@ -15,21 +16,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 use async_trait::async_trait;
 use mongodb::action::Action;
 use mongodb::bson::{Document, doc};
-use mongodb::options::{ReadConcern, WriteConcern};
+use mongodb::options::{ReadConcern, ReadPreference, WriteConcern};
 use mongodb::{ClientSession, Collection};
 use splitbrain_checkers::history::{Function, Name, Value};
 
 use self::causal::CausalSession;
 use self::outcome::{of_a_read, of_a_write};
+use self::schema::DATABASE_ENTRY;
 use self::transactions::Transactions;
-use self::view::{COLLECTION, Concerns, DATABASE, View};
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, SessionToken, TableState};
+use self::view::{COLLECTION, Concerns, View};
+use crate::driver::{
+    Client, Cluster, CreateError, Driver, Node, Reply, Request, SessionToken, TableState,
+};
 use crate::login::Login;
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
 
-/// Servers that speak MongoDB's protocol: a replica set, or one that stands alone.
+/// Servers that speak MongoDB's protocol: a replica set, a standalone server, or the routers of a sharded cluster.
 #[derive(Debug)]
 pub struct MongodbDriver {
     login: Login,
@@ -144,31 +148,38 @@ impl Driver for MongodbDriver {
     }
 
     fn tables(&self) -> Vec<&'static str> {
-        vec![COLLECTION]
+        vec![COLLECTION, DATABASE_ENTRY]
+    }
+
+    async fn create_tables(
+        &self,
+        _data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        let view = self.view(cluster, Some(&node.name))?;
+        let server = view.primary().await.map_err(CreateError::Starting)?;
+        if view.is_router(&server) { schema::shard(view.client(&server)).await } else { Ok(()) }
     }
 
     async fn table_state(
         &self,
         cluster: &Cluster,
         node: &Node,
-        _table: &str,
+        table: &str,
     ) -> Result<TableState, String> {
         let view = self.view(cluster, Some(&node.name))?;
-        let registers = view.registers(&view.primary().await?);
-        let database = registers.client().database(DATABASE);
-        let names = database.list_collection_names().await;
-        if !names.map_err(|error| error.kind.to_string())?.iter().any(|name| name == COLLECTION) {
-            return Ok(TableState::Missing);
+        let server = view.primary().await?;
+        match table {
+            DATABASE_ENTRY if !view.is_router(&server) => Ok(TableState::Missing),
+            DATABASE_ENTRY => schema::database_state(view.client(&server)).await,
+            _ => schema::collection_state(view.client(&server)).await,
         }
-        // A linearizable read has to name one document.
-        let any = registers.find_one(doc! {}).read_concern(ReadConcern::local()).await;
-        let any = any.map_err(|error| error.kind.to_string())?;
-        Ok(if any.is_some() { TableState::HasRows } else { TableState::Empty })
     }
 
-    async fn drop_table(&self, cluster: &Cluster, node: &Node, _table: &str) -> Result<(), String> {
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         let view = self.view(cluster, Some(&node.name))?;
-        view.registers(&view.primary().await?).drop().await.map_err(|error| error.kind.to_string())
+        schema::remove(view.client(&view.primary().await?), table).await
     }
 
     /// The server that says so of itself; of several the one that was elected last.
@@ -218,7 +229,12 @@ impl Client for MongodbClient {
         let name = &*request.key;
         let reply = match &request.f {
             Function::Read | Function::ReplicaRead => {
-                read(&registers, name, request.f == Function::ReplicaRead, session.as_mut()).await
+                let is_replica_read = request.f == Function::ReplicaRead;
+                // A mongos has no replica of its own, so it must be asked to select one.
+                let selects =
+                    self.reads_nearest && !is_replica_read && self.view.is_router(&server);
+                let preference = selects.then_some(ReadPreference::Nearest { options: None });
+                read(&registers, name, is_replica_read, preference, session.as_mut()).await
             }
             Function::Write => match value_text(&request.value) {
                 Some(value) => write(&registers, name, &value, session.as_mut()).await,
@@ -262,10 +278,12 @@ async fn read(
     registers: &Collection<Document>,
     name: &str,
     is_replica_read: bool,
+    preference: Option<ReadPreference>,
     session: Option<&mut ClientSession>,
 ) -> Reply {
     let mut find = registers
         .find_one(doc! { "_id": name })
+        .optional(preference, |it, preference| it.selection_criteria(preference.into()))
         .optional(session, |it, session| it.session(session));
     // A secondary rejects linearizable reads.
     if is_replica_read && registers.read_concern() == Some(&ReadConcern::linearizable()) {

@@ -6,6 +6,7 @@ use mongodb::error::{
 
 use crate::driver::{CONFLICT, NOT_LEADER, Reply};
 
+const UNAUTHORIZED: i32 = 13;
 const WRITE_CONFLICT: i32 = 112;
 const DUPLICATE_KEY: i32 = 11000;
 const NOT_WRITABLE_PRIMARY: i32 = 10107;
@@ -14,8 +15,8 @@ const NOT_PRIMARY_NO_SECONDARY_OK: i32 = 13435;
 /// Codes with which a server promises that nothing was changed. Others may come when the change is
 /// made already: a server that steps down or shuts down interrupts whoever waits for a majority.
 const REFUSALS: [i32; 8] = [
-    2,  // BadValue
-    13, // Unauthorized
+    2, // BadValue
+    UNAUTHORIZED,
     59, // CommandNotFound
     WRITE_CONFLICT,
     NOT_WRITABLE_PRIMARY,
@@ -31,6 +32,10 @@ fn code(error: &Error) -> Option<i32> {
         ErrorKind::Write(WriteFailure::WriteError(refusal)) => Some(refusal.code),
         _ => None,
     }
+}
+
+pub fn is_unauthorized(error: &Error) -> bool {
+    code(error) == Some(UNAUTHORIZED)
 }
 
 /// A read changed nothing, whatever became of it.

@@ -42,6 +42,8 @@ enum Role {
     /// With the number of the election, which a server that stands alone does not have.
     Leads(Option<ObjectId>),
     Follows,
+    /// A mongos.
+    Routes,
 }
 
 /// The servers as the clients beside one node see them, with the connections of these clients.
@@ -85,6 +87,15 @@ impl View {
         self.servers[server].database(DATABASE).collection(COLLECTION)
     }
 
+    pub fn client(&self, server: &Name) -> &Client {
+        &self.servers[server]
+    }
+
+    /// Whether the server's last heartbeat was that of a mongos.
+    pub fn is_router(&self, server: &Name) -> bool {
+        self.heard.borrow().get(server) == Some(&Ok(Role::Routes))
+    }
+
     /// What this server says of its version.
     pub async fn version(&self, server: &Name) -> Option<String> {
         let admin = self.servers[server].database("admin");
@@ -120,10 +131,14 @@ impl View {
 
     fn latest(&self, heard: &Heard) -> Option<Name> {
         let leading = heard.iter().filter_map(|(name, said)| match said {
-            Ok(Role::Leads(election)) if self.reaches(name) => Some((election, name)),
+            Ok(Role::Leads(election)) if self.reaches(name) => Some((*election, name)),
+            // Clients use their own mongos.
+            Ok(Role::Routes) if self.own.as_ref().is_none_or(|own| own == name) => {
+                Some((None, name))
+            }
             _ => None,
         });
-        leading.max_by_key(|(election, _)| **election).map(|(_, name)| name.clone())
+        leading.max_by_key(|(election, _)| *election).map(|(_, name)| name.clone())
     }
 }
 
@@ -204,6 +219,7 @@ fn note(name: &Name, event: SdamEvent, heard: &watch::Sender<Heard>) {
             let said = |field| matches!(heartbeat.reply.get_bool(field), Ok(true));
             let leads = said("isWritablePrimary") || said("ismaster");
             Ok(match leads {
+                true if matches!(heartbeat.reply.get_str("msg"), Ok("isdbgrid")) => Role::Routes,
                 true => Role::Leads(heartbeat.reply.get_object_id("electionId").ok()),
                 false => Role::Follows,
             })

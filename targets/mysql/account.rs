@@ -3,6 +3,7 @@
 use mysql_async::prelude::Queryable;
 use mysql_async::{ClientIdentity, Conn, OptsBuilder, SslOpts};
 
+use super::schema::OWN_DATABASE;
 use crate::connecting::TimeToConnect;
 use crate::driver::Node;
 use crate::login::{Login, Secret, Tls, of_this_system};
@@ -20,7 +21,8 @@ const IDLE_MAX_S: usize = 28_800;
 #[derive(Debug, Clone)]
 pub struct Account {
     login: Login,
-    database: String,
+    pub database: String,
+    selects_database: bool,
     tls: Option<SslOpts>,
     pub max_connections: usize,
 }
@@ -35,21 +37,21 @@ impl Account {
             return Err(mistakes);
         };
         let login = Login::take(&mut section, &mut mistakes);
-        let database = section.require("database", "NAME", &mut mistakes);
-        let text = database.and_then(serde_json::Value::as_str);
-        if let (Some(found), None) = (database, text) {
-            mistakes.push(section.not_accepted("database", found, "the database's name"));
-        }
+        let database = section.take_text("database", "the database's name", &mut mistakes);
+        let database = database.unwrap_or(OWN_DATABASE).to_string();
         let max_connections = section.take_count("max-connections", &mut mistakes);
         let max_connections = max_connections.unwrap_or(MAX_CONNECTIONS);
         section.finish(&mut mistakes);
-        match text {
-            Some(database) if mistakes.is_empty() => {
-                let tls = login.tls.as_ref().map(in_terms_of_the_library);
-                Ok(Account { login, database: database.to_string(), tls, max_connections })
-            }
-            _ => Err(mistakes),
+        if !mistakes.is_empty() {
+            return Err(mistakes);
         }
+        let tls = login.tls.as_ref().map(in_terms_of_the_library);
+        Ok(Account { login, database, selects_database: true, tls, max_connections })
+    }
+
+    /// For connections that must also work before the driver has created its own database.
+    pub fn before_creation(&self) -> Account {
+        Account { selects_database: self.database != OWN_DATABASE, ..self.clone() }
     }
 
     /// One connection, without a limit on how long an answer may take: that is the caller's.
@@ -61,7 +63,7 @@ impl Account {
             .user(self.login.user.as_ref())
             .pass(self.login.password.as_ref().map(Secret::reveal))
             .ssl_opts(self.tls.clone())
-            .db_name(Some(&self.database))
+            .db_name(self.selects_database.then_some(&self.database))
             // A server's unix socket may be in reach where its address is cut off.
             .prefer_socket(false)
             .max_allowed_packet(Some(MESSAGE_MAX))
@@ -72,7 +74,7 @@ impl Account {
 
     /// Whether the node accepts writes.
     pub async fn is_writable(&self, node: &Node, time: TimeToConnect) -> Result<bool, String> {
-        let mut connection = self.open(node, time).await?;
+        let mut connection = self.before_creation().open(node, time).await?;
         let asked = connection.query_first::<String, _>("SELECT @@global.read_only");
         let read_only = time.connect(&node.name, asked).await?;
         Ok(read_only.as_deref().is_some_and(is_off))

@@ -7,6 +7,7 @@ mod account;
 mod outcome;
 mod queue;
 mod routes;
+mod schema;
 mod sql;
 mod transactions;
 
@@ -23,9 +24,10 @@ use self::account::{Account, leave_room};
 use self::outcome::{of_a_read, of_a_write};
 use self::queue::QueueClient;
 use self::routes::{Routes, find_writable};
+use self::schema::Schema;
 use self::sql::SqlSession;
 use self::transactions::Transactions;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
+use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
 use crate::section::Mistake;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
@@ -44,6 +46,8 @@ const ROUNDS_MAX: usize = 10;
 #[derive(Debug)]
 pub struct MysqlDriver {
     routes: Arc<Routes>,
+    /// For schema changes and SQL workloads, which do not need the database of the registers.
+    schema_routes: Arc<Routes>,
     /// Reads are answered by the client's own node, whether it accepts writes or not.
     reads_local: bool,
     /// Of transactions, as SQL has it; `None`: what the servers have as their default.
@@ -84,6 +88,7 @@ impl MysqlDriver {
         let skips_locked = choose(QUEUE, &["skip-locked", "compare-and-set"]) == Some(0);
         match account {
             Ok(account) if mistakes.is_empty() => Ok(MysqlDriver {
+                schema_routes: Arc::new(Routes::new(account.before_creation())),
                 routes: Arc::new(Routes::new(account)),
                 reads_local,
                 isolation: isolation.map(|choice| ISOLATIONS[choice].1),
@@ -96,6 +101,11 @@ impl MysqlDriver {
 }
 
 impl MysqlDriver {
+    async fn schema(&self, cluster: &Cluster, node: &Node) -> Result<Schema<'_>, String> {
+        let connection = self.schema_routes.open(cluster, node).await?;
+        Ok(Schema { connection, database: &self.routes.account.database })
+    }
+
     fn client(&self, cluster: &Cluster, node: &Node) -> MysqlClient {
         MysqlClient {
             routes: self.routes.clone(),
@@ -149,8 +159,11 @@ impl Driver for MysqlDriver {
         node: &Node,
         schema: Option<&str>,
     ) -> Option<Box<dyn crate::sql::Session>> {
-        let client =
-            MysqlClient { schema: schema.map(str::to_string), ..self.client(cluster, node) };
+        let client = MysqlClient {
+            routes: self.schema_routes.clone(),
+            schema: schema.map(str::to_string),
+            ..self.client(cluster, node)
+        };
         Some(Box::new(SqlSession::new(client, self.isolation)))
     }
 
@@ -158,9 +171,23 @@ impl Driver for MysqlDriver {
         self.routes.account.max_connections
     }
 
-    /// The table `registers` is the user's.
     fn tables(&self) -> Vec<&'static str> {
-        self.skips_locked.then_some(queue::TABLE).into_iter().collect()
+        let database = (self.routes.account.database == schema::OWN_DATABASE)
+            .then_some(schema::DATABASE_ENTRY);
+        [schema::REGISTERS]
+            .into_iter()
+            .chain(self.skips_locked.then_some(queue::TABLE))
+            .chain(database)
+            .collect()
+    }
+
+    async fn create_tables(
+        &self,
+        _data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        Ok(self.schema(cluster, node).await?.create().await.map_err(|error| error.to_string())?)
     }
 
     async fn table_state(
@@ -169,19 +196,11 @@ impl Driver for MysqlDriver {
         node: &Node,
         table: &str,
     ) -> Result<TableState, String> {
-        let mut connection = self.routes.open(cluster, node).await?;
-        match connection.query_first::<u8, _>(format!("SELECT 1 FROM {table} LIMIT 1")).await {
-            Ok(None) => Ok(TableState::Empty),
-            Ok(Some(_)) => Ok(TableState::HasRows),
-            Err(error) if outcome::is_missing_table(&error) => Ok(TableState::Missing),
-            Err(error) => Err(error.to_string()),
-        }
+        self.schema(cluster, node).await?.state(table).await.map_err(|error| error.to_string())
     }
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
-        let mut connection = self.routes.open(cluster, node).await?;
-        let dropped = connection.query_drop(format!("DROP TABLE IF EXISTS {table}")).await;
-        dropped.map_err(|error| error.to_string())
+        self.schema(cluster, node).await?.remove(table).await.map_err(|error| error.to_string())
     }
 
     /// The server that accepts writes; of several the first to answer.
@@ -192,7 +211,7 @@ impl Driver for MysqlDriver {
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {
         let time = cluster.surroundings.time_to_connect();
-        let mut connection = self.routes.account.open(node, time).await.ok()?;
+        let mut connection = self.schema_routes.account.open(node, time).await.ok()?;
         connection.query_first("SELECT version()").await.ok()?
     }
 }

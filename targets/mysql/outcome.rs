@@ -19,6 +19,7 @@ const REFUSALS: [u16; 11] = [
     READ_ONLY,
     1406, // value too long
 ];
+const NO_SUCH_DATABASE: u16 = 1049;
 const NO_SUCH_TABLE: u16 = 1146;
 const READ_ONLY: u16 = 1290;
 /// A deadlock, or a failed certification in Galera.
@@ -26,8 +27,9 @@ const DEADLOCK: u16 = 1213;
 /// A write conflict under `innodb_snapshot_isolation`, which is on by default since MariaDB 11.6.2.
 const RECORD_CHANGED: u16 = 1020;
 
-pub fn is_missing_table(error: &Error) -> bool {
-    matches!(error, Error::Server(server) if server.code == NO_SUCH_TABLE)
+/// Whether the table or its database does not exist.
+pub fn is_missing(error: &Error) -> bool {
+    matches!(error, Error::Server(server) if [NO_SUCH_TABLE, NO_SUCH_DATABASE].contains(&server.code))
 }
 
 /// Whether a server refused because it accepts no writes.

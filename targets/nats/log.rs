@@ -5,11 +5,11 @@ use async_nats::jetstream::stream::{DirectGetErrorKind, LastRawMessageErrorKind,
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Value};
 
+use super::streams::LOGS as STREAM;
 use super::{NatsClient, Reads, of_a_write, publish};
 use crate::driver::{Client, Reply, Request};
 use crate::text::{text_value, unsendable, value_text};
 
-const STREAM: &str = "logs";
 /// No poll is answered with more messages: each is asked for by itself.
 const MOST: usize = 100;
 
@@ -32,7 +32,7 @@ impl Client for LogClient {
                 }
             }
             ("send", message) => match value_text(message) {
-                Some(text) => match publish(&context, subject, text, None).await {
+                Some(text) => match publish(&context, subject, text).await {
                     Ok(number) => Reply::Ok(at(number, message.clone())),
                     Err(error) => of_a_write(&error),
                 },

@@ -3,16 +3,17 @@
 //! Requests are those of the NATS client libraries, without the initial check that the bucket exists, which
 //! would fail during a partition.
 
+mod conditional;
 mod log;
+mod streams;
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::future::pending;
 use std::time::Duration;
 
 use async_nats::ConnectOptions;
 use async_nats::jetstream::context::{GetStreamErrorKind, PublishError, PublishErrorKind};
-use async_nats::jetstream::message::{PublishMessage, StreamMessage};
+use async_nats::jetstream::message::StreamMessage;
 use async_nats::jetstream::stream::{DirectGetErrorKind, LastRawMessageErrorKind};
 use async_nats::jetstream::{self, Context, ErrorCode};
 use async_trait::async_trait;
@@ -20,8 +21,9 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::time::sleep;
 
 use self::log::LogClient;
+use self::streams::REGISTERS as STREAM;
 use crate::connecting::TimeToConnect;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
 use crate::login::Login;
 use crate::primary::best_answer;
 use crate::section::Mistake;
@@ -29,10 +31,6 @@ use crate::text::{pair_texts, text_value, unsendable, value_text};
 
 /// Where a node listens for clients unless it says otherwise.
 const PORT: u16 = 4222;
-/// The stream of the bucket `registers`.
-const STREAM: &str = "KV_registers";
-/// `JSStreamWrongLastSequenceConstantErr` in the server's list of errors.
-const WRONG_LAST_SEQUENCE_ON_ITS_WAY: ErrorCode = ErrorCode(10164);
 /// How often a compare-and-set starts over because the value was changed in between.
 const ROUNDS_MAX: usize = 10;
 /// How long a read waits before it asks whether there is still a stream: where there is none, nobody
@@ -118,11 +116,43 @@ impl Driver for NatsDriver {
                 let context = open(&login, &node.address(PORT).to_string(), limit).await?;
                 let stream = context.get_stream(STREAM).await.map_err(|error| error.to_string())?;
                 let group = stream.cached_info().cluster.clone();
-                Ok(group.and_then(|group| Some((group.leader_since, group.leader?))))
+                // Server names need not be node names, so only the leader itself can identify its node.
+                let own = Some(context.client().server_info().server_name);
+                Ok(group.filter(|it| it.leader == own).map(|it| (it.leader_since, node.name)))
             }
         });
-        let Some((_, leader)) = best.await? else { return Ok(None) };
-        Ok(cluster.nodes.iter().map(|node| &node.name).find(|name| ***name == *leader).cloned())
+        Ok(best.await?.map(|(_, leader)| leader))
+    }
+
+    fn tables(&self) -> Vec<&'static str> {
+        vec![STREAM, streams::LOGS]
+    }
+
+    async fn create_tables(
+        &self,
+        data_type: &str,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<(), CreateError> {
+        let context = self.client(cluster, node).context().await?;
+        streams::create(&context, STREAM, cluster.nodes.len()).await?;
+        if self.types().contains(&data_type) {
+            streams::create(&context, streams::LOGS, cluster.nodes.len()).await?;
+        }
+        Ok(())
+    }
+
+    async fn table_state(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableState, String> {
+        streams::state(&self.client(cluster, node).context().await?, table).await
+    }
+
+    async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
+        streams::delete(&self.client(cluster, node).context().await?, table).await
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {
@@ -174,7 +204,7 @@ impl Client for NatsClient {
             Function::Read => read(&context, self.reads, subject).await,
             Function::ReplicaRead => read(&context, Reads::Direct, subject).await,
             Function::Write => match value_text(&request.value) {
-                Some(value) => match publish(&context, subject, value, None).await {
+                Some(value) => match publish(&context, subject, value).await {
                     Ok(_) => Reply::Ok(Value::Nil),
                     Err(error) => of_a_write(&error),
                 },
@@ -270,19 +300,9 @@ async fn read(context: &Context, reads: Reads, subject: String) -> Reply {
     }
 }
 
-/// Stores a value under a number in its stream; with `replaced`, only if that is still the number of the
-/// subject's last message.
-async fn publish(
-    context: &Context,
-    subject: String,
-    value: String,
-    replaced: Option<u64>,
-) -> Result<u64, PublishError> {
-    let mut message = PublishMessage::build().payload(value.into());
-    if let Some(number) = replaced {
-        message = message.expected_last_subject_sequence(number);
-    }
-    context.send_publish(subject, message).await?.await.map(|stored| stored.sequence)
+/// Stores a value, and returns its sequence number.
+async fn publish(context: &Context, subject: String, value: String) -> Result<u64, PublishError> {
+    context.publish(subject, value.into()).await?.await.map(|stored| stored.sequence)
 }
 
 /// Sets the value if it still has the number that came with the expected one. If it does not,
@@ -304,21 +324,12 @@ async fn cas(
             Err(text) => return Reply::Fail(text),
         };
         *changed_nothing = false;
-        match publish(context, subject.clone(), new.to_string(), Some(number)).await {
-            Ok(_) => return Reply::Ok(Value::Nil),
-            Err(error) if is_outdated(&error) => {}
-            Err(error) => return of_a_write(&error),
+        match conditional::publish(&context.client(), &subject, new, number).await {
+            Reply::Mismatch => {}
+            reply => return reply,
         }
     }
     Reply::contended(ROUNDS_MAX)
-}
-
-/// Whether the subject had another last message by then. The library knows one of two codes: the
-/// other is for a message that is on its way to the replicas.
-fn is_outdated(error: &PublishError) -> bool {
-    let answer = error.source().and_then(|source| source.downcast_ref::<jetstream::Error>());
-    error.kind() == PublishErrorKind::WrongLastSequence
-        || answer.is_some_and(|answer| answer.error_code() == WRONG_LAST_SEQUENCE_ON_ITS_WAY)
 }
 
 /// The outcome of a message that was not acknowledged.

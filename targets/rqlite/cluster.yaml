@@ -80,6 +80,22 @@ version: rqlited -version 2>&1 | sed 's,^rqlited \([^ ]*\).*,\1,'
 http:
   port: 4001
 
+  table:
+    inspect: { method: POST, url: "http://{address}/db/query", body: [SELECT 1 FROM registers LIMIT 1] }
+    missing: { contains: no such table }
+    empty: { present: /results/0/columns, absent: /results/0/values }
+    create:
+      method: POST
+      url: http://{address}/db/execute
+      body: ["CREATE TABLE registers (name TEXT PRIMARY KEY, value)"]
+    drop: { method: POST, url: "http://{address}/db/execute", body: [DROP TABLE registers] }
+
+  delete:
+    method: POST
+    url: http://{address}/db/execute
+    body: [["DELETE FROM registers WHERE name = ?", "{key}"]]
+    ok: { present: /results/0, absent: /results/0/error }
+
   # Many errors have status 200 and an "error" field, so success requires a result.
   read:
     method: POST

@@ -34,3 +34,31 @@ async fn two_servers_die() {
     let reply = client.request(&read("x")).await;
     assert!(matches!(reply, Reply::Fail(_)), "{reply:?}");
 }
+
+/// A subscriber plays a deposed leader. Its rejection needs no replication, so it usually arrives first.
+#[tokio::test]
+async fn a_rejection_by_a_deposed_leader_is_no_mismatch() {
+    use futures::StreamExt;
+
+    let running = start("nats", &[("read", "leader")]).await;
+    let follower = (running.primary().await + 1) % 3;
+    let address = running.cluster.nodes[follower].address(4222).to_string();
+    let deposed = async_nats::connect(address).await.unwrap();
+    let mut publishes = deposed.subscribe("$KV.registers.x").await.unwrap();
+    deposed.flush().await.unwrap();
+    tokio::spawn(async move {
+        let rejection =
+            r#"{"error":{"code":400,"err_code":10164,"description":"wrong last sequence"}}"#;
+        while let Some(message) = publishes.next().await {
+            if message.headers.is_some() {
+                deposed.publish(message.reply.unwrap(), rejection.into()).await.unwrap();
+            }
+        }
+    });
+    let mut client = running.client(follower).await;
+    assert_eq!(client.request(&write("x", 0)).await, Reply::Ok(Value::Nil));
+    for value in 0..50 {
+        assert_eq!(client.request(&cas("x", value, value + 1)).await, Reply::Ok(Value::Nil));
+    }
+    assert_eq!(client.request(&cas("x", 0, 1)).await, Reply::Mismatch);
+}

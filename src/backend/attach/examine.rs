@@ -16,6 +16,7 @@ use crate::backend::access::{AccessError, Machine};
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
 use crate::spec::TargetSpec;
+use crate::workload::REGISTER;
 
 /// How long a node may take to answer.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
@@ -53,7 +54,8 @@ pub(crate) async fn examine_cluster(target: &TargetSpec) -> Result<Vec<Check>, S
             checks.push(answers(&*driver, &cluster, node).await);
         }
     };
-    NewTables::around(&*driver, &cluster, probes).await;
+    drivers::announce_tables(target);
+    NewTables::around(&*driver, &cluster, &[REGISTER.name], probes).await;
     if let Ok(Err(unsupported)) = timeout(PATIENCE, driver.check(&cluster)).await {
         let fix = "reconfigure the cluster or choose another target";
         checks.push(Check::not(Status::Fail, "driver", unsupported, fix));

@@ -56,8 +56,10 @@ impl Preflight<'_> {
         self.has_own_processes().await?;
         self.has_direct_links().await?;
         self.has_supervisors().await?;
+        let data_types = Vec::from_iter(self.plan.workload.table_type());
         if !self.uses_registers() {
-            return self.has_leader().await;
+            // The leader may be that of a stream.
+            return NewTables::around(driver, cluster, &data_types, self.has_leader()).await;
         }
         let probes = async {
             let reads =
@@ -66,7 +68,7 @@ impl Preflight<'_> {
             self.has_leader().await?;
             self.shares_data().await
         };
-        NewTables::around(driver, cluster, probes).await
+        NewTables::around(driver, cluster, &data_types, probes).await
     }
 
     /// On this host, a node must be a process of its own, and not a forwarded port.
@@ -106,7 +108,7 @@ impl Preflight<'_> {
         units.map_err(|reasons| format!("\n{}", KeeperError::Unattended(reasons.join("\n"))))
     }
 
-    /// Other workloads must not depend on the table of the registers, nor create it.
+    /// Other workloads must not depend on the table of the registers.
     fn uses_registers(&self) -> bool {
         let RunSpec { workload, target, .. } = self.plan;
         let data_type = workload.data_type;

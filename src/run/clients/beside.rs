@@ -136,6 +136,12 @@ impl Beside {
                     // A closed reply means that nobody waits any more, here and below.
                     let _ = reply.send(self.first_answer(within).await);
                 }
+                Command::CreateTables(patience, mut reply) => {
+                    tokio::select! {
+                        result = self.create_tables(patience) => { let _ = reply.send(result); }
+                        () = reply.closed() => {}
+                    }
+                }
                 Command::FirstWrite(within, mut reply) => {
                     tokio::select! {
                         result = self.first_write(within) => { let _ = reply.send(result); }

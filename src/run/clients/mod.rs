@@ -38,6 +38,7 @@ use self::suspension::Suspension;
 use super::controller::Seen;
 use super::recovery::Response;
 pub use crate::compat::clients::Shared;
+use crate::drivers::Patience;
 use crate::faults::Pausable;
 use crate::workload::DataType;
 use crate::workload::final_reads::SettleClient;
@@ -75,6 +76,8 @@ struct Rate {
 enum Command {
     /// Read, unrecorded, until there is an answer or the time is up.
     FirstAnswer(Duration, oneshot::Sender<Result<(), String>>),
+    /// Create the missing tables of the workload.
+    CreateTables(Patience, oneshot::Sender<Result<(), String>>),
     /// Write, unrecorded, until that can be read, the time is up, or nobody waits any more.
     FirstWrite(Duration, oneshot::Sender<Result<(), String>>),
     /// Wait until no operation is in flight.
@@ -157,6 +160,11 @@ impl NodeClients {
     /// the last one that the client got.
     pub async fn first_answer(&self, within: Duration) -> Result<(), String> {
         self.call(|reply| Command::FirstAnswer(within, reply)).await?
+    }
+
+    /// Creates the workload's missing tables through this node.
+    pub(super) async fn create_tables(&self, patience: Patience) -> Result<(), String> {
+        self.call(|reply| Command::CreateTables(patience, reply)).await?
     }
 
     /// Waits until a client here can read a register that it wrote, if the target has registers.

@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::beside::Beside;
 use super::process::LogicalProcess;
+use crate::drivers::{self, Patience};
 
 /// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -29,6 +30,19 @@ impl<'d> Probe<'d> {
 }
 
 impl Beside {
+    pub(super) async fn create_tables(&self, patience: Patience) -> Result<(), String> {
+        let shared = &*self.shared;
+        let data_types = Vec::from_iter(shared.workload.table_type());
+        drivers::create_tables(
+            &*shared.registers,
+            &shared.cluster,
+            &self.node,
+            &data_types,
+            patience,
+        )
+        .await
+    }
+
     /// Retries until the node responds to one of the probes or the time is up. The error is that of the
     /// first probe.
     pub(super) async fn first_answer(&self, within: Duration) -> Result<(), String> {

@@ -153,6 +153,14 @@ http:
     cas: { is: operation, description: "Replaces {expected} with {new}. Requires `mismatch`, or `first` and `outdated`." }
     replica-read: { is: operation, description: "Reads the node's local replica, for `convergent`. Default: `read`." }
     delete: { is: operation, description: "Deletes {key}: the register operation, and the cleanup after a run on an existing cluster." }
+    table:
+      description: The requests that manage the table, bucket or database `registers`, which holds the keys.
+      properties:
+        inspect: { is: request, description: "Shows whether the table exists and has rows." }
+        missing: { is: condition, description: "The response to `inspect` if the table does not exist." }
+        empty: { is: condition, description: "The response to `inspect` if the table has no rows." }
+        create: { is: request, description: "Creates the table before a run, if it is missing." }
+        drop: { is: request, description: "Drops it from an existing cluster, if the run created it and it is empty." }
     first-use: { is: operation, description: "Initialises {key} before its first operation, unless it exists." }
     types:
       type: object
