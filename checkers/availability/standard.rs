@@ -13,6 +13,7 @@ use crate::partition::Partition;
 #[non_exhaustive]
 pub struct Standard {
     pub(crate) nodes: Vec<Name>,
+    pub(crate) storage: Vec<Name>,
     latency_bound: Duration,
     failover_allowance: Duration,
     /// The last operations of each node and class before the first partition.
@@ -72,9 +73,16 @@ impl Standard {
             is_unhealthy,
             healthy: healthy.collect(),
             nodes: nodes.to_vec(),
+            storage: Vec::new(),
             latency_bound,
             failover_allowance,
         }
+    }
+
+    /// Makes the nodes front ends of these [storage nodes](crate::verdict::Context::storage).
+    #[must_use]
+    pub fn with_storage(self, storage: &[Name]) -> Standard {
+        Standard { storage: storage.to_vec(), ..self }
     }
 
     pub(crate) fn of(history: &History, partitions: &[Partition], run: &Availability) -> Standard {

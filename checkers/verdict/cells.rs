@@ -1,20 +1,24 @@
 //! Who served in one partition, and whether that can still change.
 
 use super::Served;
+use super::storage::Split;
 use crate::availability::standard::Cell;
 use crate::availability::{Class, Level, Standard};
 use crate::history::{Name, Operation};
 use crate::partition::Partition;
+use crate::words::list;
 
 /// The cells of one partition, with its sides. Levels are those of the final state.
+#[derive(Clone)]
 pub(super) struct Cells {
-    /// Only the nodes that hold data.
+    /// Only the nodes with clients. In a one-sided partition, its own side is the first.
     sides: Vec<Vec<Name>>,
-    /// The side with most of all nodes, including those without data.
+    /// The side with most of the storage nodes, or else most of all nodes, including those without clients.
     majority: Option<Vec<Name>>,
     all: Vec<Cell>,
     /// Whether the host was short of CPU, which can make any node partly available.
     pub is_host_busy: bool,
+    pub split: Option<Split>,
 }
 
 impl Cells {
@@ -30,11 +34,43 @@ impl Cells {
             (!nodes.is_empty()).then_some(nodes)
         };
         let (sides, total) = (&partition.components, partition.components.iter().flatten().count());
+        let split = Split::of(partition, standard);
+        let is_majority = |side: &&Vec<Name>| match &split {
+            Some(split) => {
+                split.majority().is_some_and(|nodes| side.iter().any(|it| nodes.contains(it)))
+            }
+            None => 2 * side.len() > total,
+        };
         Cells {
             sides: sides.iter().filter_map(with_data).collect(),
-            majority: sides.iter().find(|side| 2 * side.len() > total).and_then(with_data),
+            majority: sides.iter().find(is_majority).and_then(with_data),
             all: standard.cells(operations, partition, classes),
             is_host_busy: partition.pulse.is_some_and(|pulse| pulse.is_busy()),
+            split,
+        }
+    }
+
+    pub fn is_one_sided(&self) -> bool {
+        self.split.as_ref().is_some_and(|split| split.observed.is_some())
+    }
+
+    /// Adds the other side of a one-sided partition.
+    pub fn join(&mut self, mut other: Cells) {
+        self.label_with_side();
+        other.label_with_side();
+        self.sides.extend(other.sides);
+        self.all.extend(other.all);
+        self.majority = self.majority.take().or(other.majority);
+        self.is_host_busy |= other.is_host_busy;
+    }
+
+    /// Distinguishes a front end from itself on the other side: `n1 (with a and b)`.
+    fn label_with_side(&mut self) {
+        let storage =
+            list(&Vec::from_iter(self.split.iter().flat_map(|it| &it.observed).flatten()));
+        let of_sides = self.sides.iter_mut().chain(&mut self.majority).flatten();
+        for node in of_sides.chain(self.all.iter_mut().map(|cell| &mut cell.node)) {
+            *node = format!("{node} (with {storage})").into();
         }
     }
 
@@ -66,9 +102,12 @@ impl Cells {
         self.majority.as_ref().is_some_and(|side| self.is_served(side))
     }
 
-    /// Whether the node was not part of a majority.
+    /// Whether the node, which holds data, was not part of a majority.
     pub fn isolates(&self, node: &Name) -> bool {
-        self.majority.as_ref().is_none_or(|side| !side.contains(node))
+        match &self.split {
+            Some(split) => split.majority().is_none_or(|side| !side.contains(node)),
+            None => self.majority.as_ref().is_none_or(|side| !side.contains(node)),
+        }
     }
 
     pub fn served(&self) -> Served {
@@ -94,6 +133,10 @@ impl Cells {
     /// Whether a failover could still change who serves: an isolated leader serves alone, or a majority
     /// has halted. The clients show both, so no leader query is needed.
     pub fn awaits_failover(&self) -> bool {
+        if let Some(split @ Split { observed: Some(own), .. }) = &self.split {
+            let writes = self.writing_sides().contains(&&self.sides[0]);
+            return split.majority().is_none_or(|majority| writes != (majority == own));
+        }
         match self.writing_sides()[..] {
             [side] if self.majority.as_ref() != Some(side) => true,
             [] | [_] => self.majority.is_some() && self.served() == Served::Nobody,

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::cells::Cells;
 use super::classify::Served;
 use super::probes::{Pair, Probes, Sides, Writers, probes};
+use super::storage::join_sides;
 use super::{Context, Evidence, Inputs};
 use crate::abbreviate;
 use crate::availability::standard::{Cell, Standard};
@@ -73,9 +74,10 @@ pub(super) fn exercised(
 }
 
 /// Looks at every partition of the run.
-pub(super) fn partitions(inputs: &Inputs) -> Vec<Exercised> {
+pub(super) fn partitions(inputs: &Inputs, storage: &[Name]) -> Vec<Exercised> {
     let writers = Writers::of(inputs.history);
-    let standard = Standard::of(inputs.history, inputs.partitions, inputs.availability);
+    let standard =
+        Standard::of(inputs.history, inputs.partitions, inputs.availability).with_storage(storage);
     let one = |(index, partition): (usize, &Partition)| {
         let sides = Sides::of(partition);
         let probes = probes(inputs.history, partition, &sides, &writers);
@@ -99,7 +101,9 @@ pub(super) fn partitions(inputs: &Inputs) -> Vec<Exercised> {
         };
         (verdict, cells)
     };
-    inputs.partitions.iter().enumerate().map(one).collect()
+    let mut partitions = Vec::from_iter(inputs.partitions.iter().enumerate().map(one));
+    join_sides(&mut partitions);
+    partitions
 }
 
 fn exercise(
@@ -125,7 +129,7 @@ fn exercise(
         .or_else(|| cap_silent(sides, cells))
         .or_else(|| missing_class(inputs))
         .or_else(|| too_few(inputs, index))
-        .or_else(|| missing_probes(probes));
+        .or_else(|| missing_probes(probes).filter(|_| !cells.is_one_sided()));
     let doubt = starved(inputs, index, cells).or_else(|| came_back(inputs, index, cells));
     match (missing, doubt) {
         (Some(reason), _) => Exercise::NotExercised { reason },
@@ -140,6 +144,11 @@ fn missing_side(inputs: &Inputs, partition: &Partition) -> Option<String> {
 }
 
 fn cap_silent(sides: &Sides, cells: &Cells) -> Option<String> {
+    if let Some(split) = &cells.split {
+        let reason =
+            "the storage nodes were not split into sides that the front ends could observe";
+        return (!split.qualifies).then(|| reason.into());
+    }
     let reason = "no two sides were fully separated: the nodes with clients stayed connected, if \
                   only indirectly or in one direction, so CAP does not apply";
     (!sides.any_apart() || cells.sides().len() < 2).then(|| reason.into())
@@ -191,7 +200,10 @@ fn starved(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
     let partition = &inputs.partitions[index];
     let is_quick =
         |row: &Row| row.level == Level::Available && row.p99.is_some_and(|it| it <= SOON);
+    // A minority of the storage nodes is expected to halt, and the majority is rated separately.
+    let is_minority = cells.is_one_sided() && !cells.awaits_failover();
     if cells.served() != Served::Nobody
+        || is_minority
         || !partition.pulse?.is_weak()
         || rows(inputs, index).any(is_quick)
     {

@@ -58,6 +58,7 @@ mod missing;
 mod probes;
 mod scope;
 mod sentence;
+mod storage;
 #[cfg(test)]
 mod tests;
 
@@ -101,9 +102,16 @@ pub struct Context<'a> {
     pub failover_advice: &'a str,
     /// The positions of the partitions that may be left out if they cannot be judged.
     pub optional: &'a [usize],
+    /// The nodes that hold the data, if those with clients are only front ends. A partition must then separate
+    /// these, and they decide which side is the majority.
+    pub storage: &'a [Name],
 }
 
 impl<'a> Context<'a> {
+    fn is_single(&self, inputs: &Inputs) -> bool {
+        inputs.availability.nodes.len() == 1 && self.storage.is_empty()
+    }
+
     fn leader_before(&self, partition: &Partition) -> Option<&'a Name> {
         self.leaders.iter().filter(|(time, _)| *time <= partition.began).max().map(|(_, node)| node)
     }
@@ -169,7 +177,7 @@ pub fn verdict_of_part(inputs: &Inputs, ending: Option<&str>) -> Verdict {
 
 /// As [`verdict`], with a context.
 pub fn verdict_in(inputs: &Inputs, context: &Context) -> Verdict {
-    let mut exercised = exercise::partitions(inputs);
+    let mut exercised = exercise::partitions(inputs, context.storage);
     let mut bypassed = None;
     for (partition, (examined, _)) in inputs.partitions.iter().zip(&mut exercised) {
         let Some(reason) = suspected_bypass(inputs, context, partition) else { continue };
@@ -191,7 +199,7 @@ pub fn verdict_in(inputs: &Inputs, context: &Context) -> Verdict {
     Verdict {
         kind: decision.kind,
         sentence: [
-            vec![sentence::sentence(inputs, &exercised, &decision)],
+            vec![sentence::sentence(context.is_single(inputs), &exercised, &decision)],
             scope.caveats(decision.kind),
         ]
         .concat()
@@ -225,7 +233,7 @@ fn decide(inputs: &Inputs, context: &Context, partitions: &[exercise::Exercised]
     let Some(linearizable) = inputs.linearizable else {
         return Decision::inconclusive("linearizability was not checked");
     };
-    if inputs.availability.nodes.len() == 1 {
+    if context.is_single(inputs) {
         return match &linearizable.validity {
             Validity::Valid => Kind::SingleCopy.into(),
             Validity::Invalid { .. } => Kind::Neither.into(),
@@ -245,7 +253,8 @@ fn decide(inputs: &Inputs, context: &Context, partitions: &[exercise::Exercised]
         return Decision::inconclusive(reason);
     }
     match &linearizable.validity {
-        Validity::Valid => classify::linearizable(inputs, partitions),
+        Validity::Valid => storage::untested_reads(partitions)
+            .map_or_else(|| classify::linearizable(inputs, partitions), Decision::inconclusive),
         Validity::Invalid { .. } => classify::refuted(partitions),
         Validity::Unknown { reason } => unknown(reason),
     }

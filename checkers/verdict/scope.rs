@@ -60,7 +60,9 @@ impl<'a> Scope<'a> {
                 }
                 Failover::Within(time) => format!("no failover within {} s", time.as_secs()),
             });
-        [absent, self.slow_failover(), self.left_out()].into_iter().flatten().collect()
+        let one_sided = self.judged.iter().all(|(_, cells)| cells.is_one_sided());
+        let one_sided = one_sided.then(|| "the front end observed one side at a time".into());
+        [absent, self.slow_failover(), self.left_out(), one_sided].into_iter().flatten().collect()
     }
 
     fn slow_failover(&self) -> Option<String> {
@@ -76,12 +78,17 @@ impl<'a> Scope<'a> {
     }
 
     fn left_out(&self) -> Option<String> {
+        // The leaders of storage nodes are unknown.
+        let storage = self.context.storage;
         let leaders =
             self.judged.iter().map(|(partition, _)| self.context.leader_before(partition));
-        let Some(leaders) = leaders.collect::<Option<Vec<&Name>>>() else {
+        let Some(leaders) = leaders.collect::<Option<Vec<&Name>>>().filter(|_| storage.is_empty())
+        else {
+            let nodes =
+                if storage.is_empty() { &self.inputs.availability.nodes[..] } else { storage };
             let is_spared =
                 |node: &&Name| !self.judged.iter().any(|(_, cells)| cells.isolates(node));
-            let spared = Vec::from_iter(self.inputs.availability.nodes.iter().filter(is_spared));
+            let spared = Vec::from_iter(nodes.iter().filter(is_spared));
             return (!spared.is_empty())
                 .then(|| format!("no partition isolated {}", list(&spared)));
         };

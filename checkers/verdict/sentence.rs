@@ -13,7 +13,7 @@ use crate::history::Name;
 use crate::words::{count, list, thousands};
 
 /// The verdict without its subject: the behaviour, a colon and a short reason.
-pub(super) fn sentence(inputs: &Inputs, partitions: &[Exercised], decision: &Decision) -> String {
+pub(super) fn sentence(is_single: bool, partitions: &[Exercised], decision: &Decision) -> String {
     let (behaviour, reason) = match decision.kind {
         Kind::CP if only_majorities_served(partitions) => {
             ("behaved CP", "linearizable; only the majority side stayed available")
@@ -25,7 +25,7 @@ pub(super) fn sentence(inputs: &Inputs, partitions: &[Exercised], decision: &Dec
             "behaved neither CP nor AP but mixed",
             "not linearizable; reads available everywhere, writes on one side",
         ),
-        Kind::Neither if inputs.availability.nodes.len() == 1 => {
+        Kind::Neither if is_single => {
             ("behaved neither CP nor AP", "not linearizable, even with a single copy")
         }
         Kind::Neither => {
@@ -45,6 +45,10 @@ pub(super) fn sentence(inputs: &Inputs, partitions: &[Exercised], decision: &Dec
 /// Whether, in every partition, a side with most of the nodes was available and no other side was.
 fn only_majorities_served(partitions: &[Exercised]) -> bool {
     exercised(partitions).all(|(_, cells)| {
+        if cells.split.is_some() {
+            return cells.is_majority_served()
+                && cells.sides().iter().filter(|it| cells.is_served(it)).count() == 1;
+        }
         let nodes: usize = cells.sides().iter().map(Vec::len).sum();
         cells.sides().iter().all(|side| cells.is_served(side) == (2 * side.len() > nodes))
     })

@@ -38,7 +38,9 @@ impl Topology {
 /// `ending` says why the run ended early, if it did.
 pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Verdict {
     let (leaders, optional) = (leaders(recorded), timed_partitions(recorded, inputs.partitions));
+    let storage = recorded.plan.target.nodes.topology().storage();
     let mut context = context(recorded, &leaders);
+    context.storage = &storage;
     (context.ending, context.optional) = (ending, &optional);
     let verdict = verdict_in(inputs, &context);
     if !recorded.plan.workload.load.routing.moves() {

@@ -42,6 +42,9 @@ pub(crate) struct Service {
     pub is_sentinel: bool,
     #[serde(default, skip_serializing_if = "Network::is_own")]
     pub network: Network,
+    /// The number of its replica group, if it holds the data behind the database nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub storage_group: Option<usize>,
 }
 
 /// Whose network namespace a node is in.
@@ -65,7 +68,16 @@ impl Network {
 impl Service {
     pub fn new(name: &str, replica: u32) -> Service {
         let (ports, aliases, published, is_sentinel, network) = Default::default();
-        Service { name: name.into(), replica, ports, aliases, published, is_sentinel, network }
+        Service {
+            name: name.into(),
+            replica,
+            ports,
+            aliases,
+            published,
+            is_sentinel,
+            network,
+            storage_group: None,
+        }
     }
 
     /// `worker-2`.
@@ -142,6 +154,18 @@ impl Topology {
         self.up_to(NodeRole::Database)
     }
 
+    /// The supporting nodes that hold the data. If there are any, the database nodes are front ends.
+    pub fn storage(&self) -> Vec<Name> {
+        self.matching(|service| service.storage_group.is_some())
+    }
+
+    /// The [storage](Self::storage) nodes of each replica group.
+    pub fn storage_groups(&self) -> Vec<Vec<Name>> {
+        let groups = (0..self.names.len())
+            .map(|number| self.matching(|it| it.storage_group == Some(number)));
+        groups.filter(|nodes| !nodes.is_empty()).collect()
+    }
+
     /// The nodes that keywords such as `one` and `all`, and the shapes of partitions, select from: the
     /// database nodes or, without a driver, all nodes except jobs.
     pub fn selectable(&self) -> &[Name] {
@@ -149,6 +173,13 @@ impl Topology {
             [] => self.up_to(NodeRole::Supporting),
             database => database,
         }
+    }
+
+    /// The nodes that decide which side of a partition is the majority.
+    pub fn voters(&self) -> Vec<Name> {
+        Some(self.storage())
+            .filter(|nodes| !nodes.is_empty())
+            .unwrap_or_else(|| self.selectable().to_vec())
     }
 
     pub fn is_selectable(&self, node: &Name) -> bool {

@@ -194,10 +194,9 @@ pub fn availability(data: &RunData) -> Vec<NodeRow<AvailabilityCell>> {
 /// One row, or those of equal cuts.
 fn availability_cell(data: &RunData, rows: &[&Row]) -> AvailabilityCell {
     let side = match rows[0].period {
-        Period::Cut { partition } => data
-            .partitions
-            .get(partition)
-            .and_then(|it| labels::short_side(it, &data.availability.nodes, &rows[0].node)),
+        Period::Cut { partition } => data.partitions.get(partition).and_then(|it| {
+            labels::short_side(it, &data.plan.target.nodes.topology().voters(), &rows[0].node)
+        }),
         Period::Healthy | Period::After { .. } => None,
     };
     let slowest = |latency: fn(&Row) -> Option<Duration>| {

@@ -96,7 +96,7 @@ impl<'a> Recording<'a> {
     /// The node's side of a partition: `majority side`.
     pub fn side(&self, window: &Partition, node: &str) -> Option<String> {
         match self.run {
-            Some(_) => labels::side(window, self.topology.selectable(), node),
+            Some(_) => labels::side(window, &self.topology.voters(), node),
             None => labels::side(window, &window.components.concat(), node),
         }
     }

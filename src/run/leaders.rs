@@ -68,13 +68,13 @@ impl LeaderSampler {
         let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
         let has_command = !target.hooks.leader.is_empty();
         let counts_elections = plan.workload.limits(Quantity::Elections);
-        // An external driver need not implement `primary` unless the workload uses it.
+        // An external driver need not implement `primary` unless the workload uses it, and front ends do not lead.
         let driver = drivers::following(target, addresses).ok().filter(|driver| {
             driver.knows_primary()
                 && (has_primary
                     || counts_elections
                     || has_command
-                    || !target.has_driver("external"))
+                    || !target.has_driver("external") && !target.nodes.has_storage())
         });
         let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
         let mut cluster = drivers::cluster(target);

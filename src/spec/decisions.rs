@@ -70,6 +70,14 @@ impl RunSpec {
                 Adaptation::GrowOnly => ("grow-only sets", "no `remove`"),
                 Adaptation::NoKeys => ("no keys", "a single object"),
                 Adaptation::NoCas => ("no compare-and-set", "`write` instead of `cas`"),
+                Adaptation::NoLeader
+                    if self.decisions.rotates_leader && self.target.nodes.has_storage() =>
+                {
+                    (
+                        "storage nodes behind a front end",
+                        "partitions that isolate each of them in turn",
+                    )
+                }
                 Adaptation::NoLeader if self.decisions.rotates_leader => {
                     ("no known leader", "every node in turn instead of the leader")
                 }

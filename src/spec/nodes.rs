@@ -76,6 +76,11 @@ impl Nodes {
         &self.0[..self.0.partition_point(|node| node.role == NodeRole::Database)]
     }
 
+    /// Whether the database nodes are front ends of [storage](Topology::storage) nodes.
+    pub fn has_storage(&self) -> bool {
+        self.0.iter().flat_map(|node| &node.service).any(|it| it.storage_group.is_some())
+    }
+
     pub fn all_names(&self) -> Vec<Name> {
         self.all().iter().map(|node| node.name.clone()).collect()
     }

@@ -232,10 +232,11 @@ impl RunSpec {
     /// False if replica reads are ordinary reads, which a node may forward.
     pub fn inspects_replicas(&self) -> bool {
         let (target, data_type) = (&self.target, self.workload.data_type);
-        target.replication.replica_reads.unwrap_or_else(|| {
-            let section = &target.driver_config;
-            let requests = section["types"].get(data_type.name).unwrap_or(section);
-            !target.has_driver("http") || requests.get(Function::ReplicaRead.as_str()).is_some()
-        })
+        !target.nodes.has_storage()
+            && target.replication.replica_reads.unwrap_or_else(|| {
+                let section = &target.driver_config;
+                let requests = section["types"].get(data_type.name).unwrap_or(section);
+                !target.has_driver("http") || requests.get(Function::ReplicaRead.as_str()).is_some()
+            })
     }
 }

@@ -17,7 +17,9 @@ mod ci;
 mod clients;
 mod clocks;
 mod command;
+mod command_faults;
 mod compose;
+mod container_network;
 mod cost;
 mod crash_points;
 mod crdt;
@@ -70,5 +72,7 @@ mod tutorial;
 mod types;
 mod up;
 mod user;
+#[cfg(all(feature = "cassandra", feature = "mongodb", feature = "mysql", feature = "nats"))]
+mod vendors;
 mod watches;
 mod web;

@@ -3,6 +3,7 @@
 mod bypass;
 mod failover;
 mod inconclusive;
+mod storage;
 
 use std::time::Duration;
 
@@ -44,6 +45,7 @@ struct Run {
     leaders: Vec<(Time, Name)>,
     failover: Failover,
     optional: Vec<usize>,
+    storage: Vec<Name>,
 }
 
 impl Run {
@@ -59,6 +61,7 @@ impl Run {
             leaders: Vec::new(),
             failover: Failover::default(),
             optional: Vec::new(),
+            storage: Vec::new(),
         }
     }
 
@@ -117,6 +120,7 @@ impl Run {
                 leaders,
                 failover: self.failover,
                 optional: &self.optional,
+                storage: &self.storage,
                 ..Context::default()
             },
         )

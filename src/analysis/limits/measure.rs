@@ -111,7 +111,7 @@ pub(super) fn worst(all: impl Iterator<Item = Answer>, worse: Ordering) -> Answe
 pub(super) fn is_in(run: &RunData, part: &Part, cut: usize, node: &Name) -> bool {
     let on_side = part.side.is_none_or(|side| {
         let all = &run.partitions[cut].components;
-        let nodes = &run.availability.nodes;
+        let nodes = run.plan.target.nodes.topology().voters();
         let size = |side: &[Name]| side.iter().filter(|node| nodes.contains(node)).count();
         let larger = all.iter().find(|side| size(side) * 2 > nodes.len());
         larger.is_some_and(|larger| larger.contains(node) == (side == Side::Majority))

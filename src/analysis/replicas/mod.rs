@@ -136,7 +136,8 @@ impl Replicas {
         let replicated = if plan.target.nodes.database().len() > 1 { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let answers = Answers {
-            inspected: plan.inspects_replicas() || plan.target.nodes.database().len() == 1,
+            inspected: plan.inspects_replicas()
+                || plan.target.nodes.database().len() == 1 && !plan.target.nodes.has_storage(),
             agree: match finals.agreement {
                 Agreement::Agreed { .. } if coverage.is_blind() && plan.has_canaries() => None,
                 Agreement::Agreed { .. } => Some(true),

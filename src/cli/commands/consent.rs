@@ -22,6 +22,8 @@ use crate::support::{duration, engine};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Faults {
     Planned,
+    /// The command may also inject their kinds. The faults of `--allow` are in a phase without a length.
+    PlannedOrInjected,
     /// From `inject`. The plan has only examples of them.
     Interactive,
     /// From a hunt that repeats the plan.
@@ -127,31 +129,33 @@ fn announcement(
         true => "deleted afterwards",
         false => "left behind (this driver cannot delete)",
     };
-    let tables = driver.map(|driver| driver.tables()).filter(|tables| !tables.is_empty());
-    let tables = tables.map(|tables| {
-        format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
-    });
+    let tables = drivers::table_notice(target);
     let keys = format!("new keys with the prefix `splitbrain-`, {keys}");
     let (keys, tables) = match plan.workload.sql {
         Some(_) => (None, Some("in a new schema `splitbrain_*`, dropped afterwards".to_string())),
         None => (target.driver.is_some().then_some(keys), tables),
     };
-    let is_planned = matches!(faults, Faults::Planned | Faults::Repeated);
+    let is_planned = !matches!(faults, Faults::Interactive | Faults::Drawn);
+    let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();
+    let kinds = Vec::from_iter(kinds).join(", ");
     let unplanned = match faults {
         Faults::Planned | Faults::Repeated => None,
         Faults::Interactive => Some("those that you inject".to_string()),
-        Faults::Drawn => {
-            let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();
-            Some(format!("chosen at random for any node: {}", Vec::from_iter(kinds).join(", ")))
-        }
+        Faults::PlannedOrInjected if kinds.is_empty() => None,
+        Faults::PlannedOrInjected => Some(format!("the command may inject, on any node: {kinds}")),
+        Faults::Drawn => Some(format!("chosen at random for any node: {kinds}")),
     };
+    let has_no_partition = !workload.phases.iter().any(PhaseSpec::has_partition);
     let data = faults.is_hunt().then(|| "never reset: each run gets what earlier runs left".into());
     let rows = [
         ("engine", socket.map(|socket| socket.display().to_string())),
         ("nodes", Some(nodes.join(", "))),
         ("not running", stopped),
         ("faults", unplanned),
-        ("partitions", partitions.or(Some("none".to_string())).filter(|_| is_planned)),
+        (
+            "partitions",
+            partitions.or(has_no_partition.then(|| "none".into())).filter(|_| is_planned),
+        ),
         ("links", links.filter(|_| is_planned)),
         ("processes", processes.filter(|_| is_planned)),
         ("signals to", signalled),
@@ -177,7 +181,8 @@ fn per_phase(plan: &RunSpec, name: impl Fn(&FaultSpec) -> Option<String>) -> Opt
     let describe = |phase: &PhaseSpec| {
         let faults: Vec<String> = phase.faults().iter().filter_map(&name).collect();
         let longest = duration::format(phase.longest());
-        (!faults.is_empty()).then(|| format!("{} for up to {longest}", faults.join(" and ")))
+        (!faults.is_empty() && !phase.longest().is_zero())
+            .then(|| format!("{} for up to {longest}", faults.join(" and ")))
     };
     let phases: Vec<String> = plan.workload.phases.iter().filter_map(describe).collect();
     (!phases.is_empty()).then(|| phases.join(", then "))

@@ -73,19 +73,27 @@ impl Topology {
     }
 
     /// The [`components`] of all nodes, those with the most selectable nodes first. A single selectable node
-    /// is no majority, so then the largest comes first.
+    /// is no majority, so then the largest comes first. Storage nodes count before all others.
     pub fn sides(&self, cut: &BTreeSet<Link>) -> Vec<Vec<Name>> {
         let mut sides = components(self.all(), cut);
         if self.selectable().len() > 1 {
             sides.sort_by_key(|side| Reverse(self.weight(side)));
         }
+        let storage = self.storage();
+        sides.sort_by_key(|side| Reverse(side.iter().filter(|it| storage.contains(it)).count()));
         sides
     }
 
-    /// Whether two database nodes have no path between them, not even through a supporting node. Only such
-    /// a partition can give a CAP verdict.
+    /// Whether two storage nodes, or without any two database nodes, have no path between them, not even through
+    /// another node. Only such a partition can give a CAP verdict.
     pub fn splits_database(&self, cut: &BTreeSet<Link>) -> bool {
-        has_pair_apart(self.all(), self.database().len(), cut)
+        let (storage, mut nodes) = (self.storage(), self.all().to_vec());
+        nodes.sort_by_key(|node| !storage.contains(node));
+        has_pair_apart(
+            &nodes,
+            if storage.is_empty() { self.database().len() } else { storage.len() },
+            cut,
+        )
     }
 }
 

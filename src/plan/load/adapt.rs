@@ -3,7 +3,7 @@
 use super::Context;
 use crate::plan::rules::{Cluster, Subject, admin};
 use crate::plan::workload::adapt::mode::Mode;
-use crate::plan::workload::adapt::{self, audit, default_rate, rotation, scale, services};
+use crate::plan::workload::adapt::{self, audit, default_rate, rotation, scale, services, storage};
 use crate::plan::workload::services::{fit_clients, name_nodes};
 use crate::plan::workload::{Draft, fault_flag, load, network};
 
@@ -15,6 +15,7 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
     let rotated = cluster.selectable().filter(|_| cluster.no_primary).unwrap_or_default();
     fit_clients(draft, cluster);
     if has_own_faults {
+        cluster.nodes.iter().for_each(|nodes| storage::rotate_zones(draft, nodes));
         rotation::rotate_leader(draft, rotated, draft.adapts());
     }
     let phases = draft.workload.phases.len();
@@ -30,6 +31,7 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
     load::fit_checks(draft);
     let places = fault_flag::put(line, &arguments.fault, draft, leaderless);
     if !has_own_faults {
+        cluster.nodes.iter().for_each(|nodes| storage::rotate_zones(draft, nodes));
         rotation::rotate_leader(draft, rotated, false);
     }
     network::adapt(line, arguments, draft, cluster);

@@ -4,6 +4,7 @@ use super::read::{Configured, Inputs};
 use super::{Context, Loaded};
 use crate::document::mistakes::Mistakes;
 use crate::plan::rules::admin;
+use crate::plan::workload::adapt::allow_for_backoff;
 use crate::plan::workload::adapt::decisions;
 use crate::plan::workload::{draw, read_built_in};
 use crate::spec::command::UserCommand;
@@ -28,6 +29,9 @@ pub fn resolve(
     // A hunt may draw membership changes later.
     if !workload.needs().members && written.is_none() {
         target.forget_members();
+    }
+    if features.is_some() && !target.stack.compose_files.is_empty() {
+        allow_for_backoff(&mut workload);
     }
     draw::draw(&mut workload.phases, target.nodes.topology().selectable(), seed);
     let mut plan = RunSpec {

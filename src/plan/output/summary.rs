@@ -8,8 +8,8 @@ use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
 use crate::spec::{
     Awaited, Clients, ContainerSpec, Deployment, Mount, MountSource, NodeRole, NodeSpec, PhaseSpec,
-    ReadyProbe, Routing, RunSpec, ServerSpec, Site, SshHost, TargetSpec, Topology, WorkloadSpec,
-    quoted,
+    ReadyProbe, RestartPolicy, Routing, RunSpec, ServerSpec, Site, SshHost, TargetSpec, Topology,
+    WorkloadSpec, quoted,
 };
 use crate::support::duration::format as time;
 use crate::support::screen::wrap_beside;
@@ -74,6 +74,10 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     page.gap();
     if let Some(command) = &plan.command {
         line(&mut page, "command", &text::plain(&command.to_string()));
+        if command.after_recovery {
+            line(&mut page, "runs", "after each healthy phase and after the last fault");
+        }
+        command.allow.iter().for_each(|fault| line(&mut page, "may inject", &text::plain(fault)));
         line(&mut page, "time limit", &command.time_limit());
     }
     match workload.clients {
@@ -82,6 +86,12 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     }
     page.gap();
     cluster(&mut page, target);
+    if target.is_attached()
+        && workload.table_type().is_some()
+        && let Some(notice) = crate::drivers::table_notice(target)
+    {
+        line(&mut page, "tables", &notice);
+    }
     for node in target.nodes.all() {
         page.gap();
         let deployment = target.stack.deployments.get(&node.name);
@@ -268,8 +278,16 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
     } else {
         line(page, "cluster", &text::count(all, "node", "nodes"));
     }
+    for group in target.nodes.topology().storage_groups() {
+        line(page, "storage", &group.join(", "));
+    }
     for file in &target.stack.compose_files {
         line(page, "compose", &file.to_string_lossy());
+    }
+    if !target.stack.compose_files.is_empty() {
+        let differences = "unlike in Docker, there is no internet, addresses never change, and the \
+                           default host name is the service's";
+        line(page, "network", differences);
     }
     for need in &target.needs {
         line(page, "needs", &format!("{}: {}", need.program, need.from));
@@ -338,10 +356,12 @@ fn server_lines(
         line(page, "  start", &server.start);
     }
     if server.restart {
-        let when = if deployment.is_some_and(|it| it.restarts_only_at_start) {
-            " until the cluster is ready"
-        } else {
-            ""
+        let when = match deployment.filter(|it| it.restarts_only_at_start).map(|it| it.restart) {
+            Some(Some(RestartPolicy::Always)) if node.role == NodeRole::Supporting => {
+                " until the cluster is ready, and later after exit code 0"
+            }
+            Some(_) => " until the cluster is ready",
+            None => "",
         };
         line(page, "  restart", &format!("processes that exit are restarted{when}"));
     }
@@ -386,7 +406,9 @@ fn deployment_lines(page: &mut Page, deployment: &Deployment) {
         line(page, "  starts", &format!("when {service} {state}"));
     }
     for (network, names) in &deployment.networks {
-        line(page, "  network", &format!("{network}, as {}", names.join(", ")));
+        let at =
+            deployment.addresses.get(network).map(|ip| format!(" at {ip}")).unwrap_or_default();
+        line(page, "  network", &format!("{network}{at}, as {}", names.join(", ")));
     }
     for (published, port) in &deployment.published {
         line(page, "  port", &format!("{port}, for the command also at localhost:{published}"));
@@ -407,8 +429,12 @@ fn container_lines(page: &mut Page, container: &ContainerSpec) {
         words.iter().for_each(|words| line(page, label, &words.join(" ")));
     }
     user.iter().for_each(|user| line(page, "  user", user));
+    for hook in &container.post_start {
+        let words = Vec::from_iter(hook.command.iter().map(|word| quoted(word)));
+        line(page, "  post_start", &words.join(" "));
+    }
     let is_secret = |path: &String| references.is_some_and(|it| it.secrets.contains(path));
-    for Mount { source, target, read_only } in mounts {
+    for Mount { source, target, read_only, .. } in mounts {
         let source = match source {
             MountSource::Volume(name) => format!("volume {name}"),
             MountSource::Anonymous => "volume".into(),

@@ -14,5 +14,6 @@ pub mod program;
 pub mod recipe;
 pub mod resolve;
 pub mod services;
+mod storage;
 pub mod template;
 mod traits;

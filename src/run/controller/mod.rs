@@ -213,7 +213,8 @@ impl<'a> Controller<'a> {
         if self.standard.is_none() {
             let (operations, nodes) = (&self.log.operations, self.session.topology.database());
             let (bound, allowance) = (self.latency_bound(), self.plan.target.failover_allowance);
-            self.standard = Some(Standard::new(operations, self.now(), nodes, bound, allowance));
+            let standard = Standard::new(operations, self.now(), nodes, bound, allowance);
+            self.standard = Some(standard.with_storage(&self.session.topology.storage()));
             if !operations.is_empty() {
                 self.health = Health::of(operations, self.now());
             }

@@ -11,6 +11,7 @@ mod select;
 use std::path::{Path, PathBuf};
 
 use crate::plan::registry::Registry;
+use crate::plan::target::storage::{Candidate, Storage};
 use crate::spec::{NodeSpec, RunSpec, TargetSource};
 use crate::support::engine::{self, Engine, Listed};
 use container::Container;
@@ -43,17 +44,33 @@ pub fn with_nodes<T>(
 }
 
 /// The project's name and its nodes. `selection` is a path, `PROJECT` or `PROJECT/SERVICE[:PORT],...`.
-pub fn discover(
+pub(crate) fn discover(
     selection: &str,
     socket: Option<&Path>,
     port: DriverPort,
     registry: &Registry,
+    find_storage: impl FnOnce(&[Candidate]) -> Storage,
 ) -> Result<(String, Vec<NodeSpec>), Vec<Rejection>> {
     let all = query(socket, async |engine| engine.list(true).await).map_err(|it| vec![it])?;
     let (project, services) = split(selection, &all).map_err(|it| vec![it])?;
     let containers = describe(&project, &all, socket, registry).map_err(|it| vec![it])?;
     let selected = select::nodes(&project, services, port, &containers)?;
-    let nodes = nodes::build(&project, &containers, &selected, socket)?;
+    let mut nodes = nodes::build(&project, &containers, &selected, socket)?;
+    let candidate = |node: &NodeSpec| {
+        let it = containers.iter().find(|it| node.site.is_container(&it.name))?;
+        let (image, command) = (it.image.clone(), it.command.clone());
+        Some(Candidate {
+            service: it.service.as_str().into(),
+            role: node.role,
+            replicas: 1,
+            image,
+            command,
+        })
+    };
+    let storage = find_storage(&Vec::from_iter(nodes.iter().filter_map(candidate)));
+    for service in nodes.iter_mut().flat_map(|node| &mut node.service) {
+        service.storage_group = storage.get(&service.name).copied();
+    }
     Ok((project, nodes))
 }
 

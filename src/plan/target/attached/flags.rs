@@ -14,6 +14,7 @@ use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::Recipe;
+use crate::plan::target::storage::{self, Candidate};
 use crate::plan::yaml::fields::{Reader, Schema};
 use crate::spec::{Clients, NodeSpec};
 use crate::support::netns;
@@ -79,9 +80,19 @@ impl Flag<'_> {
             None => Clients::Outside,
         };
         let socket = socket.as_deref().map(Path::new);
+        let find_storage = |candidates: &[Candidate]| match self.kept(storage::FIELD.0) {
+            Some(entry) => storage::read(self.line, &entry, candidates),
+            None => storage::recognise(&recipe.driver, candidates),
+        };
         let discovered = match self.pinned {
             Some(nodes) => Ok((selection.into(), nodes.to_vec())),
-            None => compose::discover(selection, socket, driver_port(recipe), self.registry),
+            None => compose::discover(
+                selection,
+                socket,
+                driver_port(recipe),
+                self.registry,
+                find_storage,
+            ),
         };
         match discovered {
             Ok((project, nodes)) => {
@@ -143,7 +154,7 @@ impl Flag<'_> {
             entry("access", text(access, &self.bytes)),
             entry("nodes", map(nodes.collect(), &self.bytes)),
         ];
-        entries.extend(self.kept("clients"));
+        entries.extend(["clients", storage::FIELD.0].into_iter().filter_map(|it| self.kept(it)));
         let (root, schema) =
             (map(entries, &self.bytes), Schema { what: "a target", fields: &FIELDS });
         if let Some(fields) = self.line.fields(&root, &self.bytes, &schema) {

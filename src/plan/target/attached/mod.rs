@@ -11,7 +11,7 @@ mod values;
 
 use super::recipe::{self, Recipe};
 use super::traits;
-use super::{layer, login, matrix};
+use super::{layer, login, matrix, storage};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
@@ -25,7 +25,7 @@ use nodes::Nodes;
 pub(crate) use values::at_home;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 25] = [
+pub const FIELDS: [Field; 26] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -46,6 +46,7 @@ pub const FIELDS: [Field; 25] = [
     layer::PRIMARY,
     layer::MAX_VALUE_SIZE,
     layer::ERRORS,
+    storage::FIELD,
     ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
     ("matrix", "[{ expect: CP }]", Shape::List(&Shape::Fields(&matrix::ROW))),
     login::FIELDS[0],
@@ -110,7 +111,7 @@ pub fn read_without_nodes(reader: &Reader, root: &Node, registry: &Registry) -> 
         return read_fields(reader, root, registry, |_, _| {});
     }
     let mut recipe = recipe::read(reader, root, registry);
-    recipe.leave_out_start();
+    recipe.leave_out_start(registry);
     recipe
 }
 
@@ -143,7 +144,8 @@ fn read_fields(
     let mut recipe = driver(reader, &fields, registry).unwrap_or_default();
     login::join(reader, &fields, registry, &mut recipe);
     let own = layer::of_an_attached_cluster(reader, &fields);
-    recipe.base = own.over(recipe.base);
+    recipe.offer_driver_settings(registry);
+    recipe.override_with(own);
     recipe.read_measured(reader, &fields);
     // A built-in target may have nodes of its own.
     recipe.attached = None;
@@ -159,6 +161,13 @@ fn read_fields(
 }
 
 fn read_nodes(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
+    if let Some(entry) = fields.get(storage::FIELD.0) {
+        reader.refuse(
+            &entry.key_bytes,
+            "`storage` requires services",
+            "use `--compose`, or remove it",
+        );
+    }
     let access = fields
         .require("access")
         .and_then(|entry| reader.word(&entry.value, "value of `access`", &ACCESS));

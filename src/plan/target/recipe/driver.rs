@@ -5,7 +5,7 @@ mod hints;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::{Recipe, built_in};
+use super::{Recipe, When, built_in};
 use crate::compat::driver_errors::unknown_field;
 use crate::compat::plan::decode_types;
 use crate::document::{Kind, Node};
@@ -37,9 +37,18 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
         _ => inherited(driver, bytes, registry),
     };
     if let Some(mut other) = other {
+        // A setting that the file declares itself has none of the inherited rules.
+        other.keep_conditions(|name| !recipe.settings.contains_key(name));
+        if other.when.iter().any(|entry| entry.layer.operations.is_some()) {
+            recipe.base.operations = other.base.operations;
+        }
+        recipe.when = other.when;
         other.settings.append(&mut recipe.settings);
         (recipe.driver, recipe.settings) = (other.driver, other.settings);
         recipe.section = recipe.section.take().or(other.section);
+    }
+    if registry.targets.iter().all(|(_, text)| *text != &*reader.source.text) {
+        recipe.offer_driver_settings(registry);
     }
 }
 
@@ -78,8 +87,24 @@ pub fn inherited(name: &str, bytes: &Range<usize>, registry: &Registry) -> Optio
     let (target, text) = registry.targets.iter().find(|(target, _)| *target == name)?;
     let mut recipe = built_in(target, text, registry);
     recipe.place_driver_at(bytes);
-    recipe.leave_out_start();
+    recipe.leave_out_start(registry);
     Some(recipe)
+}
+
+/// The fields that hold however the cluster was started. `names` are the remaining settings.
+fn of_clients(layer: Layer, names: &[String]) -> Layer {
+    Layer {
+        leader: layer.leader.filter(|it| it.templates().all(|it| it.fits(Scope::Attached, names))),
+        operations: layer.operations,
+        errors: layer.errors,
+        failover_allowance: layer.failover_allowance,
+        warm_up: layer.warm_up,
+        replication: layer.replication,
+        traits: layer.traits.of_clients(),
+        primary: layer.primary,
+        max_value_size: layer.max_value_size,
+        ..Layer::default()
+    }
 }
 
 impl Recipe {
@@ -114,8 +139,46 @@ impl Recipe {
         self.section.as_ref().map_or(serde_json::Value::Null, |entry| entry.value.to_json())
     }
 
-    /// Leaves out what starts a cluster, and the settings that this depends on.
-    pub fn leave_out_start(&mut self) {
+    /// Whether the driver itself interprets the setting, which shows in that it rejects an unknown value.
+    fn is_driver_setting(&self, name: &str, registry: &Registry) -> bool {
+        let errors = |settings: &BTreeMap<String, String>| {
+            (registry.check_section)(&self.driver, &self.section(), settings).err()
+        };
+        let mut settings = self.choose([]);
+        let before = errors(&settings);
+        settings.insert(name.into(), "?".into());
+        errors(&settings) != before
+    }
+
+    /// Lets `--set` choose the driver's settings that the target does not have. They get no default, so that
+    /// the server's applies.
+    pub fn offer_driver_settings(&mut self, registry: &Registry) {
+        let target = if self.driver == "mysql" { "mariadb" } else { &self.driver };
+        let Some(mut other) = inherited(target, &self.driver_bytes, registry) else { return };
+        let is_new = |name: &str| !self.settings.contains_key(name);
+        other.keep_conditions(is_new);
+        other.settings.retain(|name, _| is_new(name));
+        self.optional_settings = other.settings;
+        self.when.extend(other.when);
+    }
+
+    /// Reduces `when` to the rules about these settings.
+    fn keep_conditions(&mut self, is_kept: impl Fn(&str) -> bool) {
+        self.when.retain_mut(|entry| {
+            entry.requires.retain(|name, _| is_kept(name));
+            !entry.settings.is_empty() && entry.settings.keys().all(|name| is_kept(name))
+        });
+    }
+
+    /// Puts a file's own fields over the inherited ones, including those of `when`.
+    pub fn override_with(&mut self, own: Layer) {
+        for layer in self.when.iter_mut().map(|entry| &mut entry.layer).chain([&mut self.base]) {
+            *layer = own.clone().over(std::mem::take(layer));
+        }
+    }
+
+    /// Leaves out what starts a cluster, and the settings that this depends on, unless they are the driver's.
+    pub fn leave_out_start(&mut self, registry: &Registry) {
         let when = std::mem::take(&mut self.when);
         let lists = std::mem::take(&mut self.lists);
         for entry in when.iter().filter(|entry| entry.is_extension && entry.settings.is_empty()) {
@@ -129,22 +192,20 @@ impl Recipe {
                     .any(|entry| entry.settings.contains_key(name) || entry.layer.start_needs(name))
         };
         let names: Vec<String> = self.settings.keys().cloned().collect();
-        self.decided_at_start = names.into_iter().filter(|name| decided(name)).collect();
+        self.decided_at_start = names
+            .into_iter()
+            .filter(|name| decided(name) && !self.is_driver_setting(name, registry))
+            .collect();
         self.settings.retain(|name, _| !self.decided_at_start.contains(name));
         let names: Vec<String> = self.settings.keys().cloned().collect();
-        let leader = self.base.leader.take();
-        self.base = Layer {
-            leader: leader.filter(|it| it.templates().all(|it| it.fits(Scope::Attached, &names))),
-            operations: self.base.operations.take(),
-            errors: self.base.errors.take(),
-            failover_allowance: self.base.failover_allowance,
-            warm_up: self.base.warm_up,
-            replication: self.base.replication.clone(),
-            traits: self.base.traits.of_clients(),
-            primary: self.base.primary,
-            max_value_size: self.base.max_value_size,
-            ..Layer::default()
+        self.base = of_clients(std::mem::take(&mut self.base), &names);
+        let reduce = |entry: When| When {
+            layer: of_clients(entry.layer, &names),
+            needs: Vec::new(),
+            ..entry
         };
+        self.when = when.into_iter().map(reduce).collect();
+        self.keep_conditions(|name| names.iter().any(|it| it == name));
         self.services = Default::default();
         self.needs.clear();
         self.version = None;

@@ -6,6 +6,7 @@ use crate::document::source::Source;
 use crate::document::{self, Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::layer::{self, INHERITED, Layer, NodeCount};
+use crate::plan::target::storage;
 use crate::plan::target::template::{Template, Values};
 use crate::plan::target::{attached, container, login, services};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
@@ -19,7 +20,9 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
     let Some(mut recipe) = parent(reader, fields, entry, registry) else {
         return Recipe::default();
     };
-    for entry in services::FIELDS.iter().filter_map(|(name, ..)| fields.get(name)) {
+    for entry in
+        services::FIELDS.iter().chain([&storage::FIELD]).filter_map(|(name, ..)| fields.get(name))
+    {
         let message = format!("`{}` cannot be combined with `extends`", entry.key);
         let accepted = "remove it, or use `driver` instead of `extends`";
         reader.refuse(&entry.key_bytes, message, accepted);

@@ -24,7 +24,7 @@ impl Recipe {
         &self,
         chosen: impl IntoIterator<Item = (&'a Reader, &'a Chosen)>,
     ) -> BTreeMap<String, String> {
-        let mut values = BTreeMap::new();
+        let (mut values, offered) = (BTreeMap::new(), self.offered_settings());
         let each = |(reader, chosen): (&'a Reader, &'a Chosen)| {
             chosen.iter().map(move |(argument, bytes)| (reader, argument, bytes))
         };
@@ -43,14 +43,14 @@ impl Recipe {
                 reader.refuse(bytes, message, self.settings_accepted());
                 continue;
             }
-            let Some(known) = self.settings.get(name) else {
+            let Some(known) = offered.get(name) else {
                 reader.refuse(
                     bytes,
                     format!("unknown setting `{name}`"),
-                    match self.settings.is_empty() {
+                    match offered.is_empty() {
                         _ if name == "n" => NODE_COUNT_HINT.into(),
                         true => self.settings_accepted(),
-                        false => instead_of(name, self.settings.keys().map(String::as_str)),
+                        false => instead_of(name, offered.keys().map(String::as_str)),
                     },
                 );
                 continue;
@@ -74,11 +74,16 @@ impl Recipe {
         values
     }
 
+    fn offered_settings(&self) -> Condition {
+        self.optional_settings.clone().into_iter().chain(self.settings.clone()).collect()
+    }
+
     fn settings_accepted(&self) -> String {
-        if self.settings.is_empty() {
+        let offered = self.offered_settings();
+        if offered.is_empty() {
             return "remove it: the target has no settings".to_string();
         }
-        self.settings
+        offered
             .iter()
             .map(|(name, values)| format!("{name}={}", values.join("|")))
             .collect::<Vec<_>>()

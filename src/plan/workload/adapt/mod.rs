@@ -9,13 +9,14 @@ pub mod partition_length;
 pub mod rotation;
 pub mod scale;
 pub mod services;
+pub mod storage;
 
 use splitbrain_checkers::history::{Function, Name};
 
 use super::Draft;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 use crate::plan::rules::{Cluster, Subject};
-use crate::spec::{Check, Partition, PhaseSpec};
+use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec};
 
 const REMOVE: &str = "remove";
 
@@ -76,6 +77,19 @@ pub fn durability(draft: &mut Draft, replaced: bool) {
         && !workload.checks.contains(&Check::Durable)
     {
         workload.checks.push(Check::Durable);
+    }
+}
+
+/// For nodes with the default TCP settings, whose connections can stall for as long again as a partition lasted.
+/// The next partition would be blamed for that, and the final reads would take it for divergence.
+pub(crate) fn allow_for_backoff(workload: &mut WorkloadSpec) {
+    if !workload.wants_cap_verdict() {
+        return;
+    }
+    workload.await_recovery = true;
+    let backoff = workload.tcp_backoff();
+    if let Some(PhaseSpec::Settle { limit }) = workload.phases.last_mut() {
+        *limit += backoff;
     }
 }
 

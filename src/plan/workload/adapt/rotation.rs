@@ -44,6 +44,23 @@ pub fn rotate_leader(draft: &mut Draft, nodes: &[Name], adapts: bool) {
             }
         }
     }
+    // The order does not depend on the seed, which differs between the runs of one schedule.
+    rotate(draft, nodes.len(), is_rotated, |phase, turn| {
+        let node = |turn: usize| Some(nodes[turn % nodes.len()].clone());
+        let roles = Roles { primary: node(turn), preferred: node(turn + 1) };
+        super::assign_roles(phase, &roles, nodes, false);
+    });
+}
+
+/// Makes at least `count` turns of each run of equal episodes that has a rotated phase. `assign` changes a
+/// phase for a turn.
+pub(super) fn rotate(
+    draft: &mut Draft,
+    count: usize,
+    is_rotated: impl Fn(&PhaseSpec) -> bool,
+    assign: impl Fn(&mut PhaseSpec, usize),
+) {
+    let workload = &draft.workload;
     let written = Vec::from_iter(workload.phases.iter().cloned().enumerate());
     // An episode is a run of fault phases with the healthy phase after it.
     let episodes = Vec::from_iter(
@@ -56,16 +73,13 @@ pub fn rotate_leader(draft: &mut Draft, nodes: &[Name], adapts: bool) {
             continue;
         }
         draft.unrotated.get_or_insert_with(|| workload.phases.clone());
-        // The order does not depend on the seed, which differs between the runs of one schedule.
-        let turns = equal.len().max(nodes.len());
+        let turns = equal.len().max(count);
         for turn in 0..turns {
-            let node = |turn: usize| Some(nodes[turn % nodes.len()].clone());
-            let roles = Roles { primary: node(turn), preferred: node(turn + 1) };
             if let Some((origin, _)) = phases.last().filter(|(_, phase)| phase.is_fault()) {
                 phases.push((*origin, PhaseSpec::Healthy { length: PAUSE }));
             }
             for (origin, mut phase) in equal[turn * equal.len() / turns].iter().cloned() {
-                super::assign_roles(&mut phase, &roles, nodes, false);
+                assign(&mut phase, turn);
                 phases.push((origin, phase));
             }
         }

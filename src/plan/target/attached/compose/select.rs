@@ -130,6 +130,9 @@ fn named<'a>(
 fn discovered<'a>(project: &str, port: u16, containers: &'a [Container]) -> Nodes<'a> {
     let candidates =
         containers.iter().filter(|it| !it.is_proxy() && !it.has_joined() && !it.is_sentinel());
+    // The shards behind a mongos have its image, and often its port.
+    let has_routers = containers.iter().any(|it| it.is_mongos() && it.listens_on(port));
+    let candidates = candidates.filter(|it| !has_routers || it.is_mongos());
     let (nodes, others): (Vec<_>, Vec<_>) = candidates.partition(|it| it.listens_on(port));
     let Some(first) = nodes.first() else {
         let states: Vec<String> =
@@ -219,6 +222,10 @@ impl Container {
 
     fn program(&self) -> Vec<&str> {
         self.state.as_ref().map(|it| leading_words(&it.arguments)).unwrap_or_default()
+    }
+
+    fn is_mongos(&self) -> bool {
+        [self.program(), leading_words(&self.command)].concat().contains(&"mongos")
     }
 
     fn is_proxy(&self) -> bool {

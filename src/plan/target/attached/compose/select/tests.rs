@@ -106,3 +106,12 @@ fn a_sentinel_does_not_look_like_a_node() {
     let sentinel = container("etcd-9", "etcd", "etcd --sentinel", &[26379]);
     assert_eq!(select(None, vec![sentinel]).unwrap().len(), 2);
 }
+
+#[test]
+fn clients_connect_only_to_the_routers_of_a_sharded_cluster() {
+    let more = vec![
+        container("router", "mongo", "mongos --configdb c/c", &[PORT]),
+        container("shard", "mongo", "mongod --shardsvr", &[PORT]),
+    ];
+    assert_eq!(select(None, more).unwrap(), ["kv-router-1:2379"]);
+}
