@@ -28,9 +28,9 @@ use super::parse::{Read, Sets, is_add};
 use crate::checker::{Checker, Options, Scope};
 use crate::clock::Clock;
 use crate::evidence::{NEVER, Tally, answer, doer, sort_by_invocation, witness};
-use crate::finding::{Relation, Validity, Witness};
-use crate::history::{Operation, Outcome, Time};
-use crate::keys::KeyResult;
+use crate::finding::{Finding, Relation, Validity, Witness};
+use crate::history::{History, Operation, Outcome, Time};
+use crate::keys::{KeyResult, split_by_key};
 use crate::settled::final_reads;
 use crate::words::{error_text, who};
 
@@ -92,6 +92,23 @@ enum Violation {
 pub fn inspect(operations: &[&Operation], options: &Options<'_>) -> Result<Details, String> {
     let sets = Sets::of(operations, &options.initial, FUNCTIONS)?;
     Ok(survey(&sets, operations).0)
+}
+
+pub(super) fn refine(finding: &mut Finding, history: &History, options: &Options<'_>) {
+    let is_ours = finding.check == SET.check || finding.check == EVENTUAL_SET.check;
+    if !is_ours || !finding.validity.is_invalid() {
+        return;
+    }
+    let (mut lost, mut unexpected) = (0, 0);
+    for operations in split_by_key(history).values() {
+        let Ok(sets) = Sets::of(operations, &options.initial, EVENTUAL) else { continue };
+        let (details, _) = survey(&sets, operations);
+        lost += details.lost;
+        unexpected += details.unexpected;
+    }
+    if let Some(summary) = super::anomalies(&[(lost, "lost"), (unexpected, "unexpected")]) {
+        finding.summary = summary;
+    }
 }
 
 fn survey(sets: &Sets<'_>, operations: &[&Operation]) -> (Details, Tally<Violation>) {

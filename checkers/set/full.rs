@@ -50,7 +50,6 @@ use crate::evidence::{NEVER, Tally};
 use crate::finding::{Finding, Validity};
 use crate::history::{History, Operation, Time, Value};
 use crate::keys::{KeyResult, split_by_key};
-use crate::words;
 
 mod explain;
 mod explained;
@@ -175,29 +174,33 @@ pub fn lost_everywhere(
     Ok(survey(&sets).0.lost.into_iter().filter(|lost| !held.contains(&lost.element)).collect())
 }
 
-/// Rewrites the summary of a violated `set-full` to count the elements that each node's final reads
-/// are missing. Other findings, and those of histories without nodes, stay as they are.
+/// Rewrites the summary of a violated `set-full` to count each anomaly, and the elements that each node's
+/// final reads are missing. Other findings stay as they are.
 pub fn refine(finding: &mut Finding, history: &History, options: &Options<'_>) {
     if finding.check != SET_FULL.check || !finding.validity.is_invalid() {
         return;
     }
-    let (mut missing, mut others) = (replicas::Missing::default(), 0);
+    let (mut missing, mut has_nodes) = (replicas::Missing::default(), true);
+    let [mut lost, mut resurrected, mut unexpected, mut duplicates] = [0; 4];
     for operations in split_by_key(history).values() {
         let Ok(sets) = Sets::of(operations, &options.initial, FUNCTIONS) else { continue };
-        let (details, tally) = survey(&sets);
-        if !details.lost.is_empty() && replicas::of_nodes(&sets, operations).is_empty() {
-            // The counts by node would omit these elements.
-            return;
-        }
+        let (details, _) = survey(&sets);
+        // Without nodes, the counts by node would omit these elements.
+        has_nodes &= details.lost.is_empty() || !replicas::of_nodes(&sets, operations).is_empty();
         missing.add(&sets, operations);
-        others += tally.violations - details.lost.len();
+        lost += details.lost.len();
+        resurrected += details.resurrected.len();
+        unexpected += details.unexpected;
+        duplicates += details.duplicates;
     }
-    let noun = "resurrected, unexpected or duplicate element";
-    finding.summary = match others {
-        _ if missing.is_empty() => return,
-        0 => missing.to_string(),
-        _ => format!("{missing}; {}", words::count(others, noun)),
-    };
+    let by_node = (has_nodes && !missing.is_empty()).then(|| missing.to_string());
+    let others = super::anomalies(&[
+        (if by_node.is_some() { 0 } else { lost }, "missing"),
+        (resurrected, "resurrected"),
+        (unexpected, "unexpected"),
+        (duplicates, "duplicate"),
+    ]);
+    finding.summary = Vec::from_iter(by_node.into_iter().chain(others)).join("; ");
 }
 
 fn survey(sets: &Sets<'_>) -> (Details, Tally<Violation>) {

@@ -190,3 +190,26 @@ fn a_search_obeys_its_limits() {
     let finding = LINEARIZABLE_SET.run(&notation::history(lines), &options);
     assert!(finding.summary.contains("the step limit was reached"), "{}", finding.summary);
 }
+
+#[test]
+fn a_summary_names_only_the_anomalies_that_were_found() {
+    let two_keys =
+        "0 add@a 1 0..1 \n 0 read@a -> [] 2..3 \n 0 add@b 1 4..5 \n 0 read@b -> [1 7 8] 6..7";
+    for (checker, lines, summary) in [
+        (SET_FULL, "0 add 1 0..1 \n 0 read -> [1 1] 2..3", "1 duplicate element"),
+        (
+            SET_FULL,
+            "0 add 1 0..1 \n 0 remove 1 2..3 \n 0 read -> [1] 4..5",
+            "1 resurrected element",
+        ),
+        (SET_FULL, two_keys, "1 missing element, 2 unexpected elements"),
+        (SET, two_keys, "1 lost element, 2 unexpected elements"),
+        (super::EVENTUAL_SET, "0 broadcast 1 0..1 \n 0 read -> [] 2..3", "1 lost element"),
+        (SET, "0 add 1 0..1 \n 0 read -> [1] 2..3", "2 operations on 1 key"),
+    ] {
+        let (history, options) = (crate::notation::history(lines), Options::default());
+        let mut finding = checker.run(&history, &options);
+        super::refine(&mut finding, &history, &options);
+        assert_eq!(finding.summary, summary);
+    }
+}

@@ -108,7 +108,7 @@ pub fn run(checker: &Checker, reading: &Reading, options: &Options<'_>, time: Du
         }),
         Scope::Key(check_key) => check(checker.check, reading, options, time, &check_key),
     };
-    set::full::refine(&mut finding, &reading.history, options);
+    set::refine(&mut finding, &reading.history, options);
     finish(reading, finding)
 }
 
