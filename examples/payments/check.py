@@ -1,5 +1,6 @@
 """Places orders while the faults last. Then every accepted order must have exactly one charge."""
 
+import json
 import os
 import sys
 import time
@@ -20,16 +21,16 @@ def request(method: str, path: str) -> str | None:
         connection.close()
 
 
-accepted: list[str] = []
+accepted: list[int] = []
 while not os.path.exists(os.environ["SPLITBRAIN_DONE"]):
-    order = str(time.time_ns())
+    order = time.time_ns()
     if request("POST", f"/{order}") is not None:
         accepted.append(order)
     time.sleep(0.1)
 
 while (listed := request("GET", "/")) is None:
     time.sleep(0.5)
-charges = Counter(listed.split())
+charges = Counter(json.loads(listed))
 for order, count in charges.items():
     if count > 1:
         sys.exit(f"order {order} was charged {count} times")

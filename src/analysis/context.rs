@@ -37,7 +37,7 @@ impl Processes {
             exits: folder.exits().context("exits.json")?,
             logs: Logs::open(&folder.nodes(), &folder.log_times()),
             recovery: folder.recovery().context("recovery.json")?,
-            command: CommandRun::read(folder, &recorded.plan)?,
+            command: CommandRun::read(folder, recorded)?,
         })
     }
 }

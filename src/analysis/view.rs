@@ -85,7 +85,7 @@ fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
         settings: plan.target.settings.clone(),
         sysctl: plan.target.sysctl.clone(),
         workload: plan.workload.name.clone(),
-        faults: faults(plan),
+        faults: [faults(plan), faults_of_command(folder)].concat(),
         clients: plan.workload.clients * plan.target.nodes.database().len(),
         seed: plan.seed,
         date: date(&record.started),
@@ -106,6 +106,11 @@ fn date(started: &str) -> String {
     let (date, time) = started.split_once('T').unwrap_or((started, ""));
     let (time, zone) = time.split_at(time.len().min("14:03:11".len()));
     format!("{date} {time} {zone}").trim_end().to_string()
+}
+
+fn faults_of_command(folder: &RunFolder) -> Vec<String> {
+    let faults = folder.command_faults().unwrap_or_default().into_iter();
+    faults.map(|fault| format!("{}, injected by the command", fault.label)).collect()
 }
 
 /// The faults in words: `isolate n1 for 8.00 s`.

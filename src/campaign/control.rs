@@ -16,15 +16,15 @@ use crate::compat::messages::run_errors;
 use crate::plan::workload_yaml;
 use crate::spec::{Check, PhaseSpec, RatePolicy, RunRequest, RunSpec, WorkloadSpec};
 use crate::store::RunFolder;
-use crate::store::command::{CommandRecord, CommandStatus, LOG};
+use crate::store::command::{CommandRecord, CommandStatus, LOG, assertion};
 use crate::support::text;
 
 /// The least length of a control run.
 const SHORTEST: Duration = Duration::from_secs(2);
 /// An existing cluster gets this many control runs to show that it has recovered.
 const ATTEMPTS: usize = 2;
-const REPEAT_IT: &str = "Repeat it until the file $SPLITBRAIN_DONE exists: -- sh -c 'until [ -e \
-                         \"$SPLITBRAIN_DONE\" ]; do COMMAND || exit; done'";
+const REPEAT_IT: &str = "Use `--after-recovery`, or repeat it until the file $SPLITBRAIN_DONE exists: \
+                         -- sh -c 'until [ -e \"$SPLITBRAIN_DONE\" ]; do COMMAND || exit; done'";
 
 /// Why a hunt or an audit cannot continue.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,8 +66,8 @@ impl fmt::Display for Stop {
             Stop::CommandFails(exit) => write!(f, "the command fails without any fault: it {exit}"),
             Stop::CommandIsNotRepeatable(exit) => write!(
                 f,
-                "the command fails without any fault when it runs again. An existing cluster is \
-                 never reset, so it must tolerate the data of earlier runs. It {exit}"
+                "the command fails without any fault when it runs again. The cluster is not reset in \
+                 between, so it must tolerate the data of earlier runs. It {exit}"
             ),
             Stop::CommandIsTooShort(length) => write!(
                 f,
@@ -98,8 +98,10 @@ pub struct CommandExit {
     until_healed: Duration,
     /// Whether it ended before the first fault.
     pub precedes_faults: bool,
-    /// The last line of its output that is not blank.
-    pub last_line: Option<String>,
+    /// The message of its failed assertion, or else its last line.
+    quote: Option<String>,
+    /// How often it was executed, including this time.
+    pub executions: usize,
     reached_node: Option<bool>,
     /// The path of its output.
     log: String,
@@ -108,21 +110,22 @@ pub struct CommandExit {
 impl CommandExit {
     /// `None` if the run has no command, or its end was not recorded.
     pub fn read(run: &RunFolder) -> io::Result<Option<CommandExit>> {
-        let Some(CommandRecord { started, ended: Some(ended) }) = run.command()? else {
+        let Some(record) = run.command()? else { return Ok(None) };
+        let CommandRecord { started, ended: Some(ended), earlier } = record.clone() else {
             return Ok(None);
         };
         let mut faults: Vec<_> =
             run.faults()?.iter().map(|it| it.commanded..it.heal_commanded).collect();
         faults.extend(run.partitions()?.iter().map(|it| it.commanded..it.heal_commanded));
         let healed = faults.iter().map(|fault| fault.end).max().unwrap_or(started);
-        let last_line = run.command_output()?.into_iter().rfind(|it| !it.text.trim().is_empty());
         Ok(Some(CommandExit {
             status: ended.status,
             time: ended.time,
             length: ended.time.since(started),
             until_healed: healed.since(started),
             precedes_faults: faults.iter().all(|fault| ended.time < fault.start),
-            last_line: last_line.map(|line| text::fit(line.text.trim(), 120)),
+            quote: assertion::quote(record.own_output(&run.command_output()?)),
+            executions: earlier.len() + 1,
             reached_node: ended.reached_node,
             log: run.path().join(LOG).to_string_lossy().into_owned(),
         }))
@@ -133,9 +136,9 @@ impl CommandExit {
         matches!(self.status, Code(_) | Signal(_) | TimedOut) && self.status != Code(0)
     }
 
-    /// A sentence about the failure, followed by the command's last line.
+    /// A sentence about the failure, followed by the command's own message.
     pub fn explain(&self, sentence: &str) -> String {
-        let quote = self.last_line.as_ref().map(|line| format!(" Its last line: \"{line}\""));
+        let quote = self.quote.as_ref().map(|line| format!(" It printed: \"{line}\""));
         format!("{sentence}{}", quote.unwrap_or_default())
     }
 }
@@ -144,9 +147,9 @@ impl CommandExit {
 impl fmt::Display for CommandExit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} after {}", self.status, text::duration(self.length))?;
-        self.last_line.iter().try_for_each(|line| write!(f, " (\"{line}\")"))?;
+        self.quote.iter().try_for_each(|line| write!(f, " (\"{line}\")"))?;
         if self.status == CommandStatus::TimedOut {
-            f.write_str(". `--command-timeout` must cover a whole schedule")?;
+            f.write_str(". `--command-timeout` sets the limit")?;
         }
         write!(f, ". See {}", self.log)
     }
@@ -176,15 +179,21 @@ impl Controls<'_> {
         if self.plan.command.is_none() {
             return Ok(None);
         }
-        let Some(exit) = self.run_short()?.command else { return Ok(None) };
+        let is_repeated = self.plan.tests_after_recovery();
+        let phases = vec![self.short_length(); if is_repeated { 2 } else { 1 }];
+        let Some(exit) = self.run(&self.plan.workload, &self.set, &phases)?.command else {
+            return Ok(None);
+        };
         if exit.is_failure() {
-            return Err(Stop::CommandFails(exit));
+            let stop =
+                if exit.executions > 1 { Stop::CommandIsNotRepeatable } else { Stop::CommandFails };
+            return Err(stop(exit));
         }
         // A server that crashes without a fault stops the command. The runs with faults report that.
         if exit.status != CommandStatus::Code(0) {
             return Ok(None);
         }
-        let is_early = exit.length < self.short_length();
+        let is_early = !is_repeated && exit.length < self.short_length();
         if is_early && exit.length < least {
             return Err(Stop::CommandIsTooShort(exit.length));
         }
@@ -192,6 +201,7 @@ impl Controls<'_> {
             return Err(Stop::CommandSendsNothing);
         }
         if self.plan.target.is_attached()
+            && !is_repeated
             && let Some(again) = self.run_short()?.command.filter(CommandExit::is_failure)
         {
             return Err(Stop::CommandIsNotRepeatable(again));
@@ -233,7 +243,11 @@ impl Controls<'_> {
         self.recovered()?;
         let last = workload.phases.iter().rfind(|phase| !phase.is_settle());
         let schedule = exit.until_healed + last.map(PhaseSpec::length).unwrap_or_default();
-        match self.run(workload, set, schedule.min(exit.length + SHORTEST)) {
+        let phases = match self.plan.tests_after_recovery() {
+            true => vec![self.short_length(); exit.executions],
+            false => vec![schedule.min(exit.length + SHORTEST)],
+        };
+        match self.run(workload, set, &phases) {
             Ok(Control { command: Some(exit), .. }) if exit.is_failure() => {
                 Err(Stop::CommandFails(exit))
             }
@@ -247,19 +261,20 @@ impl Controls<'_> {
     }
 
     fn run_short(&self) -> Result<Control, Stop> {
-        self.run(&self.plan.workload, &self.set, self.short_length())
+        self.run(&self.plan.workload, &self.set, &[self.short_length()])
     }
 
+    /// `phases` are the lengths of its healthy phases.
     fn run(
         &self,
         workload: &WorkloadSpec,
         set: &[String],
-        length: Duration,
+        phases: &[Duration],
     ) -> Result<Control, Stop> {
         let path = self.directory.join("control.yaml");
         let failed = |error: io::Error| Stop::Error(format!("{}: {error}", path.display()));
         let target = self.plan.absolute_target(std::path::absolute);
-        let mut workload = without_faults(workload, length);
+        let mut workload = without_faults(workload, phases);
         // The control has no limits that would keep its rate.
         if !self.plan.adapts_rate() {
             workload.load.policy = RatePolicy::Kept;
@@ -304,12 +319,12 @@ pub fn time_before_faults(workload: &WorkloadSpec) -> Duration {
     workload.phases.iter().take(first_fault.unwrap_or(1)).map(PhaseSpec::length).sum()
 }
 
-fn without_faults(workload: &WorkloadSpec, length: Duration) -> WorkloadSpec {
+fn without_faults(workload: &WorkloadSpec, phases: &[Duration]) -> WorkloadSpec {
     let mut control = WorkloadSpec { expect: Vec::new(), ..workload.clone() };
     control.load.phase_rates.clear();
     control.phases.retain(PhaseSpec::is_settle);
-    let length = Duration::from_millis(length.as_millis() as u64);
-    control.phases.insert(0, PhaseSpec::Healthy { length });
+    let lengths = phases.iter().map(|length| Duration::from_millis(length.as_millis() as u64));
+    control.phases.splice(..0, lengths.map(|length| PhaseSpec::Healthy { length }));
     // `available` needs a partition, and clients need some check.
     if control.checks == [Check::Available] {
         let applicable = Check::applicable(control.data_type, control.data_type.properties());

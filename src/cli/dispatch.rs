@@ -37,7 +37,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Revert(arguments) => commands::control::revert(&arguments),
         CommandArgs::Status(arguments) => commands::control::status(&arguments),
         CommandArgs::Up(WithTarget { target, arguments }) => {
-            commands::up::execute(&target, &arguments.up, arguments.web_listen, verbose)
+            commands::up::execute(&target, &arguments.up, &arguments.options, verbose)
         }
         CommandArgs::Hunt(WithTarget { target, arguments }) => {
             commands::hunt::execute(&target, &arguments.hunt, &arguments.options)

@@ -90,7 +90,7 @@ pub(crate) enum CommandArgs {
     /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
     /// report and a workload that replays the faults.
     Up(WithTarget<UpArgs>),
-    /// Inject a fault into the cluster of `up`
+    /// Inject a fault into the cluster of `up`, or from a run's command
     Inject(InjectArguments),
     /// Show the nodes, the leader and the faults of the cluster of `up`
     Status(ControlArguments),

@@ -63,6 +63,14 @@ pub struct RunOptions {
     /// Time limit of the command, from its start [default: until 60s after the schedule]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
     pub command_timeout: Option<Duration>,
+    /// Run the command before the faults and after each recovery, instead of during the faults. For
+    /// an ordinary test suite, which expects every service to be up
+    #[arg(long, requires = "command")]
+    pub(crate) after_recovery: bool,
+    /// Prepare for this fault, which the command may `inject` (repeatable). Required for faults of links,
+    /// disks and clocks, and on an existing cluster for every kind that the workload lacks
+    #[arg(long, value_name = "FAULT", requires = "command", conflicts_with = "after_recovery")]
+    pub(crate) allow: Vec<String>,
     /// Run this command while the faults are injected. Its exit status is a check. It finds the nodes
     /// in $SPLITBRAIN_ADDRESSES, and the file $SPLITBRAIN_DONE exists once the schedule is over
     #[arg(last = true, value_name = "COMMAND")]
@@ -115,6 +123,10 @@ pub struct CommandOptions {
     /// Time limit of the command in each run, from its start [default: until 60s after the schedule]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
     pub command_timeout: Option<Duration>,
+    /// Run the command before the faults and after each recovery, instead of during the faults. For
+    /// an ordinary test suite, which expects every service to be up
+    #[arg(long, requires = "command")]
+    pub(crate) after_recovery: bool,
     /// Run this test during each schedule, as `run` does. It must pass without faults, and should
     /// continue until the file $SPLITBRAIN_DONE exists
     #[arg(last = true, value_name = "COMMAND")]
@@ -133,7 +145,8 @@ impl RunOptions {
 
 impl CommandOptions {
     pub(crate) fn given(&self) -> Option<UserCommand> {
-        UserCommand::new(&self.command, self.command_timeout)
+        let command = UserCommand::new(&self.command, self.command_timeout)?;
+        Some(UserCommand { after_recovery: self.after_recovery, ..command })
     }
 }
 
@@ -145,10 +158,23 @@ fn timeout(text: &str) -> Result<Duration, String> {
 pub(crate) struct UpArgs {
     #[command(flatten)]
     pub up: UpArguments,
+    #[command(flatten)]
+    pub options: UpOptions,
+}
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct UpOptions {
     /// IPv4 address on which the live page listens. In a container, use 0.0.0.0 and publish the port on
     /// the host's loopback [default: 127.0.0.1]
     #[arg(long, requires = "web", value_name = "ADDRESS")]
     pub web_listen: Option<Ipv4Addr>,
+    /// Time limit of the command [default: 1h]
+    #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
+    pub command_timeout: Option<Duration>,
+    /// Run this test, which calls `inject` and `revert` itself, and end when it exits. Its exit status
+    /// is a check, as in `run`
+    #[arg(last = true, value_name = "COMMAND", conflicts_with_all = ["web", "port"])]
+    pub command: Vec<String>,
 }
 
 #[derive(Debug, Args)]

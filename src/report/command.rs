@@ -6,9 +6,9 @@ use std::ops::Range;
 use serde::Serialize;
 use splitbrain_checkers::history::Time;
 
-use super::assertion;
 use super::logs::{row, table};
 use crate::analysis::{Role, RunData};
+use crate::store::command::assertion::{self, uncoloured};
 use crate::store::command::{LOG, OutputLine, Stream};
 use crate::support::screen::Screen;
 use crate::support::text::{self, escape};
@@ -33,6 +33,8 @@ pub struct Lane {
     from: f64,
     to: f64,
     failed: bool,
+    /// The start and the end of each earlier execution.
+    earlier: Vec<[f64; 2]>,
     /// The lines that the page shows: time and the start of the text.
     lines: Vec<(f64, String)>,
 }
@@ -47,6 +49,9 @@ pub fn lane(data: &RunData) -> Option<Lane> {
         from: run.record.as_ref()?.started.as_secs_f64(),
         to: run.ended().map_or(data.history.end, |ended| ended.time).as_secs_f64(),
         failed: data.violations().any(|result| result.role() == Role::Command),
+        earlier: (run.earlier().iter())
+            .map(|it| [it.started, it.ended.time].map(|time| time.as_secs_f64()))
+            .collect(),
         lines: shown(&run.output, &events(data)).into_iter().map(line).collect(),
     })
 }
@@ -69,6 +74,8 @@ pub fn section(data: &RunData) -> String {
         let cells = [&time.to_string(), stream.as_str()];
         rows.push((*time, row(class, &cells, &text::fit(text, WIDTH))));
     }
+    let exits = run.earlier().iter().map(|it| &it.ended);
+    events.extend(exits.map(|it| (it.time, format!("the command {}", it.status))));
     // The exit comes after the lines that were read with it.
     let last_line = run.output.last().map_or(Time(0), |line| line.time);
     let exit = run.ended().map(|it| (it.time, format!("the command {}", it.status)));
@@ -110,21 +117,15 @@ fn shown(output: &[OutputLine], events: &[(Time, String)]) -> Vec<usize> {
 }
 
 fn last_lines(data: &RunData, count: usize) -> &[OutputLine] {
-    let output = data.diagnosis.command.as_ref().map_or(&[][..], |run| &run.output);
+    let output = data.diagnosis.command.as_ref().map_or(&[][..], |run| run.last_output());
     &output[output.len().saturating_sub(count)..]
 }
 
 /// The output, if the command is a reason why the run did not pass, and its failing assertion.
 fn failed_output(data: &RunData) -> Option<(&[OutputLine], Option<Range<usize>>)> {
     let is_reason = data.outcome.reasons.iter().any(|it| it.role() == Some(Role::Command));
-    let output = &data.diagnosis.command.as_ref().filter(|_| is_reason)?.output;
-    let lines: Vec<String> = output.iter().map(uncoloured).collect();
-    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-    (!output.is_empty()).then(|| (&output[..], assertion::find(&lines)))
-}
-
-fn uncoloured(line: &OutputLine) -> String {
-    anstream::adapter::strip_str(line.text.trim_end()).to_string()
+    let output = data.diagnosis.command.as_ref().filter(|_| is_reason)?.last_output();
+    (!output.is_empty()).then(|| (output, assertion::locate(output)))
 }
 
 /// For the top of the page: the failing assertion, or else the end of the output.

@@ -205,11 +205,15 @@ function drawCrash(ctx, x, y) {
 function drawCommand(u) {
   if (!run.command) return;
   clip(u, (ctx) => {
-    const { from, to, failed, lines } = run.command;
+    const { from, to, failed, earlier, lines } = run.command;
     const box = (x, width, top, bottom) =>
       ctx.fillRect(x, yOf(u, top), width, yOf(u, bottom) - yOf(u, top));
-    ctx.fillStyle = failed ? patterns.failed : colours.good;
-    box(xOf(u, from), Math.max(px(2), xOf(u, to) - xOf(u, from)), 0.5, 0.95);
+    const execution = ([start, end]) =>
+      box(xOf(u, start), Math.max(px(2), xOf(u, end) - xOf(u, start)), 0.5, 0.95);
+    ctx.fillStyle = colours.good;
+    earlier.forEach(execution);
+    if (failed) ctx.fillStyle = patterns.failed;
+    execution([from, to]);
     ctx.fillStyle = colours.ink;
     for (const [at] of lines) box(xOf(u, at), px(1), 0.05, 0.4);
   });

@@ -15,7 +15,6 @@
 //! Templates, style sheets and scripts are files beside these and in `page/`; they are built into the
 //! program.
 
-mod assertion;
 mod available;
 pub mod badge;
 mod chart;

@@ -57,8 +57,8 @@ use crate::support::moves::AddressBook;
 use crate::support::progress::{Progress, Update};
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
-use command::RunningCommand;
-use console::Console;
+use command::Launcher;
+use console::{Console, ControlSocket};
 use controller::Controller;
 use feed::Feed;
 use leaders::LeaderSampler;
@@ -68,7 +68,7 @@ use record::{Entry, Recorder};
 use session::Session;
 use timeline::Timeline;
 
-/// Executes a run, as [`run()`] describes. A `console` takes the place of the timeline.
+/// Executes a run, as [`run()`] describes. A `console` accepts faults from the user or from the command.
 pub(crate) async fn run_with(
     inside: Option<&Inside>,
     plan: &RunSpec,
@@ -163,9 +163,10 @@ impl Run<'_> {
         let Run { plan, folder, .. } = *self;
         let (faults, mut faulted) = mpsc::unbounded_channel();
         let reporting = Reporting { monitor: Arc::clone(&self.monitor), faults: faults.clone() };
+        let prepared = &Console::prepared(self.console, plan);
         let mut backend: Box<dyn Backend + '_> = match inside {
             Some(inside) => {
-                let start = Sandboxed::start(inside, plan, self.expanded, folder, &reporting);
+                let start = Sandboxed::start(inside, prepared, self.expanded, folder, &reporting);
                 match self.prepare(start, &mut faulted).await? {
                     Some(backend) => Box::new(backend),
                     None => return Ok(Ending::Interrupted),
@@ -173,8 +174,14 @@ impl Run<'_> {
             }
             // Not interruptible: a machine that was claimed has to be released.
             None => Box::new(
-                Attached::start(plan, folder, &reporting, &self.addresses, self.console.is_some())
-                    .await?,
+                Attached::start(
+                    prepared,
+                    folder,
+                    &reporting,
+                    &self.addresses,
+                    self.is_interactive(),
+                )
+                .await?,
             ),
         };
         let clock = Clock::start();
@@ -236,9 +243,9 @@ impl Run<'_> {
                 session = prepare => session?,
             };
             // A session of `up` keeps its rate.
-            let mut controller = match self.console {
-                Some(_) => Controller::with_fixed_rate(self.plan, &session),
-                None => Controller::new(self.plan, &session),
+            let mut controller = match self.is_interactive() {
+                true => Controller::with_fixed_rate(self.plan, &session),
+                false => Controller::new(self.plan, &session),
             };
             tokio::select! {
                 biased;
@@ -246,34 +253,41 @@ impl Run<'_> {
                 warmed = controller.warm_up() => warmed?,
             }
             let network = network::apply(&session).await?;
+            recovery::expect_services(&session);
             if self.console.is_some() || self.plan.workload.phases.iter().any(PhaseSpec::is_fault) {
                 recovery::observe_baseline(self.plan, &session).await;
             }
             let feed = session.shared.recorder.feed();
-            let _sampler = LeaderSampler::start(
-                self.plan,
-                self.folder,
-                Arc::clone(feed),
-                clock,
-                &self.addresses,
-            )
-            .map_err(no_thread)?;
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
+            let of_command = self.console.filter(|console| !console.is_interactive());
+            let socket = of_command.map(|_| ControlSocket::on_command_host(command_entry.as_ref()));
+            let socket = socket.transpose()?;
+            let launcher = Launcher::new(self, &session, command_entry, socket.as_ref());
             let mut timeline = Timeline::new(self.plan, &session, controller);
-            timeline.command = RunningCommand::start(
-                self.plan,
-                &session,
-                command_entry,
-                &self.expanded.secrets,
-                &self.fail_fast,
-            )
-            .await?;
+            timeline.start_command(launcher.as_ref()).await?;
             // Discards the calls of the startup, which no trigger can reach.
             session.take_crash_points().await?;
-            let played = match self.console {
-                Some(console) => console.play(self, &session).await,
-                None => timeline.play(self.progress, self.stop.clone()).await,
+            let faults = async {
+                let schedule = timeline.play(self.progress, self.stop.clone());
+                match (self.console, socket.as_ref().zip(launcher.as_ref())) {
+                    (None, _) => schedule.await,
+                    (Some(console), None) => console.play(self, &session).await,
+                    (Some(console), Some((socket, launcher))) => {
+                        let requests = console.serve_command(
+                            socket,
+                            self.plan,
+                            &session,
+                            &launcher.milestones,
+                        );
+                        Ok(futures::future::try_join(schedule, requests).await?.0)
+                    }
+                }
+            };
+            let played = tokio::select! {
+                biased;
+                error = self.sample_leaders(&session, launcher.as_ref()) => Err(error),
+                played = Box::pin(faults) => played,
             };
             if played.is_err() && self.monitor.first_crash().is_some() {
                 timeline.end().await?;
@@ -302,6 +316,28 @@ impl Run<'_> {
                 self.monitor.withdraw_crashes();
                 Err(reported)
             }
+        }
+    }
+
+    fn is_interactive(&self) -> bool {
+        self.console.is_some_and(Console::is_interactive)
+    }
+
+    /// Samples the leader until it is dropped.
+    async fn sample_leaders(
+        &self,
+        session: &Session,
+        launcher: Option<&Launcher<'_>>,
+    ) -> HarnessFault {
+        // The sampler's connections would pass for those of the command.
+        if let Some(launcher) = launcher.filter(|_| self.plan.workload.triggers().next().is_none())
+        {
+            launcher.until_traffic_is_known().await;
+        }
+        let (feed, clock) = (Arc::clone(session.shared.recorder.feed()), session.shared.clock);
+        match LeaderSampler::start(self.plan, self.folder, feed, clock, &self.addresses) {
+            Ok(_sampler) => std::future::pending().await,
+            Err(error) => no_thread(error),
         }
     }
 

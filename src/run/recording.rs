@@ -62,7 +62,7 @@ fn try_to_record(
     if let Some(inside) = inside {
         Running::of(inside, plan.target.nodes.all_names())?.write(folder.path())?;
         inside.link_paths(plan.target.folder.as_deref())?;
-        if plan.workload.needs().clock {
+        if Console::prepared(console, &plan).workload.needs().clock {
             inside.start_clocks()?;
         }
     }

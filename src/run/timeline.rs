@@ -1,5 +1,6 @@
 //! Plays the phases of a workload on a session.
 
+mod command;
 mod ending;
 mod episodes;
 mod rate;
@@ -15,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::clients::NodeClients;
-use super::command::RunningCommand;
+use super::command::{Launcher, RunningCommand};
 use super::controller::Controller;
 use super::final_reads::final_reads;
 
@@ -25,7 +26,6 @@ use super::{recovery, stopped};
 use crate::spec::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
 use crate::store::{Ending, MESSAGES};
-use crate::support::duration;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 use status::Status;
@@ -54,7 +54,12 @@ pub struct Timeline<'a> {
     /// The rate per client that was last set for a phase.
     rate: Option<f64>,
     /// The user's command, which is awaited before the final reads.
-    pub(super) command: Option<RunningCommand>,
+    command: Option<RunningCommand>,
+    launcher: Option<&'a Launcher<'a>>,
+    /// When the nodes were ready again, from a recovery until the command has tested it.
+    recovered: Option<Instant>,
+    /// Whether the controller knows of a fault that the command injected.
+    has_command_fault: bool,
     /// `None` if this is only the end of a run, which has no live status.
     whole: Option<&'a RunSpec>,
     status: Option<RefCell<Status>>,
@@ -117,7 +122,7 @@ impl<'a> Timeline<'a> {
             target: &plan.target,
             session,
             began: Instant::now(),
-            recovery: match plan.workload.await_recovery {
+            recovery: match plan.workload.await_recovery || plan.tests_after_recovery() {
                 true => recovery::allowance(&plan.target),
                 false => Duration::ZERO,
             },
@@ -125,6 +130,9 @@ impl<'a> Timeline<'a> {
             awaited: None,
             rate: plan.workload.rate,
             command: None,
+            launcher: None,
+            recovered: None,
+            has_command_fault: false,
             whole: Some(plan),
             status: None,
             for_hunt: plan.for_hunt,
@@ -203,11 +211,15 @@ impl<'a> Timeline<'a> {
                 }
                 PhaseSpec::Settle { .. } => {}
             }
+            if matches!(phase, PhaseSpec::Healthy { .. }) {
+                self.test_recovery(progress, &stop).await?;
+            }
             if *stop.borrow() {
                 break;
             }
         }
         self.phase = phases.len();
+        self.test_last_recovery(progress, &stop).await?;
         self.finish_command(progress, &stop).await?;
         let degraded = self.extend_last_phase(progress, &stop).await?;
         if let Some(PhaseSpec::Settle { limit }) = phases.last().filter(|_| !*stop.borrow()) {
@@ -237,6 +249,7 @@ impl<'a> Timeline<'a> {
             () = stopped(stop) => true,
         };
         self.total += began.elapsed();
+        self.recovered = Some(Instant::now());
         is_ready
     }
 
@@ -258,6 +271,7 @@ impl<'a> Timeline<'a> {
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<Ending, HarnessFault> {
+        self.terminate_command().await?;
         self.end().await?;
         match self.confirm_recovery(Vec::new(), progress, stop).await? {
             Some(true) => {
@@ -267,34 +281,6 @@ impl<'a> Timeline<'a> {
             Some(false) if self.session.monitor.first_crash().is_none() => Err(error),
             _ => Ok(Ending::Interrupted),
         }
-    }
-
-    /// Prolongs the schedule until the command has ended. If `stop` turns true, terminates it.
-    async fn finish_command(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
-        let Some(command) = self.command.take() else { return Ok(()) };
-        if !*stop.borrow() {
-            command.end_schedule()?;
-            // Writes after the last fault could hide data loss from the final reads.
-            if self.ends_with_fault() {
-                self.session.pause_clients().await;
-                self.session.mark("healthy", Value::Nil)?;
-            }
-            // The command's time limit comes first.
-            let (least, most) = (Duration::ZERO, 2 * duration::LONGEST);
-            let stretch = Stretch { purpose: Purpose::Command, least, most };
-            self.wait(
-                stretch,
-                |_| (!command.has_ended()).then_some(AWAITING_COMMAND),
-                progress,
-                stop,
-            )
-            .await?;
-        }
-        command.finish().await
     }
 
     fn resume(&self) {
@@ -388,6 +374,7 @@ impl<'a> Timeline<'a> {
                 self.total = planned + longest - least;
             }
             let labels = self.session.labels().join(", ");
+            self.follow_command_faults(purpose, !labels.is_empty())?;
             self.report(if labels.is_empty() { purpose.label() } else { &labels }, progress);
             tokio::select! {
                 () = sleep_until(until.min(Instant::now() + self.controller.interval())) => {}

@@ -1,6 +1,7 @@
 //! The user's own command of `splitbrain run ... -- COMMAND`.
 
 use std::fmt;
+use std::ops::Not;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,8 @@ use crate::support::duration;
 
 /// How long a command without a time limit of its own may outlast the schedule.
 pub(crate) const OVERTIME: Duration = Duration::from_secs(60);
+/// The default time limit of each execution under `--after-recovery`.
+const EXECUTION_LIMIT: Duration = Duration::from_secs(300);
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -18,6 +21,12 @@ pub(crate) struct UserCommand {
     pub arguments: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout: Option<Timeout>,
+    /// It is executed at the end of every healthy phase, instead of once during the whole schedule.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub after_recovery: bool,
+    /// The faults of `--allow`, as they were written.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allow: Vec<String>,
 }
 
 /// A time limit that counts from the command's start.
@@ -29,30 +38,43 @@ impl UserCommand {
     pub fn new(words: &[String], timeout: Option<Duration>) -> Option<UserCommand> {
         let (program, arguments) = words.split_first()?;
         let (program, arguments) = (program.clone(), arguments.to_vec());
-        Some(UserCommand { program, arguments, timeout: timeout.map(Timeout) })
+        let timeout = timeout.map(Timeout);
+        Some(UserCommand { program, arguments, timeout, after_recovery: false, allow: Vec::new() })
+    }
+
+    /// Its flags, up to and including `--`.
+    fn flags(&self) -> Vec<String> {
+        let limit = self.timeout.map(|it| ["--command-timeout".into(), duration::format(it.0)]);
+        let allowed = self.allow.iter().map(|fault| ["--allow".into(), fault.clone()]);
+        let mode = self.after_recovery.then(|| "--after-recovery".into());
+        limit.into_iter().chain(allowed).flatten().chain(mode).chain(["--".into()]).collect()
     }
 
     /// The last arguments of a command line that asks for it.
     pub fn words(&self) -> Vec<String> {
-        let limit = self.timeout.map(|it| ["--command-timeout".into(), duration::format(it.0)]);
-        let head = limit.into_iter().flatten().chain(["--".into(), self.program.clone()]);
-        head.chain(self.arguments.iter().cloned()).collect()
+        [self.flags(), vec![self.program.clone()], self.arguments.clone()].concat()
     }
 
     /// The end of a `splitbrain run` line that asks for it: `-- pytest tests/`.
     pub fn as_options(&self) -> String {
-        match self.timeout {
-            Some(Timeout(limit)) => {
-                format!("--command-timeout {} -- {self}", duration::format(limit))
-            }
-            None => format!("-- {self}"),
-        }
+        let flags = Vec::from_iter(self.flags().iter().map(|word| on_one_line(word)));
+        format!("{} {self}", flags.join(" "))
+    }
+
+    /// The end of a `splitbrain run DIR` line. The recorded run has the allowed faults.
+    pub fn as_replay_options(&self) -> String {
+        UserCommand { allow: Vec::new(), ..self.clone() }.as_options()
+    }
+
+    /// The time limit of one execution. `None` if it counts from the end of the schedule.
+    pub fn limit(&self) -> Option<Duration> {
+        self.timeout.map(|it| it.0).or(self.after_recovery.then_some(EXECUTION_LIMIT))
     }
 
     /// `60s after the schedule`.
     pub fn time_limit(&self) -> String {
-        match self.timeout {
-            Some(Timeout(limit)) => duration::format(limit),
+        match self.limit() {
+            Some(limit) => duration::format(limit),
             None => format!("{} after the schedule", duration::format(OVERTIME)),
         }
     }

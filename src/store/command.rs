@@ -1,8 +1,10 @@
-//! What a run records of the user's command: `command.json` and `command.log`.
+//! What a run records of the user's command: `command.json`, `command.log` and `command-faults.json`.
 
+pub(crate) mod assertion;
 mod log;
 
 use std::path::PathBuf;
+use std::time::Duration;
 use std::{fmt, io};
 
 use nix::sys::signal::Signal;
@@ -13,14 +15,45 @@ use super::RunFolder;
 pub use log::{OutputLine, OutputLog, Stream};
 
 const RECORD: &str = "command.json";
+const FAULTS: &str = "command-faults.json";
 pub const LOG: &str = "command.log";
 
-/// The content of `command.json`.
+/// The content of `command.json`: the last execution.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CommandRecord {
     pub started: Time,
     /// `None` while it runs, and after a hard kill.
     pub ended: Option<Ended>,
+    /// Under `--after-recovery`, the executions before it. All of them exited with 0.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<Execution>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Execution {
+    pub started: Time,
+    pub ended: Ended,
+}
+
+impl CommandRecord {
+    /// The lines of the last execution.
+    pub fn own_output<'a>(&self, output: &'a [OutputLine]) -> &'a [OutputLine] {
+        // The log rounds times to milliseconds.
+        let start = self.started - Duration::from_millis(1);
+        &output[output.partition_point(|line| line.time < start)..]
+    }
+}
+
+/// An entry of `command-faults.json`: a fault that the command injected.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommandFault {
+    /// The argument of `inject`.
+    pub fault: String,
+    /// With the nodes that it affected.
+    pub label: String,
+    /// When its injection and its heal were requested.
+    pub from: Time,
+    pub to: Option<Time>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,8 +62,7 @@ pub struct Ended {
     pub status: CommandStatus,
     /// The TCP connections that were attempted from its host. `None` outside the sandbox.
     pub connections: Option<u64>,
-    /// Whether it sent a packet of any protocol to a node. `None` outside the sandbox, and in runs that
-    /// older versions stored.
+    /// Whether it sent a packet of any protocol to a node. `None` if that was not observed.
     #[serde(default)]
     pub reached_node: Option<bool>,
 }
@@ -74,6 +106,17 @@ impl RunFolder {
         match self.read_json(RECORD) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             read => read.map(Some),
+        }
+    }
+
+    pub(crate) fn write_command_faults(&self, faults: &[CommandFault]) -> io::Result<()> {
+        self.write_json(FAULTS, &faults)
+    }
+
+    pub(crate) fn command_faults(&self) -> io::Result<Vec<CommandFault>> {
+        match self.read_json(FAULTS) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            read => read,
         }
     }
 

@@ -41,3 +41,16 @@ fn it_reaches_the_nodes_and_its_daemon_is_gone_after_the_run_or_a_kill() {
     killed.child.kill().unwrap();
     assert!(holds_within(Duration::from_secs(5), || !Path::new(&daemon).exists()));
 }
+
+#[test]
+fn it_injects_only_the_kinds_that_were_confirmed() {
+    let script = r#"
+        "$SPLITBRAIN_EXECUTABLE" inject 'partition: { isolate: n1 }'; [ $? = 254 ] || exit 3
+        "$SPLITBRAIN_EXECUTABLE" inject 'pause: n2' && sleep 0.3"#;
+    let world = Foreign::new(Access::Loopback);
+    let scene = world.scene_of("phases: [healthy: 200ms]");
+    let run = scene.run(&["--allow", "pause: n3", "--", "sh", "-c", script]);
+    assert_eq!((run.exit, run.faults().len()), (0, 1), "{}", run.story());
+    let output = fs::read_to_string(run.folder.join("command.log")).unwrap();
+    assert!(output.contains("`partition` was not confirmed"), "{output}");
+}

@@ -134,7 +134,8 @@ fn fault(fault: &str) -> String {
 #[test]
 #[ignore = "long: make test-all"]
 fn partitions_cover_every_network_layout() {
-    const WAIT: &str = "--compose app -- sh -c 'until [ -e $SPLITBRAIN_DONE ]; do sleep 0.2; done'";
+    const WAIT: &str = "--compose app -- sh -c 'until [ -e $SPLITBRAIN_DONE ]; do sleep 0.2; done; \
+                        curl -s -m 1 --noproxy 127.0.0.1 -o /dev/null 127.0.0.1:8080; true'";
     let docker = Docker::start();
     let shell = layouts(&docker);
     let before = footprint(&shell);

@@ -47,7 +47,7 @@ fn an_audit_tests_every_service() {
     let audit = "audit --compose shop --only network -- python3 orders.py";
     for (variables, exit, expected) in [
         ("", 1, "a failed command with an isolated service"),
-        ("WORKER=fixed", 0, "no violations in 2 schedules"),
+        ("WORKER=fixed", 0, "no violations in 4 schedules"),
     ] {
         let docker = Docker::start();
         let printed = splitbrain(&docker.up("shop", variables), audit, exit);
@@ -65,7 +65,10 @@ fn leftovers_of_earlier_runs_are_no_finding_and_lasting_damage_ends_the_hunt() {
     let until_done =
         |step: &str| format!("until [ -e $SPLITBRAIN_DONE ]; do {step}; sleep 0.1; done");
 
-    shell.write("test.sh", &format!("mkdir table || exit\n{}", until_done("true")));
+    shell.write(
+        "test.sh",
+        &format!("mkdir table || exit\n{}", until_done("curl -s --noproxy '*' $SPLITBRAIN_WEB")),
+    );
     let printed = splitbrain(&shell, hunt, 2);
     assert!(printed.contains("must tolerate the data of earlier runs"), "{printed}");
 

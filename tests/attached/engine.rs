@@ -13,8 +13,12 @@ const ETCD: &str = "--target etcd --compose etcd";
 const ADDRESSES: &str = "docker inspect --format \
     '{{.Name}} {{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}' $(docker ps -q) | sort";
 
+/// Outlasts the schedule. Its attempt to connect lets the run pass.
+const WAIT: &str = r#"curl -s -m 1 --noproxy '*' "${SPLITBRAIN_HOSTS%%,*}:9"
+until [ -e "$SPLITBRAIN_DONE" ]; do sleep 0.2; done"#;
+
 /// Starts the project `app`, whose services run these shell scripts. Each has more fields for its service.
-fn scripts(docker: &Docker, services: &[(&str, &str, &str)]) -> Shell {
+pub fn scripts(docker: &Docker, services: &[(&str, &str, &str)]) -> Shell {
     let service = |(name, script, fields): &(&str, &str, &str)| {
         let command = serde_json::json!(["sh", "-c", script]);
         format!("  {name}: {{ image: local/app, init: true, command: {command}, {fields} }}\n")
@@ -24,7 +28,7 @@ fn scripts(docker: &Docker, services: &[(&str, &str, &str)]) -> Shell {
         "compose.yaml",
         &format!("services:\n{}", String::from_iter(services.iter().map(service))),
     );
-    shell.write("wait.sh", "until [ -e \"$SPLITBRAIN_DONE\" ]; do sleep 0.2; done");
+    shell.write("wait.sh", WAIT);
     shell.succeed("docker compose --project-name app up --detach --wait");
     shell
 }

@@ -1,4 +1,5 @@
-//! `command`: the user's command exited with code 0, and ran under at least one fault.
+//! `command`: the user's command exited with code 0, and ran under at least one fault or, with
+//! `--after-recovery`, after all of them.
 
 use std::time::Duration;
 
@@ -8,10 +9,13 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Partition;
 
 use super::{CheckDef, CheckResult, Evidence, Label, Listing, Rank, Role};
-use crate::spec::RunSpec;
+use crate::analysis::Recorded;
 use crate::spec::command::UserCommand;
 use crate::store::RunFolder;
-use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLine};
+use crate::store::command::{
+    CommandRecord, CommandStatus, Ended, Execution, OutputLine, assertion,
+};
+use crate::support::text;
 
 pub(crate) static COMMAND: CheckDef = CheckDef {
     name: "command",
@@ -23,7 +27,9 @@ pub(crate) static COMMAND: CheckDef = CheckDef {
     rank: |_, _| Rank::Exit,
     run: |def, context| {
         let command = context.processes.command.as_ref()?;
-        Some(CheckResult::new(def, command.check(&context.windows)))
+        let result = CheckResult::new(def, command.check(&context.windows));
+        let assertion = result.validity.is_invalid().then(|| command.quote()).flatten();
+        Some(CheckResult { assertion, ..result })
     },
 };
 
@@ -31,7 +37,8 @@ pub(crate) static COMMAND: CheckDef = CheckDef {
 const LEAST_EXPOSURE: Duration = Duration::from_millis(100);
 
 const UNSENT: &str = "sent no packet to any node";
-const ADDRESSES: &str = "The nodes are at $SPLITBRAIN_ADDRESSES, not on localhost";
+const ADDRESSES: &str =
+    "The nodes are at $SPLITBRAIN_ADDRESSES, and only their published ports on localhost";
 
 /// The command of a run, as it was recorded.
 #[derive(Debug, Clone, PartialEq)]
@@ -42,18 +49,77 @@ pub struct CommandRun {
     pub(crate) output: Vec<OutputLine>,
     /// Whether the workload has clients, which test the nodes whatever the command does.
     pub(crate) has_clients: bool,
+    /// Whether the workload has faults of its own.
+    has_schedule: bool,
+    /// Whether only the command could show that an existing cluster served anything.
+    is_sole_client: bool,
+    /// When each fault took effect. Faults that overlap count separately.
+    fault_starts: Vec<Time>,
 }
 
 impl CommandRun {
     /// `None` if the plan has no command.
     pub(in crate::analysis) fn read(
         folder: &RunFolder,
-        plan: &RunSpec,
+        Recorded { plan, faults, partitions, .. }: &Recorded,
     ) -> anyhow::Result<Option<CommandRun>> {
         let Some(command) = plan.command.clone() else { return Ok(None) };
         let record = folder.command().context("command.json")?;
         let output = folder.command_output().context("command.log")?;
-        Ok(Some(CommandRun { command, record, output, has_clients: plan.workload.clients > 0 }))
+        let starts = faults.iter().map(|it| it.began).chain(partitions.iter().map(|it| it.began));
+        Ok(Some(CommandRun {
+            command,
+            record,
+            output,
+            has_clients: plan.workload.clients > 0,
+            has_schedule: plan.workload.faults().next().is_some(),
+            is_sole_client: plan.workload.clients == 0 && plan.target.is_attached(),
+            fault_starts: starts.collect(),
+        }))
+    }
+
+    pub(crate) fn earlier(&self) -> &[Execution] {
+        self.record.as_ref().map_or(&[], |record| &record.earlier)
+    }
+
+    /// The output of the last execution.
+    pub(crate) fn last_output(&self) -> &[OutputLine] {
+        self.record.as_ref().map_or(&self.output, |record| record.own_output(&self.output))
+    }
+
+    /// The message of its failed assertion, or else its last line.
+    fn quote(&self) -> Option<String> {
+        assertion::quote(self.last_output())
+    }
+
+    /// The start of each fault before its exit, and that exit.
+    pub(in crate::analysis) fn instants(&self) -> Vec<Time> {
+        let exit = self.ended().map(|ended| ended.time);
+        self.fault_starts.iter().copied().filter(|start| Some(*start) <= exit).chain(exit).collect()
+    }
+
+    /// Whether an execution that should have tested a fault is known to have sent nothing.
+    fn was_idle(&self) -> bool {
+        let is_after_fault = |it: &&Execution| self.fault_starts.iter().any(|at| *at < it.started);
+        let earlier = self.earlier().iter().filter(is_after_fault).map(|it| &it.ended);
+        earlier.chain(self.ended()).any(|ended| ended.reached_node == Some(false))
+    }
+
+    /// The result of an exit with code 0 at this time, after at least one fault.
+    fn judge_success(&self, time: Time, summary: String) -> (String, Validity) {
+        let all = self.fault_starts.len();
+        let seen = self.fault_starts.iter().filter(|at| **at + LEAST_EXPOSURE <= time).count();
+        let summary = match (self.command.after_recovery, seen < all) {
+            (true, true) => return unknown(format!("{summary}, and did not run after the last")),
+            (true, false) => format!(
+                "exited with code 0 after each recovery ({}, {})",
+                text::count(all, "fault", "faults"),
+                text::count(self.earlier().len() + 1, "execution", "executions")
+            ),
+            (false, true) => format!("saw only {seen} of {all} faults: it {summary}"),
+            (false, false) => summary,
+        };
+        (summary, Validity::Valid)
     }
 
     pub(crate) fn ended(&self) -> Option<&Ended> {
@@ -71,19 +137,19 @@ impl CommandRun {
     }
 
     fn judge(&self, ended: &Ended, windows: &[Partition]) -> (String, Validity) {
-        let Ended { time, status, reached_node, .. } = ended;
+        let Ended { time, status, .. } = ended;
         let summary = format!("{status} {}", position(*time, windows));
         let advice = match status {
             CommandStatus::Stopped | CommandStatus::Error(_) => return unknown(status.to_string()),
             CommandStatus::Code(0) if begun(*time, windows).is_empty() => {
                 return unknown(format!("{summary}, so it tested nothing"));
             }
-            CommandStatus::Code(0) if *reached_node == Some(false) && !self.has_clients => {
+            CommandStatus::Code(0) if self.was_idle() && !self.has_clients => {
                 return unknown(format!(
                     "{status} but {UNSENT}, so it tested nothing. {ADDRESSES}"
                 ));
             }
-            CommandStatus::Code(0) => return (summary, Validity::Valid),
+            CommandStatus::Code(0) => return self.judge_success(*time, summary),
             CommandStatus::Code(_) | CommandStatus::Signal(_) => String::new(),
             CommandStatus::TimedOut => {
                 format!(" The limit is {}. `--command-timeout` sets it.", self.command.time_limit())
@@ -102,15 +168,20 @@ impl CommandRun {
             return Vec::new();
         };
         let is_early = windows.last().is_some_and(|last| *time < last.heal_commanded);
-        let early = is_early.then(|| {
+        let early = (is_early && self.has_schedule && !self.command.after_recovery).then(|| {
             format!(
                 "the command exited at {time}, so the rest of the schedule did not test it. \
-                 Repeat it until the file $SPLITBRAIN_DONE exists."
+                 Repeat it until the file $SPLITBRAIN_DONE exists, or use `--after-recovery`."
             )
         });
         let idle = match reached_node {
-            Some(false) if self.has_clients => Some(format!("the command {UNSENT}. {ADDRESSES}.")),
+            _ if self.has_clients && self.was_idle() => {
+                Some(format!("the command {UNSENT}. {ADDRESSES}."))
+            }
             None if *connections == Some(0) => Some("the command opened no TCP connection.".into()),
+            None if self.is_sole_client => {
+                Some("it is unknown whether the command sent anything to a node.".into())
+            }
             _ => None,
         };
         early.into_iter().chain(idle).collect()
@@ -154,9 +225,16 @@ pub(crate) mod tests {
         let ended = Ended { time, status, connections: Some(1), reached_node: Some(true) };
         let command = CommandRun {
             command: UserCommand::new(&["pytest".into()], None).unwrap(),
-            record: Some(CommandRecord { started: Time(0), ended: Some(ended) }),
+            record: Some(CommandRecord {
+                started: Time(0),
+                ended: Some(ended),
+                earlier: Vec::new(),
+            }),
             output: Vec::new(),
             has_clients: true,
+            has_schedule: true,
+            is_sole_client: false,
+            fault_starts: data.partitions.iter().map(|window| window.began).collect(),
         };
         data.findings.push(CheckResult::new(&COMMAND, command.check(&data.partitions)));
         data.plan.command = Some(command.command.clone());
@@ -170,6 +248,7 @@ pub(crate) mod tests {
         for (millisecond, ended, status, headline) in [
             (60_000, Code(0), Status::Pass, "the command exited with code 0 after fault 2 of 2"),
             (8_000, Code(0), Status::Pass, "during fault 1 of 2 (isolate n1)"),
+            (14_000, Code(0), Status::Pass, "the command saw only 1 of 2 faults"),
             (1_000, Code(0), Status::Unknown, "before any fault, so it tested nothing"),
             (5_050, Code(0), Status::Unknown, "at the start of fault 1"),
             (1_000, Code(3), Status::Fail, "the command exited with code 3 before any fault"),
@@ -201,6 +280,20 @@ pub(crate) mod tests {
         assert!(command.warnings(&data.partitions)[0].contains(UNSENT));
         command.has_clients = false;
         assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
+    }
+
+    #[test]
+    fn after_recovery_it_must_run_after_the_last_fault_and_reach_a_node_each_time() {
+        let holds = |last_exit, idle_second: u64| {
+            let data = run(last_exit, CommandStatus::Code(0));
+            let mut command = data.diagnosis.command.unwrap();
+            (command.command.after_recovery, command.has_clients) = (true, false);
+            let started = Time(idle_second * 1_000_000_000);
+            let ended = Ended { reached_node: Some(false), ..command.ended().unwrap().clone() };
+            command.record.as_mut().unwrap().earlier.push(Execution { started, ended });
+            command.check(&data.partitions).validity.is_valid()
+        };
+        assert_eq!([holds(60_000, 1), holds(14_000, 1), holds(60_000, 14)], [true, false, false]);
     }
 
     #[test]

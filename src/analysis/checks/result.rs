@@ -17,6 +17,8 @@ pub struct CheckResult {
     pub(crate) lost_writes: usize,
     /// The log line that the counterexample quotes.
     pub(crate) quoted: Option<Quoted>,
+    /// Of a failed command: the message of its assertion, or else its last line.
+    pub(crate) assertion: Option<String>,
     /// Whether the earliest operations of the counterexample are only context for the later ones.
     pub(crate) starts_with_context: bool,
     pub(crate) anomaly: Option<Anomaly>,
@@ -39,6 +41,7 @@ impl CheckResult {
             finding,
             lost_writes: 0,
             quoted: None,
+            assertion: None,
             starts_with_context: false,
             anomaly: None,
         }

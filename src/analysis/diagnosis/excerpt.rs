@@ -22,6 +22,8 @@ const OPERATIONS: usize = 4;
 const EVENTS: usize = 20;
 /// A severe line competes as if it were this many times closer.
 const SEVERE_WEIGHT: u64 = 10;
+/// The same for a line that has an identifier of a failed assertion.
+const MENTION_WEIGHT: u64 = 1000;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Excerpt {
@@ -43,7 +45,8 @@ pub struct Row {
     pub text: String,
     /// The level and the message of a JSON line.
     pub folded: Option<String>,
-    /// Whether the excerpt opens at this row: the quoted line, or else the first operation.
+    /// Whether the excerpt opens at this row: the quoted line, one that an assertion mentions, or else the
+    /// first operation.
     pub is_anchor: bool,
 }
 
@@ -70,6 +73,8 @@ pub struct Collector<'a> {
     excerpt: Excerpt,
     instants: Vec<Time>,
     quoted: Option<&'a Quoted>,
+    /// The [`identifiers`] in the assertion of a failed command.
+    mentioned: Vec<&'a str>,
     share: usize,
     /// Of the current log. Most of them are displaced, so their source and text are completed later.
     closest: BTreeMap<Closeness, Row>,
@@ -93,10 +98,31 @@ impl<'a> Collector<'a> {
         }
         let times = rows.iter().map(|row| row.time);
         let instants: Vec<Time> = times.chain(quoted.and_then(|it| it.quote.time)).collect();
+        Some(Collector { quoted, ..Collector::around(finding, instants, rows, logs)? })
+    }
+
+    /// For a failed command, which has no operations. `instants` are the faults before its exit, and that exit.
+    pub fn of_command(
+        finding: &Finding,
+        instants: Vec<Time>,
+        assertion: &'a str,
+        logs: usize,
+    ) -> Option<Collector<'a>> {
+        let mentioned = identifiers(assertion).collect();
+        Some(Collector { mentioned, ..Collector::around(finding, instants, Vec::new(), logs)? })
+    }
+
+    fn around(
+        finding: &Finding,
+        instants: Vec<Time>,
+        rows: Vec<Row>,
+        logs: usize,
+    ) -> Option<Collector<'a>> {
         let window = *instants.iter().min()? - BEFORE..=*instants.iter().max()? + AFTER;
         let excerpt = Excerpt { check: finding.check.clone(), window, rows, omitted: 0 };
         let share = LINES.div_ceil(logs.max(1));
-        Some(Collector { excerpt, instants, quoted, share, closest: BTreeMap::new() })
+        let (quoted, mentioned, closest) = Default::default();
+        Some(Collector { excerpt, instants, quoted, mentioned, share, closest })
     }
 
     pub fn add(&mut self, log: &LogFile, line: &Line<'_>, severity: Option<Severity>) {
@@ -113,7 +139,13 @@ impl<'a> Collector<'a> {
             return;
         }
         let distance = self.instants.iter().map(|instant| instant.0.abs_diff(time.0)).min();
-        let weight = if severity.is_some() { SEVERE_WEIGHT } else { 1 };
+        let is_mentioned = !self.mentioned.is_empty()
+            && identifiers(line.text).any(|word| self.mentioned.contains(&word));
+        let weight = match severity {
+            _ if is_mentioned => MENTION_WEIGHT,
+            Some(_) => SEVERE_WEIGHT,
+            None => 1,
+        };
         let lines_apart = quoted.map_or(0, |quote| quote.number.abs_diff(line.number));
         let key = (distance.unwrap_or(0) / weight, lines_apart, line.number);
         if self.closest.len() == self.share {
@@ -124,7 +156,7 @@ impl<'a> Collector<'a> {
             }
         }
         let row = Row::new(time, String::new(), RowKind::Log(severity), line.text.to_owned());
-        let is_anchor = quoted.is_some_and(|quote| quote.number == line.number);
+        let is_anchor = is_mentioned || quoted.is_some_and(|quote| quote.number == line.number);
         self.closest.insert(key, Row { is_anchor, ..row });
     }
 
@@ -159,6 +191,12 @@ impl<'a> Collector<'a> {
         excerpt.rows.sort_by_key(|row| row.time);
         Some(excerpt)
     }
+}
+
+/// The words that may identify a job or an order. Shorter numbers occur in every timestamp.
+fn identifiers(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric());
+    words.filter(|word| word.len() > 2 && word.contains(|c: char| c.is_ascii_digit()))
 }
 
 /// The invocation and, if there was one, the response. `number` is the operation's position in the
@@ -240,6 +278,19 @@ mod tests {
         let rows = Collector::new(&finding(operations), None, 1).unwrap().excerpt.rows;
         let rows: Vec<_> = rows.iter().map(|row| (&*row.text, row.is_anchor)).collect();
         assert_eq!(rows, [("invoked: T1(r x)", true), ("acknowledged: T1(r x -> [1])", false)]);
+    }
+
+    #[test]
+    fn a_failed_command_gets_the_lines_at_its_faults_and_those_that_its_assertion_names() {
+        let instants = [5_000, 20_000].map(|time| Time(time * MILLISECOND)).to_vec();
+        let mut collector =
+            Collector::of_command(&finding(Vec::new()), instants, "lost: [4711]", 4).unwrap();
+        let mut lines = Vec::from_iter((1..2_000).map(|tick| (10 * tick, "tick")));
+        (lines[100].1, lines[101].1, lines[498].1) = ("got job-4711", "got job-47110", "last");
+        feed(&mut collector, "worker", &lines);
+        let rows = collector.finish(&[], &[]).unwrap().rows;
+        let texts = rows.iter().map(|row| &*row.text).filter(|text| *text != "tick");
+        assert_eq!(Vec::from_iter(texts), ["got job-4711", "last"]);
     }
 
     #[test]

@@ -11,7 +11,7 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Name, Time};
 
 use super::violations::Violation;
-use super::{CommandRun, Processes, RunData};
+use super::{CommandRun, Processes, Role, RunData};
 use crate::store::exits::Exit;
 use crate::store::node_data::KeptData;
 use crate::store::node_logs::{Line, LogFile, Quote, Severity};
@@ -60,8 +60,14 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
     let files = LogFile::all(&data.plan.target);
     let violated = data.refuted().into_iter().take(EXCERPTS);
     let collector = |finding: &Finding| {
-        let quoted = data.result_named(&finding.check).and_then(|result| result.quoted.as_ref());
-        Collector::new(finding, quoted, files.len())
+        let result = data.result_named(&finding.check);
+        match result.filter(|result| result.role() == Role::Command).zip(command.as_ref()) {
+            Some((result, command)) => {
+                let assertion = result.assertion.as_deref().unwrap_or_default();
+                Collector::of_command(finding, command.instants(), assertion, files.len())
+            }
+            None => Collector::new(finding, result.and_then(|it| it.quoted.as_ref()), files.len()),
+        }
     };
     let mut collectors: Vec<Collector<'_>> = violated.filter_map(collector).collect();
     let mut severe = severe::Counter::default();

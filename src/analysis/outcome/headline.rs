@@ -119,7 +119,10 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
     let (summary, after) = (&result.summary, after_faults(data, result));
     match (result.role(), &data.plan.workload.promise) {
         (Role::Server(_), _) => summary.clone(),
-        (Role::Command, _) => format!("the command {summary}"),
+        (Role::Command, _) => match &result.assertion {
+            Some(assertion) => format!("the command {summary}: \"{assertion}\""),
+            None => format!("the command {summary}"),
+        },
         (Role::Convergence, _) if result.anomaly.is_some() => {
             let is_divergence = result.anomaly != Some(Anomaly::Invention);
             let nodes = data

@@ -188,7 +188,9 @@ impl<'a> Execution<'a> {
             Some((job.plan, CommandExit::read(&run).ok()??))
         });
         // The longest control run covers the shorter ones.
-        let attributed = match exits.max_by_key(|(_, exit)| (exit.precedes_faults, exit.length)) {
+        let attributed = match exits
+            .max_by_key(|(_, exit)| (exit.precedes_faults, exit.executions, exit.length))
+        {
             Some((plan, exit)) => controls.attribute(&exit, &plan.workload, &controls.set),
             None if jobs.iter().all(|job| result(job).finding == Finding::Clean) => Ok(()),
             None => controls.recovered(),
@@ -398,6 +400,6 @@ impl<'a> Execution<'a> {
             self.state().subject.version.clone_from(&data.scope.version);
         }
         let result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
-        Ok(result.quoting(CommandExit::read(&run)?).requiring_failover(&self.state().schedules()))
+        Ok(result.requiring_failover(&self.state().schedules()))
     }
 }

@@ -27,6 +27,8 @@ pub struct Failure {
     role: Option<Role>,
     /// The counterexample, as a sentence.
     pub evidence: String,
+    /// The same without the output of a command.
+    sentence: String,
     /// The log line of a crash or a logged error, whose text identifies the bug.
     line: Option<LogLine>,
     /// When it happened, on the run's clock.
@@ -73,6 +75,7 @@ impl Evidence {
             name: reason.name.clone(),
             role: reason.role(),
             evidence: command.map_or_else(|| sentence.clone(), |exit| exit.explain(sentence)),
+            sentence: sentence.clone(),
             line: line.cloned(),
             // A test may notice the effect of any earlier fault.
             during: command
@@ -119,6 +122,11 @@ impl Failure {
             }
             (None, None) => self.name.clone(),
         }
+    }
+
+    /// Whether this is its stored evidence. Releases differ in what they quote of a command's output.
+    pub fn has_evidence(&self, stored: &str) -> bool {
+        stored == self.evidence || self.command.is_some() && stored.starts_with(&self.sentence)
     }
 
     pub fn is_like(&self, other: &Failure) -> bool {

@@ -132,7 +132,7 @@ impl<'a> Finding<'a> {
     /// Whether the run's own summary leads with this finding, and not with another failure.
     fn is_main(&self) -> bool {
         let witness = self.run.as_ref().and_then(|(data, _)| data.worst_witness());
-        witness.is_some_and(|witness| witness.sentence == self.shown.witness)
+        witness.is_some_and(|witness| self.shown.witness.starts_with(&witness.sentence))
     }
 
     /// The summary of the run, ending with the size of the case and the command that reproduces it.
@@ -166,7 +166,7 @@ fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
     let has_evidence = |folder: &RunFolder| {
         let summary: Summary = folder.read_json(SUMMARY).ok()?;
         let failures = Failure::of_run(&summary.outcome?, folder).ok()?;
-        failures.iter().any(|failure| failure.evidence == shown.witness).then_some(())
+        failures.iter().any(|failure| failure.has_evidence(&shown.witness)).then_some(())
     };
     let runs =
         finished_runs(directory).ok()?.into_iter().filter_map(|it| RunFolder::open(&it).ok());

@@ -67,7 +67,9 @@ pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
     let base = &plan.request.target.base;
     if let (Some(folder), Some(name)) = (&plan.target.folder, Path::new(base).file_name()) {
         // What was written began in the folder where the run was started.
-        plan.request.target = plan.request.target.at(&folder.join(name));
+        let file = folder.join(name);
+        let is_directory = folder.ends_with(name) && !file.is_file();
+        plan.request.target = plan.request.target.at(if is_directory { folder } else { &file });
     }
     if plan.target.is_attached() {
         find_nodes_again(&mut plan)?;
@@ -105,15 +107,14 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
     )))
 }
 
-/// What the run with this plan cut; nothing for a copy of its plan that lies elsewhere.
+/// The partitions of the run with this plan. None for a copy of its plan that lies elsewhere, or if its command
+/// injected faults, because the records then do not correspond to the phases.
 fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
-    match file.parent().filter(|_| file.ends_with(PLAN)) {
-        Some(folder) if folder.as_os_str().is_empty() => {
-            RunFolder::open(Path::new("."))?.partitions()
-        }
-        Some(folder) => RunFolder::open(folder)?.partitions(),
-        None => Ok(Vec::new()),
-    }
+    let Some(folder) = file.parent().filter(|_| file.ends_with(PLAN)) else {
+        return Ok(Vec::new());
+    };
+    let run = RunFolder::open(&Path::new(".").join(folder))?;
+    if run.command_faults()?.is_empty() { run.partitions() } else { Ok(Vec::new()) }
 }
 
 /// Where the nodes of a cluster that runs already are now is up to its file, which is checked as for

@@ -1,9 +1,13 @@
 //! `-- COMMAND`, and the hidden `splitbrain supervise`.
 
+use std::sync::Arc;
+
+use super::loading::with_registry;
 use super::{fault, refuse};
 use crate::cli::{RunOptions, SuperviseArguments};
-use crate::plan::program;
+use crate::plan::{load_faults, program};
 use crate::run::command::supervisor;
+use crate::run::console::{Console, Planner, Rejection};
 use crate::spec::command::UserCommand;
 use crate::spec::{RunSpec, quoted};
 use crate::support::exit::Exit;
@@ -11,16 +15,42 @@ use crate::support::text;
 
 /// The command on the command line, if there is one.
 pub(super) fn given(options: &RunOptions) -> Option<UserCommand> {
-    UserCommand::new(&options.command, options.command_timeout)
+    let command = UserCommand::new(&options.command, options.command_timeout)?;
+    Some(UserCommand {
+        after_recovery: options.after_recovery,
+        allow: options.allow.clone(),
+        ..command
+    })
 }
 
-/// Gives a recorded run the command on the command line. The recorded time limit is the default.
+/// Gives a recorded run the command on the command line. The recorded flags are the defaults.
 pub(super) fn replace(plan: &mut RunSpec, options: &RunOptions) {
-    if let Some(mut command) = given(options) {
-        command.timeout =
-            command.timeout.or(plan.command.as_ref().and_then(|stored| stored.timeout));
-        plan.command = Some(command);
+    let Some(mut command) = given(options) else { return };
+    if let Some(mut stored) = plan.command.take() {
+        command.timeout = command.timeout.or(stored.timeout);
+        command.after_recovery |= stored.after_recovery;
+        stored.allow.retain(|fault| !command.allow.contains(fault));
+        command.allow.extend(stored.allow);
     }
+    plan.command = Some(command);
+}
+
+/// Validates `--allow`, and prepares the target for it. `None` unless the plan has a command that may inject
+/// faults.
+pub(super) fn console(plan: &mut RunSpec) -> Result<Option<Console>, Exit> {
+    let Some(command) = plan.command.as_ref().filter(|it| !it.after_recovery) else {
+        return Ok(None);
+    };
+    let load = |fault: &[String]| with_registry(|it| load_faults(plan, fault, plan.seed, it));
+    // Every error is printed before the first one is returned.
+    let allowed = Vec::from_iter(command.allow.chunks(1).map(load));
+    let allowed = allowed.into_iter().collect::<Result<Vec<RunSpec>, Exit>>()?;
+    let running = plan.clone();
+    let planner: Planner = Arc::new(move |faults, seed| {
+        let loaded = with_registry(|registry| Ok(load_faults(&running, faults, seed, registry)));
+        loaded.expect("the closure does not fail").map_err(Rejection::from)
+    });
+    Console::for_command(plan, &allowed, planner).map(Some).map_err(refuse)
 }
 
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
@@ -28,7 +58,7 @@ pub(super) fn replace(plan: &mut RunSpec, options: &RunOptions) {
 pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Result<(), Exit> {
     let Some(command) = &plan.command else { return Ok(()) };
     if options.command.is_empty() {
-        let line = format!("splitbrain run {} {}", quoted(workload), command.as_options());
+        let line = format!("splitbrain run {} {}", quoted(workload), command.as_replay_options());
         return Err(refuse(format!(
             "the recorded run had a command, and a stored command is never executed. To reproduce \
              the run, pass it again:\n  | {}",

@@ -1,4 +1,4 @@
-//! `splitbrain inject`, `status` and `revert`: the clients of the control socket of `up`.
+//! `splitbrain inject`, `status` and `revert`: the clients of the control socket.
 
 use std::io;
 use std::os::unix::net::UnixStream;
@@ -11,7 +11,7 @@ use super::{fault, refuse};
 use crate::cli::{ControlArguments, InjectArguments, RevertArguments};
 use crate::compat::cli::messages::rendered_errors;
 use crate::run::console::protocol::{
-    self, CONTROL, NodeCondition, NodeStatus, Request, Response, Status,
+    self, CONTROL, NodeCondition, NodeStatus, Request, Response, SOCKET_VARIABLE, Status,
 };
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
@@ -30,10 +30,13 @@ pub fn status(arguments: &ControlArguments) -> Exit {
 }
 
 fn send(arguments: &ControlArguments, request: &Request) -> Exit {
-    let root = arguments.run.as_deref().unwrap_or(Path::new("results"));
-    let response = match connect(root) {
+    let stream = match (&arguments.run, std::env::var(SOCKET_VARIABLE)) {
+        (None, Ok(socket)) => connect_to_own_run(&socket),
+        (root, _) => connect(root.as_deref().unwrap_or(Path::new("results"))),
+    };
+    let response = match stream {
         Ok(stream) => protocol::call(stream, request)
-            .unwrap_or_else(|error| Response::Failed(format!("no response from `up`: {error}"))),
+            .unwrap_or_else(|error| Response::Failed(format!("no response from the run: {error}"))),
         Err(reason) => Response::Rejected(reason),
     };
     let (value, lines) = match &response {
@@ -75,6 +78,17 @@ fn send(arguments: &ControlArguments, request: &Request) -> Exit {
         false => print!("{lines}"),
     }
     Exit::Valid
+}
+
+/// Never falls back to a cluster of `up`, which the command is not testing.
+fn connect_to_own_run(socket: &str) -> Result<UnixStream, String> {
+    if socket.is_empty() {
+        return Err("a command cannot control faults in `audit` or `hunt`, or with \
+                    `--after-recovery`. Use `splitbrain up -- COMMAND`"
+            .into());
+    }
+    protocol::connect_to(socket)
+        .map_err(|error| format!("cannot reach the run that ${SOCKET_VARIABLE} names: {error}"))
 }
 
 /// Connects to the cluster under `root` that came up last.

@@ -41,7 +41,10 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));
     lines.extend(failover_note(plan));
     if plan.command.is_some() && !phases.iter().any(PhaseSpec::is_fault) {
-        lines.push("warning: `command` cannot pass: the workload has no fault".into());
+        lines.push(match plan.tests_after_recovery() {
+            true => "warning: `command` cannot pass: the workload has no fault".into(),
+            false => "note: no fault is scheduled, so the command must `inject` one to pass".into(),
+        });
     }
     let judged: Vec<&PhaseSpec> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
     if !judged.is_empty() && !plan.workload.is_of_promise() && !plan.workload.checks.is_empty() {

@@ -76,10 +76,12 @@ pub(crate) fn test(
     command::check(&planned.plan, &arguments.plan.workload, options)?;
     let mut planned = planned.with_fail_fast(options)?;
     planned.plan.for_hunt |= options.for_hunt;
-    play(planned, &RunSettings::of(arguments, verbose), Purpose::Test, None)
+    // An audit or a hunt attributes a failure to its own faults, and its control runs must have none.
+    let console = if arguments.progress_json { None } else { command::console(&mut planned.plan)? };
+    play(planned, &RunSettings::of(arguments, verbose), Purpose::Test, console)
 }
 
-/// Records and judges a planned run. A `console` takes the place of its timeline.
+/// Records and judges a planned run. A `console` accepts faults from the user or from the command.
 pub(super) fn play(
     Planned { mut plan, cut_before }: Planned,
     settings: &RunSettings,
@@ -89,15 +91,21 @@ pub(super) fn play(
     images::prepare(&mut plan.target)?;
     let expanded = Expanded::of(&plan.target).map_err(refuse)?;
     programs_present(&plan.target, &plan.request.target)?;
-    let memory = faults_possible(&plan)?;
-    for told in if console.is_none() { outlook(&plan) } else { target_warnings(&plan.target) } {
+    let prepared = Console::prepared(console.as_ref(), &plan);
+    let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
+    let memory = faults_possible(&prepared)?;
+    for told in if is_interactive { target_warnings(&plan.target) } else { outlook(&plan) } {
         screen::say(format!("splitbrain: {told}"));
     }
-    let faults = if console.is_some() { Faults::Interactive } else { Faults::Planned };
-    consent::ask(&plan, faults, settings.yes)?;
+    let faults = match &console {
+        Some(_) if is_interactive => Faults::Interactive,
+        Some(_) => Faults::PlannedOrInjected,
+        None => Faults::Planned,
+    };
+    consent::ask(&prepared, faults, settings.yes)?;
     // The parent of a child run has done this, and the cluster may still be recovering since.
     if plan.request.target.attaches() && !settings.progress_json {
-        attach::preflight(&plan).map_err(refuse)?;
+        attach::preflight(&prepared).map_err(refuse)?;
     }
     let folder = RunFolder::for_run(settings.results, &plan)
         .map_err(|error| refuse(unwritable(settings.results, &error)))?;
@@ -146,7 +154,7 @@ pub(super) fn play(
     Running::remove(folder.path());
     drop(memory);
     // The run has rewritten the plan with the faults that were injected, or with the rate that it used.
-    let is_rewritten = console.is_some() || plan.adapts_rate();
+    let is_rewritten = is_interactive || plan.adapts_rate();
     let plan = if is_rewritten { folder.spec().map_err(fault)? } else { plan };
     if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
         screen::say(format!("splitbrain: {why}"));

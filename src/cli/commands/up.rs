@@ -2,19 +2,22 @@
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
+use std::time::Duration;
 
 use splitbrain_injectors::{clock, disk};
 
 use super::loading::{Planned, with_registry};
 use super::run::{RunSettings, play, say};
-use super::{control, refuse};
+use super::{command, control, refuse};
 use crate::analysis::Purpose;
-use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments};
+use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments, UpOptions};
 pub use crate::compat::cli::commands::up;
 use crate::plan::{Mistakes, load_admin_operations, load_for_session};
 use crate::run::console::protocol::Status;
 use crate::run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
-use crate::spec::{RunRequest, RunSpec, quoted};
+use crate::spec::command::UserCommand;
+use crate::spec::{Check, PhaseSpec, RatePolicy, RunRequest, RunSpec, quoted};
+use crate::store::PLAN;
 use crate::support::exit::Exit;
 use crate::support::screen;
 
@@ -22,20 +25,23 @@ const WORKLOAD: &str = "up";
 const TARGET: &str = "reference";
 /// Needs no preparation, and every cluster supports it.
 const ANY_FAULT: &str = "pause: one";
+const COMMAND_LIMIT: Duration = Duration::from_secs(3600);
+/// The only phase before `settle` in a session with a command. The run then waits for the command.
+const LEAD_IN: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_secs(2) };
 
 pub(crate) fn execute(
     target: &TargetArgs,
     arguments: &UpArguments,
-    web_listen: Option<Ipv4Addr>,
+    options: &UpOptions,
     verbose: u8,
 ) -> Exit {
-    session(target, arguments, web_listen, verbose).unwrap_or_else(|exit| exit)
+    session(target, arguments, options, verbose).unwrap_or_else(|exit| exit)
 }
 
 fn session(
     target: &TargetArgs,
     arguments: &UpArguments,
-    web_listen: Option<Ipv4Addr>,
+    options: &UpOptions,
     verbose: u8,
 ) -> Result<Exit, Exit> {
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
@@ -50,6 +56,13 @@ fn session(
     let plan = prepared(&request, arguments)?;
     let settings = RunSettings::new(&arguments.results, arguments.json, verbose);
     let settings = RunSettings { yes: arguments.yes, ..settings };
+    let limit = options.command_timeout.or(Some(COMMAND_LIMIT));
+    if let Some(command) = UserCommand::new(&options.command, limit) {
+        // On an existing cluster, the examples would allow what the user has not asked for.
+        let allow = if plan.target.is_attached() { &arguments.allow } else { &plan.request.fault };
+        let command = UserCommand { allow: allow.clone(), ..command };
+        return run_command(plan, command, &settings);
+    }
     let nodes = plan.target.nodes.all().to_vec();
     let planner: Planner = Arc::new(move |faults, seed| {
         let request = RunRequest { fault: faults.to_vec(), seed: Some(seed), ..request.clone() };
@@ -60,7 +73,7 @@ fn session(
     let is_json = arguments.json;
     let announce = Box::new(move |status: &Status| announce(status, is_json));
     let address = SocketAddrV4::new(
-        web_listen.unwrap_or(Ipv4Addr::LOCALHOST),
+        options.web_listen.unwrap_or(Ipv4Addr::LOCALHOST),
         arguments.web_port.unwrap_or(0),
     );
     let web = arguments.web.then(|| Web::bind(&plan, address)).transpose().map_err(refuse)?;
@@ -75,6 +88,28 @@ fn session(
     let file = format!("{}/{WORKLOAD_FILE}", conclusion.data.scope.folder);
     screen::say(format!("To replay the faults: splitbrain run {}{command}", quoted(&file)));
     Ok(exit)
+}
+
+/// An ordinary run without a schedule, whose command injects the faults.
+fn run_command(
+    mut plan: RunSpec,
+    command: UserCommand,
+    settings: &RunSettings,
+) -> Result<Exit, Exit> {
+    command::executable(Some(&command))?;
+    plan.command = Some(command);
+    let workload = &mut plan.workload;
+    workload.phases.retain(PhaseSpec::is_settle);
+    workload.phases.insert(0, LEAD_IN);
+    workload.load.phase_rates.clear();
+    workload.load.policy = RatePolicy::Kept;
+    workload.checks.retain(|check| *check != Check::Available);
+    plan.decisions = Default::default();
+    let console = command::console(&mut plan)?;
+    // No workload describes this run, so it is reproduced from its directory.
+    (plan.request.workload, plan.request.fault) = (PLAN.into(), Vec::new());
+    let planned = Planned { plan, cut_before: Vec::new() };
+    Ok(say(settings, &play(planned, settings, Purpose::Test, console)?))
 }
 
 /// A plan with an example of every fault that the target and this host support, so that the cluster is

@@ -66,7 +66,7 @@ pub fn audit(arguments: &AuditArguments) -> Exit {
 
 pub fn up(arguments: &UpArguments, verbose: u8) -> Exit {
     let target = target_args(&arguments.target, &arguments.set, &arguments.source);
-    commands::up::execute(&target, arguments, None, verbose)
+    commands::up::execute(&target, arguments, &Default::default(), verbose)
 }
 
 pub fn cost(arguments: &CostArguments, verbose: u8) -> Exit {

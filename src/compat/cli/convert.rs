@@ -69,7 +69,7 @@ fn any(command: AnyCommand) -> CommandArgs {
         }),
         AnyCommand::Up(up) => CommandArgs::Up(WithTarget {
             target: target_args(&up.target, &up.set, &up.source),
-            arguments: UpArgs { up: *up, web_listen: None },
+            arguments: UpArgs { up: *up, options: Default::default() },
         }),
         AnyCommand::Inject(arguments) => CommandArgs::Inject(arguments),
         AnyCommand::Status(arguments) => CommandArgs::Status(arguments),

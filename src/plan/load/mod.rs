@@ -54,7 +54,24 @@ pub(crate) fn load_for_session(
     with_nodes(nodes.unwrap_or_default(), registry, load).map(|loaded| loaded.plan)
 }
 
+/// A plan with only these faults, all at once, for the cluster of `running`. Its workload is not read again,
+/// so it need not have a fault phase, or exist any more.
+pub(crate) fn load_faults(
+    running: &RunSpec,
+    faults: &[String],
+    seed: u64,
+    registry: &Registry,
+) -> Result<RunSpec, Mistakes> {
+    let RunRequest { workload, target, set, .. } = running.request.clone();
+    let (fault, seed, nodes) = (faults.to_vec(), Some(seed), running.target.nodes.all());
+    let request = RunRequest { workload, target, set, fault, seed, ..RunRequest::default() };
+    let load = |registry: &Registry| load_for(&request, registry, Purpose::Faults(nodes.to_vec()));
+    with_nodes(nodes, registry, load).map(|loaded| loaded.plan)
+}
+
 pub(crate) enum Purpose {
+    /// Only the faults of `--fault`, on these nodes.
+    Faults(Vec<NodeSpec>),
     /// With its nodes, once it runs.
     Session(Option<Vec<NodeSpec>>),
     Run(Option<UserCommand>),
@@ -102,7 +119,7 @@ pub(crate) fn load_for(
 ) -> Result<Loaded, Mistakes> {
     let (context, mut inputs) = read::files(request, registry, &purpose)?;
     let (command, is_session) = match purpose {
-        Purpose::Session(_) => (None, true),
+        Purpose::Session(_) | Purpose::Faults(_) => (None, true),
         Purpose::Run(command) | Purpose::Hunt(command) => (command, false),
     };
     let mut configured = read::configure(&context, &mut inputs);

@@ -55,6 +55,7 @@ pub fn files<'a>(
 ) -> Result<(Context<'a>, Inputs), Mistakes> {
     let (may_be_open, pinned) = match purpose {
         Purpose::Session(nodes) => (false, nodes.as_deref()),
+        Purpose::Faults(nodes) => (false, Some(&nodes[..])),
         Purpose::Run(_) => (false, None),
         Purpose::Hunt(_) => (true, None),
     };
@@ -64,7 +65,10 @@ pub fn files<'a>(
 
     let name = built_in::base_name(&request.workload);
     let place = &arguments.workload;
-    let workload = input::open(&line, name, place, Kind::Workload, registry, &mut mistakes);
+    let workload = match purpose {
+        Purpose::Faults(_) => Some(Opened::fault_frame()),
+        _ => input::open(&line, name, place, Kind::Workload, registry, &mut mistakes),
+    };
     let names_target = !request.target.is_empty();
     let open_target =
         || input::open_target(&line, &request.target, &arguments.target, registry, &mut mistakes);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::plan::{load_with_command, plan_file};
+use crate::plan::{load_faults, load_with_command, plan_file};
 use crate::spec::command::UserCommand;
 
 const FAULTS_ONLY: &str = "\
@@ -65,4 +65,18 @@ fn every_argument_survives_the_stored_plan() {
     let script = format!("printf '%s\\0' {}", plan.command.clone().unwrap());
     let echoed = std::process::Command::new("bash").args(["-c", &script]).output().unwrap().stdout;
     assert_eq!(String::from_utf8(echoed).unwrap(), words.join("\0") + "\0");
+}
+
+#[test]
+fn its_faults_are_planned_without_the_workload() {
+    let running = plan("phases: [healthy: 1s]", &["true"]).unwrap();
+    let load =
+        |fault: &str| load_faults(&running, &[fault.into()], 1, &registry(&[("store", TARGET)]));
+    for (fault, kind) in
+        [("{ kill: n2, for: 10m }", "kill"), ("partition: { isolate: one }", "partition")]
+    {
+        let workload = load(fault).unwrap().workload;
+        assert_eq!(Vec::from_iter(workload.faults().map(|it| &*it.fault)), [kind]);
+    }
+    assert!(load("kill: n99").unwrap_err().to_string().contains("n99"));
 }

@@ -14,7 +14,8 @@ const PROXIES: [&str; 6] =
     ["http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
 
 /// Names that mean something else, even in a run that does not set them.
-const RESERVED: [&str; 4] = ["DONE", "DURATION", "LEADER", "SERVICES"];
+const RESERVED: [&str; 6] =
+    ["CONTROL_SOCKET", "DONE", "DURATION", "EXECUTABLE", "LEADER", "SERVICES"];
 
 type Variables = Vec<(String, String)>;
 
@@ -32,6 +33,7 @@ pub fn variables(
     ours.push(("DURATION".into(), seconds.to_string()));
     let ours = ours.into_iter().map(|(name, value)| (name, value.into()));
     let ours = ours.chain([("DONE".into(), folder.schedule_done().into())]);
+    let ours = ours.chain(env::current_exe().map(|path| ("EXECUTABLE".into(), path.into())));
     let mut all: Vec<(String, OsString)> =
         ours.map(|(name, value)| (format!("SPLITBRAIN_{name}"), value)).collect();
     // Python buffers output to a pipe, which would give every line the time of the exit.

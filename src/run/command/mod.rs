@@ -5,6 +5,8 @@
 //! ```
 
 mod environment;
+mod host_traffic;
+mod launcher;
 pub(crate) mod supervisor;
 mod traffic;
 
@@ -13,7 +15,7 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, mpsc};
+use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -21,20 +23,19 @@ use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, poll};
 use nix::sys::socket::{AddressFamily, SockFlag, SockType, socketpair};
 use nix::unistd::setsid;
-use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::history::Time;
 
-use super::live::fail_fast::{FailFast, Stopper};
-use super::session::Session;
-use crate::drivers;
+use super::live::fail_fast::Stopper;
 use crate::sandbox::NodeEntry;
-use crate::spec::RunSpec;
-use crate::spec::command::{OVERTIME, Timeout, UserCommand};
+use crate::spec::command::OVERTIME;
 use crate::store::RunFolder;
-use crate::store::command::{CommandRecord, CommandStatus, Ended, OutputLog, Stream};
+use crate::store::command::{CommandRecord, CommandStatus, Ended, Execution, OutputLog, Stream};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::screen::say;
-use crate::support::secrets::{Masker, Secrets};
+use crate::support::secrets::Masker;
+use host_traffic::HostTraffic;
+pub(super) use launcher::{Launcher, Milestones};
 use supervisor::Message;
 
 /// How often the time limit and the timeline's notices are checked, in milliseconds.
@@ -51,37 +52,11 @@ pub(super) struct RunningCommand {
 }
 
 impl RunningCommand {
-    /// Starts the plan's command, if it has one. `entry` leads to its host in the sandbox, and `secrets` are
-    /// those of the sandbox's services.
-    pub async fn start(
-        plan: &RunSpec,
-        session: &Session,
-        entry: Option<NodeEntry>,
-        secrets: &Arc<Secrets>,
-        fail_fast: &FailFast,
-    ) -> Result<Option<RunningCommand>, HarnessFault> {
-        let Some(command) = &plan.command else { return Ok(None) };
-        let driver = drivers::driver(&plan.target).map_err(HarnessFault::Sandbox)?;
-        let leader: Option<Name> = match driver.knows_primary() {
-            true => session.look_up_leader().await.unwrap_or_default(),
-            false => None,
-        };
-        let folder = &session.folder;
-        let variables = environment::variables(plan, driver.client_port(), leader, folder);
-        let stopper = plan.fail_fast.then(|| fail_fast.stopper(session));
-        let of_engine =
-            session.handles.containers.as_ref().map(|it| Arc::new(it.secrets().clone()));
-        let secrets = of_engine.as_ref().unwrap_or(secrets);
-        let observer = Observer::spawn(command, variables, entry, secrets, stopper, session);
-        if let (Ok(observer), Some(containers)) = (&observer, &session.handles.containers) {
-            containers.follow_for_command(observer.supervisor.id());
-        }
-        let (notices, receiver) = mpsc::channel();
-        let thread = observer.and_then(|observer| {
-            thread::Builder::new().name("command".into()).spawn(move || observer.run(&receiver))
-        });
-        let thread = Some(thread.map_err(failed)?);
-        Ok(Some(RunningCommand { folder: folder.clone(), notices: Some(notices), thread }))
+    fn observe(observer: Observer) -> io::Result<RunningCommand> {
+        let (folder, (notices, receiver)) = (observer.folder.clone(), mpsc::channel());
+        let thread = thread::Builder::new().name("command".into());
+        let thread = Some(thread.spawn(move || observer.run(&receiver))?);
+        Ok(RunningCommand { folder, notices: Some(notices), thread })
     }
 
     /// Tells the command that the schedule is over, and starts the default time limit.
@@ -138,21 +113,26 @@ struct Observer {
     terminated: Option<CommandStatus>,
     /// Set with `--fail-fast`.
     stopper: Option<Stopper>,
+    /// Set if the command shares this host's network, and its traffic matters.
+    traffic: Option<HostTraffic>,
+    milestones: Milestones,
+    /// Whether it is executed again after an exit with code 0.
+    is_repeated: bool,
 }
 
 impl Observer {
     /// Returns when the command runs or has failed to start, so that no fault precedes it.
     fn spawn(
-        command: &UserCommand,
+        launcher: &Launcher<'_>,
         variables: Vec<(String, std::ffi::OsString)>,
-        entry: Option<NodeEntry>,
-        secrets: &Arc<Secrets>,
-        stopper: Option<Stopper>,
-        session: &Session,
+        earlier: Vec<Execution>,
     ) -> io::Result<Observer> {
-        let (folder, clock) = (&session.folder, session.shared.clock);
-        let log = OutputLog::new(File::create(folder.command_log())?);
-        let record = CommandRecord { started: clock.now(), ended: None };
+        let Launcher { run, session, command, secrets, milestones, .. } = launcher;
+        let (folder, clock, entry) =
+            (&session.folder, session.shared.clock, launcher.entry.clone());
+        let log = File::options().create(true).append(true).open(folder.command_log())?;
+        let (log, traffic) = (OutputLog::new(log), launcher.observe_traffic());
+        let record = CommandRecord { started: clock.now(), ended: None, earlier };
         folder.write_command(&record)?;
         let (ours, theirs) =
             socketpair(AddressFamily::Unix, SockType::SeqPacket, None, SockFlag::SOCK_CLOEXEC)?;
@@ -182,11 +162,14 @@ impl Observer {
             log,
             folder: folder.clone(),
             clock,
-            deadline: command.timeout.map(|Timeout(limit)| record.started + limit),
+            deadline: command.limit().map(|limit| record.started + limit),
             record,
             is_schedule_over: false,
             terminated: None,
-            stopper,
+            stopper: run.plan.fail_fast.then(|| run.fail_fast.stopper(session)),
+            traffic,
+            milestones: milestones.clone(),
+            is_repeated: command.after_recovery,
         };
         observer.read_message()?;
         Ok(observer)
@@ -196,6 +179,7 @@ impl Observer {
         let observed = self.observe(notices);
         // After an error, the hang-up makes the supervisor kill the command.
         self.socket = None;
+        self.milestones.exited.send_replace(true);
         self.supervisor.wait()?;
         observed.and_then(|()| self.log.finish())
     }
@@ -215,6 +199,13 @@ impl Observer {
                 self.terminate(CommandStatus::TimedOut);
             }
             self.read(&mut buffer)?;
+            let supervisor = self.supervisor.id();
+            let is_known = self.traffic.as_mut().is_none_or(|it| it.update(supervisor));
+            if is_known
+                && self.record.ended.as_ref().is_none_or(|it| it.reached_node != Some(false))
+            {
+                self.milestones.traffic_known.send_replace(true);
+            }
         }
         let until = Instant::now() + DRAIN;
         while !self.pipes.is_empty() && Instant::now() < until {
@@ -276,9 +267,11 @@ impl Observer {
             return Ok(());
         }
         let time = self.clock.now();
+        let reached_node = self.traffic.take().map_or(reached_node, HostTraffic::finish);
         self.record.ended = Some(Ended { time, status: status.clone(), connections, reached_node });
         match &self.stopper {
             _ if self.is_schedule_over || status == CommandStatus::Stopped => {}
+            _ if self.is_repeated && status == CommandStatus::Code(0) => {}
             Some(stop) if status != CommandStatus::Code(0) => stop(format!("The command {status}")),
             _ => say(format!("splitbrain: the command {status}. The schedule continues")),
         }

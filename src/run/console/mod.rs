@@ -1,5 +1,7 @@
-//! `splitbrain up`: a session that takes its faults from a control socket or a web page instead of a timeline.
+//! Faults on request: from a control socket or a web page instead of a timeline, as in `splitbrain up`, or from
+//! the command of a run in addition to it.
 
+mod command;
 pub mod ports;
 mod prepared;
 pub mod protocol;
@@ -27,6 +29,7 @@ use super::timeline::Timeline;
 use super::{Run, no_thread, or_crash, stopped};
 use crate::backend::Backend;
 use crate::drivers;
+use crate::faults::FaultSpec;
 use crate::spec::{PhaseSpec, RunSpec};
 use crate::store::Ending;
 use crate::support::error::HarnessFault;
@@ -38,30 +41,57 @@ pub use web::Web;
 use web::{Call, Page};
 
 /// How long clients keep running after the last heal, so that the report shows the recovery.
-const RECOVERY: Duration = Duration::from_secs(2);
+pub(super) const RECOVERY: Duration = Duration::from_secs(2);
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 const LONGEST_REQUEST: u64 = 1 << 20;
 
 /// Plans the run's workload with these faults at once and this seed.
 pub type Planner = Arc<dyn Fn(&[String], u64) -> Result<RunSpec, Rejection> + Send + Sync>;
 
-/// The sockets of `splitbrain up`, bound on the host.
 pub struct Console {
-    listener: UnixListener,
-    socket_name: String,
-    /// Empty for an existing cluster.
-    forwards: Vec<Forward>,
-    /// Where a client on the host connects, in cluster order.
+    /// `None` if the requests come from the run's command.
+    terminal: Option<Terminal>,
+    /// Each with the position of its node. Empty for an existing cluster, and for a command.
+    forwards: Vec<(usize, Forward)>,
+    /// Where the user's clients connect, in cluster order.
     addresses: Vec<Option<SocketAddr>>,
     web: Option<Web>,
     planner: Planner,
+    /// The faults that the cluster is prepared for, besides those of the plan.
+    allowed: Vec<FaultSpec>,
+}
+
+/// The side of `splitbrain up` that faces the user.
+struct Terminal {
+    /// Bound on the host.
+    socket: ControlSocket,
     /// Called once, when the cluster is ready.
     announce: Box<dyn Fn(&Status)>,
 }
 
+pub(super) struct ControlSocket {
+    listener: UnixListener,
+    pub name: String,
+}
+
+impl ControlSocket {
+    /// In the network namespace of the calling thread.
+    fn bind() -> Result<ControlSocket, String> {
+        let (listener, name) = protocol::listen()
+            .map_err(|error| format!("cannot create the control socket: {error}"))?;
+        Ok(ControlSocket { listener, name })
+    }
+}
+
+/// The client address of each node, in cluster order.
+fn node_addresses(plan: &RunSpec) -> Result<Vec<Option<SocketAddr>>, String> {
+    let usual = drivers::driver(&plan.target)?.client_port();
+    let nodes = plan.target.nodes.all().iter();
+    Ok(nodes.map(|node| Some((node.ip, node.main_port(usual)?).into())).collect())
+}
+
 impl Console {
-    /// Must be called before the sandbox is entered. The nodes get consecutive ports from `first_port`,
-    /// or free ones.
+    /// For `splitbrain up`. Must be called before the sandbox is entered. `first_port` is `--port`.
     ///
     /// # Errors
     /// If a port is taken.
@@ -72,24 +102,18 @@ impl Console {
         planner: Planner,
         announce: Box<dyn Fn(&Status)>,
     ) -> Result<Console, String> {
-        let usual = drivers::driver(&plan.target)?.client_port();
-        let (mut forwards, mut addresses) = (Vec::new(), Vec::new());
-        for (number, node) in plan.target.nodes.all().iter().enumerate() {
-            let mut address = node.main_port(usual).map(|port| SocketAddr::from((node.ip, port)));
-            if let Some(inside) = address.filter(|_| !plan.target.is_attached()) {
-                let port = first_port.map_or(Some(0), |first| first.checked_add(number as u16));
-                let port = port.ok_or("`--port` leaves no port for the last node")?;
-                let forward = Forward::bind(port, inside).map_err(|error| {
-                    format!("cannot listen on 127.0.0.1:{port}: {error}. Choose another `--port`")
-                })?;
-                address = Some(forward.address);
-                forwards.push(forward);
-            }
-            addresses.push(address);
-        }
-        let (listener, socket_name) = protocol::listen()
-            .map_err(|error| format!("cannot create the control socket: {error}"))?;
-        Ok(Console { listener, socket_name, forwards, addresses, web, planner, announce })
+        let mut addresses = node_addresses(plan)?;
+        let forwards = match plan.target.is_attached() {
+            true => Vec::new(),
+            false => ports::bind(&plan.target, first_port, &mut addresses)?,
+        };
+        let terminal = Some(Terminal { socket: ControlSocket::bind()?, announce });
+        Ok(Console { terminal, forwards, addresses, web, planner, allowed: Vec::new() })
+    }
+
+    /// Whether it takes the place of the timeline.
+    pub fn is_interactive(&self) -> bool {
+        self.terminal.is_some()
     }
 
     pub(super) fn forward(
@@ -97,9 +121,8 @@ impl Console {
         plan: &RunSpec,
         backend: &dyn Backend,
     ) -> Result<(), HarnessFault> {
-        let nodes = plan.target.nodes.all().iter().zip(&self.addresses);
-        let nodes = nodes.filter(|(_, address)| address.is_some());
-        for ((node, _), forward) in nodes.zip(&self.forwards) {
+        for (node, forward) in &self.forwards {
+            let node = &plan.target.nodes.all()[*node];
             forward.start(backend.client_entry(node)).map_err(no_thread)?;
         }
         Ok(())
@@ -111,6 +134,7 @@ impl Console {
         run: &Run<'_>,
         session: &Session,
     ) -> Result<Ending, HarnessFault> {
+        let Terminal { socket, announce } = self.terminal.as_ref().expect("it is interactive");
         let (sender, calls) = mpsc::channel(1);
         let page = self.web.as_ref().map(|web| web.start(run.plan, session, sender)).transpose();
         let page = page.map_err(|error| HarnessFault::Sandbox(format!("live page: {error}")))?;
@@ -118,10 +142,10 @@ impl Console {
         session.clients.iter().for_each(NodeClients::resume);
         let service = Service::new(self, run.plan, session, &run.stop);
         service.save()?;
-        run.folder.write(CONTROL, self.socket_name.as_bytes()).map_err(HarnessFault::unwritten)?;
+        run.folder.write(CONTROL, socket.name.as_bytes()).map_err(HarnessFault::unwritten)?;
         run.progress.finish();
-        (self.announce)(&service.status().await);
-        let served = self.serve(&service, page.as_ref(), calls, &run.stop).await;
+        announce(&service.status().await);
+        let served = socket.serve(&service, page.as_ref(), calls, &run.stop).await;
         // A file that stays names a socket that is gone.
         let _ = std::fs::remove_file(run.folder.path().join(CONTROL));
         served?;
@@ -134,8 +158,10 @@ impl Console {
         let crash = or_crash(watch::channel(has_crashed).1, Arc::clone(&run.monitor));
         Timeline::ending(&ending, session).play(run.progress, crash).await
     }
+}
 
-    /// Returns when the run is stopped and the requests in progress are done.
+impl ControlSocket {
+    /// Returns when `stop` has turned true and the requests in progress are done.
     async fn serve(
         &self,
         service: &Service<'_>,

@@ -3,7 +3,48 @@
 //! The listeners are bound before the sandbox is entered, and keep their network namespace. The
 //! connections to a node are made where its clients run, so they are on its side of every fault.
 
+use std::net::SocketAddr;
+
 pub(crate) use crate::backend::cluster::forward::Forward;
+use crate::spec::TargetSpec;
+use crate::support::screen::say;
+
+/// Binds the listeners, each with the position of its node, and replaces the nodes' client `addresses` with
+/// theirs. The ports are consecutive from `first_port`. Without it they are the published ones, or free ones.
+pub(super) fn bind(
+    target: &TargetSpec,
+    first_port: Option<u16>,
+    addresses: &mut [Option<SocketAddr>],
+) -> Result<Vec<(usize, Forward)>, String> {
+    let mut forwards = Vec::new();
+    for (number, (node, address)) in target.nodes.all().iter().zip(addresses).enumerate() {
+        let mut unforwarded = *address;
+        let deployment = target.stack.deployments.get(&node.name).filter(|_| first_port.is_none());
+        for (&port, &inner) in deployment.iter().flat_map(|it| &it.published) {
+            match Forward::bind(port, (node.ip, inner).into()) {
+                Ok(forward) => {
+                    if unforwarded.take_if(|it| it.port() == inner).is_some() {
+                        *address = Some(forward.address);
+                    }
+                    forwards.push((number, forward));
+                }
+                Err(error) => say(format!(
+                    "splitbrain: warning: 127.0.0.1:{port} does not lead to {}: {error}",
+                    node.name
+                )),
+            }
+        }
+        let Some(inside) = unforwarded else { continue };
+        let port = first_port.map_or(Some(0), |first| first.checked_add(number as u16));
+        let port = port.ok_or("`--port` leaves no port for the last node")?;
+        let forward = Forward::bind(port, inside).map_err(|error| {
+            format!("cannot listen on 127.0.0.1:{port}: {error}. Choose another `--port`")
+        })?;
+        *address = Some(forward.address);
+        forwards.push((number, forward));
+    }
+    Ok(forwards)
+}
 
 /// Drivers whose databases tell their clients the addresses of the nodes.
 const ADVERTISE_ADDRESSES: [&str; 6] =

@@ -1,7 +1,7 @@
 //! Which faults a cluster that is up can be given. Some need it to have been started for them.
 
 use crate::faults::{FaultSpec, RecoveredBy, Timing};
-use crate::spec::RunSpec;
+use crate::spec::{RunSpec, Site, TargetSpec};
 
 /// Why the only fault of `wanted` cannot be injected into the cluster that `running` started.
 pub fn rejection(
@@ -27,12 +27,37 @@ pub fn rejection(
     // An existing cluster's supervisors are found, and consent is asked, before the run.
     let is_supervised =
         spec.kind().is_some_and(|kind| matches!(kind.recovered_by(), RecoveredBy::Supervisor(_)));
+    let needs_consent =
+        running.command.is_some() || is_supervised && !running.target.has_containers();
     let is_unannounced = running.target.is_attached()
-        && !running.target.has_containers()
-        && is_supervised
+        && needs_consent
         && !running.workload.faults().any(|allowed| allowed.fault == spec.fault);
-    (lacks || is_unannounced || lacks_admin).then(|| {
-        let text = crate::spec::quoted(text);
-        format!("the cluster was not started for this fault. Start it with `up --allow {text}`")
+    let text = crate::spec::quoted(text);
+    (lacks || is_unannounced || lacks_admin).then(|| match running.command {
+        Some(_) if is_unannounced => {
+            format!(
+                "`{}` was not confirmed for this existing cluster. Add `--allow {text}`",
+                spec.fault
+            )
+        }
+        Some(_) => format!("the cluster was not started for this fault. Add `--allow {text}`"),
+        None => {
+            format!("the cluster was not started for this fault. Start it with `up --allow {text}`")
+        }
     })
+}
+
+/// Adds the commands and programs that planning keeps only for faults that use them.
+pub fn extend(target: &mut TargetSpec, other: &TargetSpec) {
+    target.admin.extend(other.admin.clone());
+    for need in &other.needs {
+        if !target.needs.contains(need) {
+            target.needs.push(need.clone());
+        }
+    }
+    for (node, other) in target.nodes.all_mut().iter_mut().zip(other.nodes.all()) {
+        if let (Site::Sandbox(server), Site::Sandbox(other)) = (&mut node.site, &other.site) {
+            server.members = server.members.take().or_else(|| other.members.clone());
+        }
+    }
 }

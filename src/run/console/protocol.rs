@@ -1,4 +1,4 @@
-//! The control socket of `splitbrain up`: one JSON line from the client, and one in response.
+//! The control socket of `splitbrain up` and of a run's command: one JSON line from the client, and one in response.
 //!
 //! The socket has an abstract name, so it vanishes with its process. Such a socket has no file
 //! permissions. Instead each side checks that its peer is the same user.
@@ -17,6 +17,8 @@ use splitbrain_checkers::history::Name;
 
 /// The file in the run's directory that holds the socket's name while the cluster is up.
 pub const CONTROL: &str = "control";
+/// Gives the socket's name to the command of a run. It is empty if the run accepts no requests.
+pub const SOCKET_VARIABLE: &str = "SPLITBRAIN_CONTROL_SOCKET";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "command", rename_all = "kebab-case")]
@@ -145,8 +147,12 @@ pub fn is_same_user(socket: &impl AsFd) -> bool {
 /// # Errors
 /// If it is not up, or belongs to another user.
 pub fn connect(run: &Path) -> io::Result<UnixStream> {
-    let name = std::fs::read_to_string(run.join(CONTROL))?;
-    let stream = UnixStream::connect_addr(&net::SocketAddr::from_abstract_name(name.trim())?)?;
+    connect_to(std::fs::read_to_string(run.join(CONTROL))?.trim())
+}
+
+/// As [`connect`], by the socket's name.
+pub fn connect_to(name: &str) -> io::Result<UnixStream> {
+    let stream = UnixStream::connect_addr(&net::SocketAddr::from_abstract_name(name)?)?;
     match is_same_user(&stream) {
         true => Ok(stream),
         false => Err(io::Error::new(io::ErrorKind::PermissionDenied, "it belongs to another user")),

@@ -15,12 +15,13 @@ use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response,
 use super::replay::{self, Injected};
 use super::{Console, RECOVERY, Web, ports, prepared};
 use crate::backend::attach;
-use crate::faults::{self, FaultId, FaultSpec, NodeState, Resolved, Roles};
+use crate::faults::{FaultId, FaultSpec, NodeState, Resolved, Roles};
 use crate::plan::{self, Mistakes, plan_file};
 use crate::run::session::Session;
 use crate::run::{recovery, stopped};
 use crate::spec::{Check, PhaseSpec, RatePolicy, RunSpec};
 use crate::store::PLAN;
+use crate::store::command::CommandFault;
 use crate::support::error::HarnessFault;
 
 /// The workload that replays the session, in the run's directory.
@@ -28,6 +29,8 @@ pub const WORKLOAD_FILE: &str = "workload.yaml";
 
 /// A shorter fault could not be verified.
 const SHORTEST: Duration = Duration::from_millis(200);
+/// On an existing cluster, a partition must contain a whole round of connection attempts, which time out.
+const SHORTEST_ATTACHED_PARTITION: Duration = Duration::from_secs(3);
 
 /// How long samples are kept before a fault or the present. Verification looks back far less.
 pub const SAMPLES_KEPT: Duration = Duration::from_secs(10);
@@ -71,6 +74,8 @@ struct Entry {
     spec: FaultSpec,
     status: FaultStatus,
     from: Time,
+    /// Its heal waits for this time.
+    verifiable: Time,
     /// `None` until its heal starts.
     to: Option<Time>,
     is_healed: bool,
@@ -114,9 +119,9 @@ impl<'a> Service<'a> {
         if !wait {
             return Response::Reverted(reverted);
         }
-        let (target, active) = (&self.plan.target, self.active());
+        let target = &self.plan.target;
         let mut nodes = target.nodes.topology().long_running().to_vec();
-        nodes.retain(|node| active.iter().all(|fault| !fault.nodes.contains(node)));
+        nodes.retain(|node| self.session.states(node).is_empty());
         let ready = tokio::select! {
             ready = self.session.until_ready(&nodes, recovery::allowance(target)) => ready,
             () = stopped(self.stop) => Err("the cluster is shutting down".into()),
@@ -159,14 +164,15 @@ impl<'a> Service<'a> {
             nodes: topology.all().iter().zip(addresses).map(node).collect(),
             faults,
             blocked: blocked.map(|link| [link.from, link.to]).collect(),
-            note: ports::limit(target.driver_name(), has_ports).filter(|_| !target.is_attached()),
+            note: ports::limit(target.driver_name(), has_ports)
+                .filter(|_| !target.is_attached() && self.console.is_interactive()),
             web: self.console.web.as_ref().map(Web::url),
         }
     }
 
     pub fn condition(&self, node: &Name) -> NodeCondition {
-        let affecting = self.active().into_iter().filter(|fault| fault.nodes.contains(node));
-        affecting.map(|fault| condition(&fault)).max().unwrap_or(NodeCondition::Up)
+        let states = self.session.states(node).into_iter();
+        states.map(condition).max().unwrap_or(NodeCondition::Up)
     }
 
     /// Heals a fault that has a `for` when its time is up.
@@ -191,6 +197,10 @@ impl<'a> Service<'a> {
 
     /// Frees the samples that no fault needs for its verification, so that a session can last for days.
     pub fn discard_samples(&self) {
+        // The faults of a timeline need samples too.
+        if !self.console.is_interactive() {
+            return;
+        }
         // A fault has no entry until it is in effect.
         let Ok(_injecting) = self.injecting.try_lock() else { return };
         let faults = self.faults.borrow();
@@ -199,8 +209,25 @@ impl<'a> Service<'a> {
         self.session.discard_samples(needed - SAMPLES_KEPT);
     }
 
-    /// Rewrites the run's plan with the faults so far, and writes the workload that replays them.
+    /// Records the faults so far. Those of a command stay out of the plan: it injects them again in a replay.
     pub fn save(&self) -> Result<(), HarnessFault> {
+        if self.console.is_interactive() {
+            return self.save_plan();
+        }
+        let record = |Entry { text, status, from, to, .. }: &Entry| CommandFault {
+            fault: text.clone(),
+            label: status.label.clone(),
+            from: *from,
+            to: *to,
+        };
+        match &self.faults.borrow().values().map(record).collect::<Vec<_>>()[..] {
+            [] => Ok(()),
+            all => self.session.folder.write_command_faults(all).map_err(HarnessFault::unwritten),
+        }
+    }
+
+    /// Rewrites the run's plan with the faults so far, and writes the workload that replays them.
+    fn save_plan(&self) -> Result<(), HarnessFault> {
         let (folder, now) = (&self.session.folder, self.session.shared.clock.now());
         let injected = |entry: &Entry| Injected {
             spec: entry.spec.clone(),
@@ -249,7 +276,7 @@ impl<'a> Service<'a> {
             Err(rejection) => return Ok(Err(rejection)),
         };
         let from = self.session.shared.clock.now();
-        let FaultId(id) = self.session.inject(&spec, &roles, 0).await?;
+        let FaultId(id) = self.session.inject_on_request(&spec, &roles).await?;
         let (nodes, began) = self.session.affected(FaultId(id)).unwrap_or_default();
         let links = resolved.cut.into_iter().flat_map(|cut| cut.links);
         let label = self.session.label(FaultId(id)).unwrap_or_default();
@@ -264,7 +291,20 @@ impl<'a> Service<'a> {
             active: true,
         };
         let is_brief = spec.is_brief();
-        let entry = Entry { text, spec, status: status.clone(), from, to: None, is_healed: false };
+        let verifiable = match spec.shape() {
+            _ if is_brief => began,
+            Some(_) if self.plan.target.is_attached() => began + SHORTEST_ATTACHED_PARTITION,
+            _ => began + SHORTEST,
+        };
+        let entry = Entry {
+            text,
+            spec,
+            status: status.clone(),
+            from,
+            verifiable,
+            to: None,
+            is_healed: false,
+        };
         self.faults.borrow_mut().insert(id, entry);
         if is_brief {
             self.revert(id).await?;
@@ -281,6 +321,13 @@ impl<'a> Service<'a> {
         let spec = first.ok_or_else(|| "the text names no fault".to_string())?;
         if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
             return Err(reason.into());
+        }
+        let workload = &self.session.shared.workload;
+        let excuses_loss = workload.weak_verdict().is_some() && !workload.ends_nodes();
+        if excuses_loss && wanted.workload.ends_nodes() && !self.console.is_interactive() {
+            let reason = "the run's expected verdict would excuse the writes that this fault loses. \
+                          Remove the verdict, or add such a fault to the workload";
+            return Err(reason.to_string().into());
         }
         if self.plan.target.has_containers()
             && let Some(reason) = attach::unsupervised(&wanted).await.pop()
@@ -313,9 +360,9 @@ impl<'a> Service<'a> {
     /// `None` if the fault is not in effect.
     pub async fn revert(&self, id: u64) -> Result<Option<FaultStatus>, HarnessFault> {
         let clock = self.session.shared.clock;
-        let held = self.faults.borrow().get(&id).filter(|it| !it.spec.is_brief()).map(|it| it.from);
-        if let Some(from) = held {
-            sleep_until(clock.instant(from + SHORTEST).into()).await;
+        let held = self.faults.borrow().get(&id).map(|it| it.verifiable);
+        if let Some(until) = held {
+            sleep_until(clock.instant(until).into()).await;
         }
         let status = match self.faults.borrow_mut().get_mut(&id).filter(|it| it.to.is_none()) {
             Some(entry) => {
@@ -336,11 +383,11 @@ impl<'a> Service<'a> {
     }
 }
 
-fn condition(fault: &FaultStatus) -> NodeCondition {
-    match faults::fault(&fault.fault).map(|kind| kind.leaves) {
-        None | Some(NodeState::Up) => NodeCondition::Up,
-        Some(NodeState::Frozen) => NodeCondition::Paused,
-        Some(NodeState::Ended) => NodeCondition::Down,
-        Some(NodeState::Outside) => NodeCondition::Removed,
+fn condition(state: NodeState) -> NodeCondition {
+    match state {
+        NodeState::Up => NodeCondition::Up,
+        NodeState::Frozen => NodeCondition::Paused,
+        NodeState::Ended => NodeCondition::Down,
+        NodeState::Outside => NodeCondition::Removed,
     }
 }

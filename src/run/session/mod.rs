@@ -54,6 +54,8 @@ pub(crate) struct Session {
     partitions: Arc<ActivePartitions>,
     last_id: Cell<FaultId>,
     active: RefCell<BTreeMap<FaultId, ActiveFault>>,
+    /// The faults that were injected on request, including those that have healed.
+    requested: RefCell<BTreeSet<FaultId>>,
     /// Nodes that are being paused or taken down. A command on one of them waits for that.
     stopping: Steps,
     /// Nodes on which an `undo` command runs. Their restart waits for it.
@@ -71,6 +73,13 @@ struct ActiveFault {
     ongoing: Box<dyn Ongoing>,
     injection: Injection,
     trigger: Option<FileEvent>,
+}
+
+impl ActiveFault {
+    fn label(&self, cluster: &[Name]) -> String {
+        // The name of a partition between nodes already has its options.
+        if self.has_own_record { self.record.label(cluster) } else { self.record.name.clone() }
+    }
 }
 
 impl Session {
@@ -105,6 +114,7 @@ impl Session {
             clients,
             last_id: Cell::default(),
             active: RefCell::default(),
+            requested: RefCell::default(),
             stopping: Steps::default(),
             undoing: Steps::default(),
         }
@@ -121,6 +131,22 @@ impl Session {
         turn: usize,
     ) -> Result<FaultId, HarnessFault> {
         self.inject_at(None, spec, roles, turn).await
+    }
+
+    /// Like [`inject`](Session::inject), for a fault that outlasts the phases of the timeline.
+    pub async fn inject_on_request(
+        &self,
+        spec: &FaultSpec,
+        roles: &Roles,
+    ) -> Result<FaultId, HarnessFault> {
+        let id = self.inject(spec, roles, 0).await?;
+        self.requested.borrow_mut().insert(id);
+        Ok(id)
+    }
+
+    /// Whether any fault was injected on request.
+    pub fn has_had_requests(&self) -> bool {
+        !self.requested.borrow().is_empty()
     }
 
     /// Like [`inject`](Session::inject), at the call that has fired the fault's `file` trigger, if any.
@@ -220,23 +246,36 @@ impl Session {
         }
     }
 
-    /// Heals all faults that are in effect, concurrently. The latest starts first.
+    /// Heals the timeline's faults that are in effect, concurrently. The latest starts first.
     ///
     /// # Errors
     /// If a heal fails. The run must end.
     pub async fn heal_all(&self) -> Result<(), HarnessFault> {
-        let faults = self.active.take().into_values().rev();
+        let (requested, scheduled): (BTreeMap<_, _>, _) = self
+            .active
+            .take()
+            .into_iter()
+            .partition(|(id, _)| self.requested.borrow().contains(id));
+        self.active.replace(requested);
+        let faults = scheduled.into_values().rev();
         try_join_all(faults.map(|fault| self.end(fault))).await.map(drop)
     }
 
     /// The faults that are in effect, oldest first, for people: `isolate n1 (db, primary)`.
     pub fn labels(&self) -> Vec<String> {
-        let label = |fault: &ActiveFault| fault.record.label(self.topology.selectable());
+        let label = |fault: &ActiveFault| fault.label(self.topology.selectable());
         self.active.borrow().values().map(|fault| self.topology.labelled(&label(fault))).collect()
     }
 
     pub fn label(&self, id: FaultId) -> Option<String> {
-        self.active.borrow().get(&id).map(|fault| fault.record.label(self.topology.selectable()))
+        self.active.borrow().get(&id).map(|fault| fault.label(self.topology.selectable()))
+    }
+
+    /// The state in which each fault in effect on this node leaves it.
+    pub fn states(&self, node: &Name) -> Vec<NodeState> {
+        let active = self.active.borrow();
+        let affecting = active.values().filter(|fault| fault.record.nodes.contains(node));
+        affecting.map(|fault| fault.kind.leaves).collect()
     }
 
     /// The links between nodes that partitions block.

@@ -30,7 +30,9 @@ impl Timeline<'_> {
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<Vec<Degraded>, HarnessFault> {
-        if self.ends_with_fault() || !self.phases.iter().any(PhaseSpec::is_fault) {
+        let has_faults =
+            self.phases.iter().any(PhaseSpec::is_fault) || self.session.has_had_requests();
+        if self.ends_with_fault() || !has_faults {
             return Ok(Vec::new());
         }
         self.await_health(self.session.monitor.last_heal(), Duration::ZERO, progress, stop).await

@@ -21,7 +21,8 @@ pub struct UpArguments {
     /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
-    /// Forward this and the following loopback ports to the nodes [default: free ports]
+    /// Forward this and the following loopback ports to the nodes [default: the published ports of
+    /// services, or free ones]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     pub port: Option<u16>,
     /// Serve a live page on loopback: inject faults by clicking, read and write keys, and see stale
@@ -58,8 +59,8 @@ pub struct UpArguments {
 #[derive(Debug, Args)]
 #[non_exhaustive]
 pub struct ControlArguments {
-    /// Run directory, or a results directory to search [default: the latest cluster that is up
-    /// under ./results]
+    /// Run directory, or a results directory to search [default: the run whose command this is, or
+    /// else the latest cluster that is up under ./results]
     #[arg(long, visible_alias = "results", value_name = "DIR")]
     pub run: Option<PathBuf>,
     /// Print as JSON

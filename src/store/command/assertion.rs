@@ -2,6 +2,12 @@
 
 use std::ops::Range;
 
+use super::OutputLine;
+use crate::support::text;
+
+/// The most characters of a [`quote`].
+const QUOTE: usize = 160;
+const TRACEBACK: &str = "Traceback (most recent call last):";
 /// The most lines of one assertion.
 const LINES: usize = 200;
 /// How far above pytest's error the failing statement may begin.
@@ -21,7 +27,35 @@ const MESSAGES: [&str; 7] = [
 ];
 
 /// Its lines; `None` if no known format is recognised.
-pub(super) fn find(lines: &[&str]) -> Option<Range<usize>> {
+pub(crate) fn locate(output: &[OutputLine]) -> Option<Range<usize>> {
+    let lines = Vec::from_iter(output.iter().map(uncoloured));
+    find(&Vec::from_iter(lines.iter().map(String::as_str)))
+}
+
+/// Why a command failed, in one line: the message of its assertion, or else its last line.
+pub(crate) fn quote(output: &[OutputLine]) -> Option<String> {
+    let line = match locate(output) {
+        Some(found) => message(&Vec::from_iter(output[found].iter().map(uncoloured))),
+        None => output.iter().map(uncoloured).rfind(|line| !line.is_empty())?,
+    };
+    Some(text::fit(&Vec::from_iter(line.split_whitespace()).join(" "), QUOTE))
+}
+
+pub(crate) fn uncoloured(line: &OutputLine) -> String {
+    anstream::adapter::strip_str(line.text.trim_end()).to_string()
+}
+
+/// An assertion without its source code and its stack.
+fn message(lines: &[String]) -> String {
+    let lines = || lines.iter().map(String::as_str);
+    let of_pytest = lines().find_map(|line| line.strip_prefix("E   "));
+    let of_traceback =
+        lines().skip_while(|it| *it != TRACEBACK).skip(1).find(|it| !is_indented(it));
+    let before_stack = lines().take_while(|line| !line.trim_start().starts_with("at "));
+    of_pytest.or(of_traceback).map_or_else(|| Vec::from_iter(before_stack).join(" "), String::from)
+}
+
+fn find(lines: &[&str]) -> Option<Range<usize>> {
     let found = pytest(lines).or_else(|| traceback(lines)).or_else(|| block(lines))?;
     Some(found.start..found.end.min(found.start + LINES))
 }
@@ -59,7 +93,7 @@ fn pytest(lines: &[&str]) -> Option<Range<usize>> {
 /// Python's traceback, with the exception's message up to an empty line. One with an `AssertionError`
 /// is preferred, and else the last, since a program may log tracebacks and continue.
 fn traceback(lines: &[&str]) -> Option<Range<usize>> {
-    let starts = (0..lines.len()).filter(|at| lines[*at] == "Traceback (most recent call last):");
+    let starts = (0..lines.len()).filter(|at| lines[*at] == TRACEBACK);
     let all: Vec<(usize, usize)> =
         starts.map(|start| (start, end(lines, start + 1, is_indented))).collect();
     let is_assertion =
@@ -92,6 +126,30 @@ fn block(lines: &[&str]) -> Option<Range<usize>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_quote_is_the_message_of_the_assertion_or_else_the_last_line() {
+        for (output, expected) in [
+            (
+                ">  assert a\nE    AssertionError: lost\nE    assert []\n1 failed",
+                "AssertionError: lost",
+            ),
+            (
+                "Traceback (most recent call last):\n  File \"t\"\nOSError: refused\n\nbye",
+                "OSError: refused",
+            ),
+            ("--- FAIL: TestA\n    a_test.go:7: got 1\nFAIL", "--- FAIL: TestA a_test.go:7: got 1"),
+            (
+                "java.lang.AssertionError: 1\n\tat A.b(A.java:1)\n\nBUILD",
+                "java.lang.AssertionError: 1",
+            ),
+            ("started\n3 orders are missing\n \n", "3 orders are missing"),
+        ] {
+            let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
+            assert_eq!(quote(&super::super::log::parse(&log)).unwrap(), expected);
+        }
+        assert_eq!(quote(&[]), None);
+    }
 
     /// The expected lines are between `<<` and `>>`.
     #[test]

@@ -1,0 +1,79 @@
+//! Serves `inject`, `revert` and `status` to the command of a run, while the timeline plays.
+
+use std::thread;
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::service::Service;
+use super::{Console, ControlSocket, Planner, node_addresses, prepared};
+use crate::run::command::Milestones;
+use crate::run::session::Session;
+use crate::run::stopped;
+use crate::sandbox::NodeEntry;
+use crate::spec::{PhaseSpec, RunSpec};
+use crate::support::error::HarnessFault;
+
+/// For how long requests wait at the start. The checks compare the clients' results with a healthy cluster.
+const BASELINE: Duration = Duration::from_secs(2);
+
+impl Console {
+    /// `allowed` has a plan for each fault of `--allow`. What they need is added to the plan's target.
+    ///
+    /// # Errors
+    /// If the target's driver is invalid.
+    pub fn for_command(
+        plan: &mut RunSpec,
+        allowed: &[RunSpec],
+        planner: Planner,
+    ) -> Result<Console, String> {
+        allowed.iter().for_each(|other| prepared::extend(&mut plan.target, &other.target));
+        let allowed = allowed.iter().flat_map(|other| other.workload.faults()).cloned().collect();
+        let (addresses, forwards) = (node_addresses(plan)?, Vec::new());
+        Ok(Console { terminal: None, forwards, addresses, web: None, planner, allowed })
+    }
+
+    /// The plan that the cluster is started for. It has the allowed faults in a last phase without a length.
+    pub fn prepared(console: Option<&Console>, plan: &RunSpec) -> RunSpec {
+        let allowed = console.map(|it| it.allowed.clone()).filter(|faults| !faults.is_empty());
+        let mut plan = plan.clone();
+        plan.workload.phases.extend(allowed.map(|it| PhaseSpec::of_faults(it, Duration::ZERO)));
+        plan
+    }
+
+    /// Returns when the command has exited and its faults are healed.
+    pub(in crate::run) async fn serve_command(
+        &self,
+        socket: &ControlSocket,
+        plan: &RunSpec,
+        session: &Session,
+        milestones: &Milestones,
+    ) -> Result<(), HarnessFault> {
+        let (exited, prepared) =
+            (milestones.exited.subscribe(), Console::prepared(Some(self), plan));
+        if plan.workload.clients > 0 {
+            let _ = timeout(BASELINE, stopped(&exited)).await;
+        }
+        let service = Service::new(self, &prepared, session, &exited);
+        socket.serve(&service, None, mpsc::channel(1).1, &exited).await?;
+        service.revert_all().await?;
+        milestones.reverted.send_replace(true);
+        Ok(())
+    }
+}
+
+impl ControlSocket {
+    /// An abstract name belongs to one network namespace, so the nodes of the sandbox cannot reach it.
+    pub fn on_command_host(entry: Option<&NodeEntry>) -> Result<ControlSocket, HarnessFault> {
+        let bind = || {
+            let entered = entry.map_or(Ok(()), NodeEntry::enter);
+            entered.map_err(|error| format!("cannot enter the command's host: {error}"))?;
+            ControlSocket::bind()
+        };
+        let bound = thread::scope(|scope| scope.spawn(bind).join());
+        bound
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+            .map_err(HarnessFault::Sandbox)
+    }
+}
