@@ -224,9 +224,21 @@ impl Builder<'_, '_> {
         for reset in fields.iter().filter(|field| field.value.form == Form::Reset) {
             keys.remove(&reset.key);
         }
-        fields.extend(merged.into_iter().filter(|field| keys.insert(field.key.clone())));
+        for mut field in merged {
+            if field.value.form == Form::Reset || keys.insert(field.key.clone()) {
+                fields.push(field);
+            } else if has_tags(&field) {
+                // The value is hidden, but its tags still apply to earlier files.
+                field.value.form = Form::Reset;
+                fields.push(field);
+            }
+        }
         Ok(fields)
     }
+}
+
+fn has_tags(field: &Field) -> bool {
+    field.replaces || field.value.fields().iter().any(has_tags)
 }
 
 fn check_length(length: usize, place: &Place) -> Parsed<()> {

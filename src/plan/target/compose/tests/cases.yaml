@@ -72,7 +72,7 @@ scalars:
           image: x
           environment: { A: True, B: 1.10, C: 0022, D: "0022", E: !!str 1.0, F: 2024-1-02, G: yes, H: 1e6, I: 08,
             J: -0, K: 2024-01-02T03:04:05.50+02:00, L: 2024-01-02 03:04:05, M: 2024-13-01, N: 1:30, O: tRUE,
-            P: 2024-01-02T03:04:10Z, Q: 1e999, R: -0.0, S: 0.00001, T: 1.2.3, U: -inf, $SHOP_A: key }
+            P: 2024-01-02T03:04:10Z, Q: 1e999, R: -0.0, S: 0.00001, T: 1.2.3, U: -inf }
   has: [a.environment.A=true, a.environment.B=1.1, a.environment.C=18, a.environment.D=0022, a.environment.E=1.0,
     "a.environment.F=2024-01-02 00:00:00 +0000 UTC", a.environment.G=yes, a.environment.H=1e+06]
 a service name starts with x-:

@@ -136,6 +136,14 @@ fn a_restored_value_applies_with_a_warning() {
     }
 }
 
+/// It is not in `cases.yaml`, because Compose's own output for it does not load to the same model.
+#[test]
+fn a_key_is_not_interpolated() {
+    let file = "services: { a: { image: x, environment: { $SHOP_A: b } } }";
+    let target = Project::of(&[("compose.yaml", file)]).load().unwrap();
+    assert_eq!(super::environment(&target, "a"), ["$SHOP_A=b"]);
+}
+
 #[test]
 fn a_service_can_be_left_out() {
     let file = "
