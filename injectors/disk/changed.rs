@@ -23,6 +23,8 @@ const PUNCH_HOLE: FallocateFlags = FallocateFlags::FALLOC_FL_PUNCH_HOLE.union(KE
 /// has the newest state.
 #[derive(Debug)]
 pub struct Changed {
+    /// See [`writers`](super::writers).
+    pub writers: BTreeSet<u64>,
     file: Arc<File>,
     /// The durable length.
     length: u64,
@@ -91,6 +93,7 @@ impl Changed {
     pub fn new(file: &Arc<File>) -> io::Result<Changed> {
         let length = file.metadata()?.len();
         Ok(Changed {
+            writers: BTreeSet::new(),
             file: Arc::clone(file),
             length,
             journalled_length: length,

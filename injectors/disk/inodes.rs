@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use fuser::{Errno, FileAttr, FileType, INodeNo, Owner};
+use fuser::{Errno, FileAttr, FileHandle, FileType, INodeNo, Owner};
 use nix::fcntl::AtFlags;
 use nix::libc;
 use nix::unistd::{Gid, Uid, fchownat};
@@ -19,6 +19,7 @@ use super::entry::{Entry, hold, path_of};
 use super::gate::Gate;
 use super::store::{Store, SyncCall};
 use super::trouble::{Call, Troubles};
+use super::writers::Writers;
 
 /// Called with an error that is the disk's own, not an injected one.
 pub type OnFailure = Box<dyn Fn(&io::Error) + Send + Sync>;
@@ -28,6 +29,7 @@ pub struct Shared {
     pub store: Store,
     pub troubles: Troubles,
     pub gate: Gate,
+    pub writers: Writers,
     /// Whether the power is off: what is written is ignored, and nothing is synced.
     pub is_off: AtomicBool,
     /// See [`Damage::was_written`](super::Damage::was_written).
@@ -65,6 +67,7 @@ impl Shared {
             store,
             troubles,
             gate,
+            writers: Writers::default(),
             is_off,
             was_written,
             lower,
@@ -192,13 +195,21 @@ impl Shared {
         self.look(&entry)
     }
 
-    pub fn write(&self, inode: INodeNo, from: u64, bytes: &[u8]) -> io::Result<usize> {
+    pub fn write(
+        &self,
+        inode: INodeNo,
+        handle: FileHandle,
+        from: u64,
+        bytes: &[u8],
+    ) -> io::Result<usize> {
         self.was_written.store(true, Ordering::Relaxed);
         if self.is_off.load(Ordering::SeqCst) {
             return Ok(bytes.len());
         }
         self.troubles.check(Call::Write)?;
-        self.store.write(inode.0, &self.contents(inode)?, from, bytes)
+        let count = self.store.write(inode.0, &self.contents(inode)?, from, bytes)?;
+        self.store.note_writer(inode.0, handle.0);
+        Ok(count)
     }
 
     pub fn sync_file(&self, inode: INodeNo, call: SyncCall) -> io::Result<()> {

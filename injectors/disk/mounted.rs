@@ -31,6 +31,7 @@ use super::inodes::{Shared, own};
 use super::reply::{answer, change};
 use super::store::SyncCall;
 use super::trouble::Call;
+use super::writers::READER;
 
 /// For how long the kernel may remember what it was told: nobody else changes anything, and a power cut
 /// makes it forget.
@@ -270,15 +271,32 @@ impl Filesystem for Mounted {
         change!(&self.shared, reply, (FileCall::Rename, paths), rename, () => reply.ok());
     }
 
-    fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
-        let opened = self.shared.readable(inode);
+    fn open(&self, request: &Request, inode: INodeNo, flags: OpenFlags, _: bool, reply: ReplyOpen) {
+        let opened = self.shared.readable(inode).map(|_| match flags.0 & libc::O_ACCMODE {
+            libc::O_RDONLY => READER,
+            _ => self.shared.writers.open(inode, request.pid()),
+        });
         let keep = FopenFlags::FOPEN_KEEP_CACHE;
-        answer!(self.shared, reply, opened, _ => reply.opened(FileHandle(0), keep));
+        answer!(self.shared, reply, opened, handle => reply.opened(handle, keep));
+    }
+
+    fn release(
+        &self,
+        _: &Request,
+        inode: INodeNo,
+        handle: FileHandle,
+        _: OpenFlags,
+        _: Option<LockOwner>,
+        _: bool,
+        reply: ReplyEmpty,
+    ) {
+        self.shared.writers.release(inode, handle);
+        reply.ok();
     }
 
     fn create(
         &self,
-        _: &Request,
+        request: &Request,
         folder: INodeNo,
         name: &OsStr,
         mode: u32,
@@ -293,10 +311,14 @@ impl Filesystem for Mounted {
             fs::set_permissions(path, fs::Permissions::from_mode(mode & !umask))
         };
         let (paths, name) = (self.shared.path(folder, Some(name)), name.to_owned());
-        let create = move |shared: &Shared| shared.make((folder, &*name), owner, make);
+        let thread = request.pid();
+        let create = move |shared: &Shared| {
+            let made = shared.make((folder, &*name), owner, make)?;
+            Ok((made, shared.writers.open(made.ino, thread)))
+        };
         let keep = FopenFlags::FOPEN_KEEP_CACHE;
-        change!(&self.shared, reply, (FileCall::Create, paths), create, made => {
-            reply.created(&VALID, &made, Generation(0), FileHandle(0), keep);
+        change!(&self.shared, reply, (FileCall::Create, paths), create, (made, handle) => {
+            reply.created(&VALID, &made, Generation(0), handle, keep);
         });
     }
 
@@ -331,7 +353,7 @@ impl Filesystem for Mounted {
         &self,
         _: &Request,
         inode: INodeNo,
-        _: FileHandle,
+        handle: FileHandle,
         from: u64,
         bytes: &[u8],
         write_flags: WriteFlags,
@@ -341,12 +363,12 @@ impl Filesystem for Mounted {
     ) {
         // Stores to mapped memory survive a kill, so their writeback is never held or failed.
         if write_flags.contains(WriteFlags::FUSE_WRITE_CACHE) {
-            let written = self.shared.write(inode, from, bytes);
+            let written = self.shared.write(inode, handle, from, bytes);
             return answer!(self.shared, reply, written, count => reply.written(count as u32));
         }
         let (paths, bytes) = (self.shared.path(inode, None), bytes.to_vec());
         let write = move |shared: &Shared| {
-            let count = shared.write(inode, from, &bytes)?;
+            let count = shared.write(inode, handle, from, &bytes)?;
             // Newer kernels also send an fsync request. Older ones only set this flag.
             if flags.0 & libc::O_DSYNC != 0 && !shared.is_off.load(Ordering::SeqCst) {
                 let is_full = flags.0 & libc::O_SYNC == libc::O_SYNC;

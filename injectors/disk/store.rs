@@ -14,6 +14,7 @@ use nix::fcntl::FallocateFlags;
 use super::changed::{Changed, Update};
 use super::entry::{Entry, files, hold, path_of};
 use super::loss::{Lost, LostFile, Survivors};
+use super::writers::{UNKNOWN, Writers};
 
 /// Files that always have their newest state. The durable state (old sectors, lengths and directory
 /// entries) is kept beside them until they are synced.
@@ -149,6 +150,12 @@ impl Store {
         Ok(count)
     }
 
+    pub fn note_writer(&self, inode: u64, writer: u64) {
+        if let Some(changed) = self.unsynced().files.get_mut(&inode) {
+            changed.writers.insert(writer);
+        }
+    }
+
     pub fn set_length(&self, inode: u64, file: &Arc<File>, length: u64) -> io::Result<()> {
         let mut unsynced = self.unsynced();
         let update = unsynced.changed(inode, file)?.set_length(length)?;
@@ -239,7 +246,7 @@ impl Store {
     /// changed. Nothing may write meanwhile.
     pub fn take_back(&self, survivors: Survivors) -> io::Result<(Lost, Vec<LostFile>, Vec<Entry>)> {
         let mut unsynced = self.unsynced();
-        let (mut lost, mut lost_bytes) = (Lost::default(), Vec::new());
+        let mut lost = Lost::default();
         let mut paths = self.paths()?;
         let surviving = unsynced.journal.len() as f64 * survivors.share;
         unsynced.commit_oldest(surviving as usize);
@@ -255,23 +262,38 @@ impl Store {
         }
         unsynced.touched.clear();
         unsynced.reshaped.clear();
-        for (number, (inode, changed)) in (0..).zip(std::mem::take(&mut unsynced.files)) {
-            let freed_from = freed.get(&inode).copied().unwrap_or(u64::MAX);
-            let sectors =
-                changed.restore(freed_from, |sector| survivors.include(number, sector))?;
-            lost.sectors += sectors.lost;
-            lost.survived += sectors.survived;
-            if sectors.lost > 0 {
-                lost.files += 1;
-                lost_bytes.push((inode, sectors.lost_bytes));
-            }
-        }
         // A file whose removal was undone has a path only now.
         for (inode, path) in self.paths()? {
             paths.entry(inode).or_insert(path);
         }
-        let named = |(inode, bytes)| Some(LostFile { path: paths.remove(&inode)?, bytes });
-        Ok((lost, lost_bytes.into_iter().filter_map(named).collect(), touched))
+        let files =
+            restore(std::mem::take(&mut unsynced.files), &freed, paths, survivors, &mut lost)?;
+        Ok((lost, files, touched))
+    }
+
+    /// See [`Disk::discard_writes_of`](super::Disk::discard_writes_of).
+    pub fn take_back_from(
+        &self,
+        victims: &[u64],
+        open: &Writers,
+        survivors: Survivors,
+    ) -> io::Result<Option<(Lost, Vec<LostFile>)>> {
+        let mut unsynced = self.unsynced();
+        unsynced.commit();
+        let is_hit =
+            |file: &Changed| file.writers.iter().any(|it| victims.contains(it) || *it == UNKNOWN);
+        let is_shared = |(inode, file): (&u64, &Changed)| {
+            file.writers.iter().chain(&open.of(*inode)).any(|it| !victims.contains(it))
+        };
+        if unsynced.files.iter().filter(|(_, file)| is_hit(file)).any(is_shared) {
+            return Ok(None);
+        }
+        let all = std::mem::take(&mut unsynced.files).into_iter();
+        let (hit, others) = all.partition(|(_, file)| is_hit(file));
+        unsynced.files = others;
+        let mut lost = Lost::default();
+        let files = restore(hit, &BTreeMap::new(), self.paths()?, survivors, &mut lost)?;
+        Ok(Some((lost, files)))
     }
 
     /// The path of every file, by inode.
@@ -284,6 +306,31 @@ impl Store {
         }
         Ok(paths)
     }
+}
+
+/// Restores the durable contents of `files`, adds the sectors to `lost`, and returns the files that lost data.
+/// All maps are by inode. `freed` has the offsets from which undone changes had released blocks.
+fn restore(
+    files: BTreeMap<u64, Changed>,
+    freed: &BTreeMap<u64, u64>,
+    mut paths: BTreeMap<u64, String>,
+    survivors: Survivors,
+    lost: &mut Lost,
+) -> io::Result<Vec<LostFile>> {
+    let mut named = Vec::new();
+    for (number, (inode, changed)) in (0..).zip(files) {
+        let freed_from = freed.get(&inode).copied().unwrap_or(u64::MAX);
+        let sectors = changed.restore(freed_from, |sector| survivors.include(number, sector))?;
+        lost.sectors += sectors.lost;
+        lost.survived += sectors.survived;
+        if sectors.lost > 0 {
+            lost.files += 1;
+            named.extend(
+                paths.remove(&inode).map(|path| LostFile { path, bytes: sectors.lost_bytes }),
+            );
+        }
+    }
+    Ok(named)
 }
 
 impl Unsynced {

@@ -51,8 +51,10 @@ impl Injector for PowerCut {
         // All nodes are paused first, so that none sees another fail and no sync in progress completes.
         context.each(|server| server.halt()).await?;
         context.each(|server| async { server.disk()?.power_off().await }).await?;
-        let volumes = SharedVolumes::power_off(&context).await?;
+        let mut volumes = SharedVolumes::power_off(&context).await?;
+        context.each(|server| server.set_powered(false)).await?;
         context.each(|server| server.kill()).await?;
+        volumes.discard_writes(&context).await?;
         let wiped = wipe::apply(&context).await?;
         Ok(Box::new(PoweredOff { context, wiped, volumes }))
     }
@@ -68,7 +70,10 @@ struct PoweredOff {
 #[derive(Default)]
 struct SharedVolumes {
     off: Vec<Arc<SharedDisk>>,
-    /// About one that was written and keeps its power, because a writer is not affected.
+    /// They keep their power, because a writer is not affected.
+    on: Vec<Arc<SharedDisk>>,
+    damage: Vec<(Name, Damage)>,
+    /// About one on which such a writer uses the same files.
     spared: Option<Unverified>,
 }
 
@@ -77,18 +82,41 @@ impl SharedVolumes {
         let (affected, mut volumes) = (Vec::from_iter(context.names()), SharedVolumes::default());
         let shared = context.each(|server| async { Ok(server.disk()?.shared.clone()) }).await?;
         for volume in shared.concat() {
+            if volumes.off.iter().chain(&volumes.on).any(|other| Arc::ptr_eq(other, &volume)) {
+                continue;
+            }
             if volume.writers.iter().all(|writer| affected.contains(writer)) {
-                if !volumes.off.iter().any(|other| Arc::ptr_eq(other, &volume)) {
-                    volume.disk.power_off().await?;
-                    volumes.off.push(volume);
-                }
-            } else if volume.disk.was_written().await? {
-                let (volume, writers) = (volume.name.clone(), volume.writers.clone());
-                volumes.spared = Some(Unverified::SharedVolume { volume, writers });
+                volume.disk.power_off().await?;
+                volumes.off.push(volume);
+            } else {
+                volumes.on.push(volume);
             }
         }
         Ok(volumes)
     }
+
+    /// Discards what the killed nodes wrote to the volumes that keep their power.
+    async fn discard_writes(&mut self, context: &FaultContext) -> io::Result<()> {
+        let killed = context.each(|server| async { Ok(server.disk()?.writer) }).await?;
+        for volume in &self.on {
+            match volume.disk.discard_writes_of(&killed, survivors(context)?).await? {
+                Some(damage) => self.damage.push((label(volume), damage)),
+                None => {
+                    let (volume, writers) = (volume.name.clone(), volume.writers.clone());
+                    self.spared = Some(Unverified::SharedVolume { volume, writers });
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn label(volume: &SharedDisk) -> Name {
+    format!("the volume {}", volume.name).into()
+}
+
+fn survivors(context: &FaultContext) -> io::Result<Survivors> {
+    Ok(Survivors { share: kept(&context.options).map_err(io::Error::other)?, seed: context.seed })
 }
 
 #[async_trait]
@@ -99,20 +127,20 @@ impl Ongoing for PoweredOff {
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         let PoweredOff { context, wiped, volumes } = *self;
-        let share = kept(&context.options).map_err(io::Error::other)?;
-        let survivors = Survivors { share, seed: context.seed };
+        let survivors = survivors(&context)?;
         let damage = context
             .each(|server| async { server.disk()?.power_on_with_damage(survivors).await })
             .await?;
-        let mut damage: Vec<(Name, Damage)> = context.names().zip(damage).collect();
+        let mut damage: Vec<(Name, Damage)> =
+            context.names().zip(damage).chain(volumes.damage).collect();
         for volume in volumes.off {
-            let name = format!("the volume {}", volume.name);
-            damage.push((name.into(), volume.disk.power_on_with_damage(survivors).await?));
+            damage.push((label(&volume), volume.disk.power_on_with_damage(survivors).await?));
         }
         if let Some((_, server)) = context.affected().next() {
             let (outside, nodes) = (Arc::clone(&server.disk()?.outside), context.nodes.clone());
             tokio::task::spawn_blocking(move || outside.note_power_cut(&nodes)).await?;
         }
+        context.each(|server| server.set_powered(true)).await?;
         context.start().await?;
         if wipe::is_requested(&context.options) {
             let words = format!("all processes were killed{}", wiped.words);

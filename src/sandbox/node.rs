@@ -40,6 +40,10 @@ pub struct NodeEntry {
 }
 
 impl NodeEntry {
+    pub(crate) fn network_inode(&self) -> io::Result<u64> {
+        Ok(nix::sys::stat::fstat(self.network.as_fd())?.st_ino)
+    }
+
     pub(crate) fn host_name(&self) -> &str {
         &self.host_name
     }
