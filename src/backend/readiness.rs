@@ -16,6 +16,9 @@ pub(crate) trait Readiness: Send + Sync {
     /// How long the node may take to be ready after a start.
     fn within(&self) -> Duration;
 
+    /// How long after a start or a heal it may take until there is a first result.
+    fn delay(&self) -> Duration;
+
     /// Whether it runs a command of the recipe, which may expect the node to lead.
     fn is_command(&self) -> bool {
         false
@@ -30,6 +33,10 @@ impl Readiness for RunningNode {
 
     fn within(&self) -> Duration {
         self.ready_within().unwrap_or_default()
+    }
+
+    fn delay(&self) -> Duration {
+        self.ready_delay()
     }
 
     fn is_command(&self) -> bool {

@@ -38,7 +38,7 @@ pub struct Exit {
 pub enum Cause {
     /// A finding.
     Crash,
-    /// The recipe has `restart: true`.
+    /// `restart: true` or a restart policy covers it.
     Restart,
     /// A correct server may exit on this fault.
     Fault(Reason),

@@ -22,6 +22,9 @@ pub struct Recovery {
     pub pulse: Pulse,
     /// Whether all the outages ended after the deadline, once a new client sent requests.
     pub new_client_was_served: bool,
+    /// Whether a node with an outage kept exiting with a failure after the last heal.
+    #[serde(default)]
+    pub has_crash_loop: bool,
     pub outages: Vec<Outage>,
     /// Looked for only if there is no outage.
     #[serde(default)]

@@ -6,6 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 /// For `interval` and `timeout`.
 const DEFAULT_TIME: Duration = Duration::from_secs(30);
+const DEFAULT_START_INTERVAL: Duration = Duration::from_secs(5);
 const DEFAULT_RETRIES: u32 = 3;
 /// Keeps a deadline representable.
 const MOST_RETRIES: u32 = 1000;
@@ -23,6 +24,9 @@ pub(crate) struct Healthcheck {
 }
 
 impl Healthcheck {
+    /// The sandbox waits no longer for a check, whatever its interval.
+    pub const LONGEST_PAUSE: Duration = Duration::from_secs(120);
+
     /// Its values where it has them, and otherwise those of `base`.
     pub fn over(&self, base: &Healthcheck) -> Healthcheck {
         Healthcheck {
@@ -43,11 +47,28 @@ impl Healthcheck {
         self.timeout.unwrap_or(DEFAULT_TIME)
     }
 
+    pub fn retries(&self) -> u32 {
+        self.retries.filter(|retries| *retries > 0).unwrap_or(DEFAULT_RETRIES).min(MOST_RETRIES)
+    }
+
+    /// Failures in the start period do not count towards `retries`.
+    pub fn is_in_start_period(&self, uptime: Duration) -> bool {
+        uptime < self.start_period.unwrap_or_default()
+    }
+
+    /// The time until the next check of a container that has not been healthy yet, also until the first
+    /// (`monitor` in Moby's daemon/health.go).
+    pub fn pause_at(&self, uptime: Duration) -> Duration {
+        match self.is_in_start_period(uptime) {
+            true => self.start_interval.unwrap_or(DEFAULT_START_INTERVAL),
+            false => self.interval(),
+        }
+    }
+
     /// How long after a start the engine may take to call the container unhealthy, if each check fails at
     /// once, plus one timeout.
     pub fn decided_within(&self) -> Duration {
-        let retries = self.retries.filter(|retries| *retries > 0).unwrap_or(DEFAULT_RETRIES);
-        let checking = self.interval().saturating_mul(retries.min(MOST_RETRIES));
+        let checking = self.interval().saturating_mul(self.retries());
         self.start_period.unwrap_or_default() + checking + self.timeout()
     }
 }
@@ -80,6 +101,18 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_start_interval_applies_only_in_the_start_period() {
+        let pause = |period: Option<u64>, interval: Option<u64>, uptime| {
+            let [start_period, start_interval] =
+                [period, interval].map(|it| it.map(Duration::from_secs));
+            let check = Healthcheck { start_period, start_interval, ..Healthcheck::default() };
+            check.pause_at(Duration::from_secs(uptime)).as_secs()
+        };
+        assert_eq!([pause(None, Some(1), 0), pause(Some(9), None, 0)], [30, 5]);
+        assert_eq!([pause(Some(9), Some(1), 8), pause(Some(9), Some(1), 9)], [1, 30]);
+    }
 
     #[test]
     fn the_deadline_is_the_start_period_the_retries_and_one_timeout() {

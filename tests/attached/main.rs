@@ -8,6 +8,7 @@ mod bypasses;
 mod command;
 mod compose;
 mod databases;
+mod differential;
 mod docker;
 mod docker_search;
 mod docker_services;
@@ -19,6 +20,7 @@ mod groups;
 mod holder;
 mod hosts;
 mod leaves;
+mod lifecycle;
 mod links;
 #[path = "../whole/manual.rs"]
 mod manual;

@@ -83,9 +83,9 @@ fn check(
             .or_else(|| of_subscriptions(recovery))
             .or_else(|| of_degraded(recovery))?;
     let overload = || format!("The machine was overloaded: {}", recovery.pulse);
-    let doubt = doubt_of_run
-        .or(doubt.map(String::from))
-        .or_else(|| recovery.pulse.is_weak().then(overload));
+    // A busy host excuses a crash loop no more than a crash.
+    let is_overloaded = recovery.pulse.is_weak() && !recovery.has_crash_loop;
+    let doubt = doubt_of_run.or(doubt.map(String::from)).or_else(|| is_overloaded.then(overload));
     let deadline = recovery.deadline.map(text::duration);
     let advice = deadline.as_ref().map_or(String::new(), |deadline| {
         format!(". The deadline was {deadline}; `ready.within` or `failover-allowance` extends it")

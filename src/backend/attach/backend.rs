@@ -79,6 +79,13 @@ impl Backend for Attached<'_> {
         Ok(handles)
     }
 
+    async fn finish_bootstrap(&self) -> Result<(), HarnessFault> {
+        if let Some(containers) = &self.cluster.containers {
+            containers.await_possible_jobs().await;
+        }
+        Ok(())
+    }
+
     fn client_entry(&self, node: &NodeSpec) -> Enter {
         let (beside, site) = (self.plan.target.clients == Clients::Beside, node.site.clone());
         Box::new(move || if beside { namespace::enter_site(&site) } else { Ok(()) })

@@ -7,18 +7,18 @@ use tokio::time::{Instant, sleep, timeout};
 use super::node::RunningNode;
 use crate::spec::Healthcheck;
 use crate::support::error::HarnessFault;
-use crate::support::text::excerpt;
+use crate::support::screen::say;
+use crate::support::text::{self, excerpt};
 
-/// The longest pause between two checks at the start.
-const PAUSE: Duration = Duration::from_secs(1);
+/// From this wait for the first check on, the user is told how to shorten it.
+const ANNOUNCED_FROM: Duration = Duration::from_secs(15);
 /// The least time for a start, since all nodes share the machine's CPUs.
 const LEAST_AT_START: Duration = Duration::from_secs(60);
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct Health {
     arguments: Vec<String>,
-    interval: Duration,
-    timeout: Duration,
+    timing: Healthcheck,
     /// After how long Docker would call a failing container unhealthy.
     pub within: Duration,
 }
@@ -35,15 +35,28 @@ impl Health {
             }
             _ => return None,
         };
-        let (interval, timeout) = (check.interval(), check.timeout());
-        Some(Health { arguments, interval, timeout, within: check.decided_within() })
+        Some(Health { arguments, within: check.decided_within(), timing: check })
     }
 
-    /// Runs the check once. The error says why it failed.
+    /// The time from a start to the first check. An earlier one could see an entry point's temporary server,
+    /// or create files as root that the server has to own.
+    pub fn delay(&self) -> Duration {
+        self.pause_at(Duration::ZERO)
+    }
+
+    fn pause_at(&self, uptime: Duration) -> Duration {
+        self.timing.pause_at(uptime).min(Healthcheck::LONGEST_PAUSE)
+    }
+
+    /// Runs the check once, unless the first is not due yet. The error says why it failed.
     pub async fn check(&self, node: &RunningNode) -> Result<(), String> {
-        let output = timeout(self.timeout, node.exec(&self.arguments))
+        if node.since_start() < self.delay() {
+            return Err("its health check has not run since its last start".into());
+        }
+        let limit = self.timing.timeout();
+        let output = timeout(limit, node.exec(&self.arguments))
             .await
-            .map_err(|_| format!("the health check timed out after {:?}", self.timeout))?
+            .map_err(|_| format!("the health check timed out after {limit:?}"))?
             .map_err(|error| format!("cannot run the health check: {error}"))?;
         if output.status.success() {
             return Ok(());
@@ -53,24 +66,33 @@ impl Health {
         Err(format!("the health check failed ({}): {}", output.status, excerpt(&printed)))
     }
 
-    /// Checks more often than `interval` asks. It therefore requires two passes in a row: the entry points
-    /// of database images run a temporary server, which a check every ten seconds rarely sees.
+    /// Checks on Docker's schedule until the check passes.
     pub async fn wait(&self, node: &RunningNode) -> Result<(), HarnessFault> {
-        let within = self.within.max(LEAST_AT_START);
-        let (deadline, mut has_passed) = (Instant::now() + within, false);
+        let until_first = || self.delay().saturating_sub(node.since_start());
+        if until_first() >= ANNOUNCED_FROM {
+            say(format!(
+                "splitbrain: the first health check of {} runs after {}. `start_period` with \
+                 `start_interval` shortens that",
+                node.name(),
+                text::duration(self.delay())
+            ));
+        }
+        let (began, mut failures, mut pause) = (Instant::now(), 0, until_first());
         loop {
-            match self.check(node).await {
-                Ok(()) if has_passed => return Ok(()),
-                Err(reason) if Instant::now() >= deadline => {
-                    return Err(HarnessFault::NeverReady {
-                        within,
-                        reason,
-                        last_words: node.last_words(),
-                    });
-                }
-                result => has_passed = result.is_ok(),
+            sleep(pause).await;
+            // A restart meanwhile begins the schedule again.
+            sleep(until_first()).await;
+            failures += u32::from(!self.timing.is_in_start_period(began.elapsed()));
+            let Err(reason) = self.check(node).await else { return Ok(()) };
+            if failures >= self.timing.retries() && began.elapsed() >= LEAST_AT_START {
+                let within = Duration::from_secs(began.elapsed().as_secs());
+                return Err(HarnessFault::NeverReady {
+                    within,
+                    reason,
+                    last_words: node.last_words(),
+                });
             }
-            sleep(self.interval.min(PAUSE)).await;
+            pause = self.pause_at(node.since_start());
         }
     }
 }

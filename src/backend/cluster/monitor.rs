@@ -3,6 +3,7 @@
 //! The session reports faults, process watchers report exits. A crash ends the run early.
 
 mod policy;
+mod uptime;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,6 +17,7 @@ use crate::faults::{self, NodeState, Options, SERVER, process, wipe};
 use crate::store::RunFolder;
 use crate::store::exits::{Cause, Excuse, Exit, Exits, Reason};
 use crate::support::clock::Clock;
+pub(crate) use uptime::SHORTEST_UPTIME;
 
 /// How long after the heal a server may still react to a fault, and how long a start takes at least.
 const GRACE: Duration = Duration::from_secs(3);
@@ -42,7 +44,9 @@ pub struct Observed {
     pub process: Option<String>,
     pub status: String,
     pub kind: ExitKind,
-    /// The recipe has `restart: true`.
+    /// Exit code 0.
+    pub is_clean: bool,
+    /// `restart: true` or a restart policy covers it.
     pub restarts: bool,
     pub log: Range<u64>,
 }
@@ -106,6 +110,7 @@ struct Node {
     /// An earlier fault that may have damaged its files.
     damage: Option<Reason>,
     policy: policy::Policy,
+    uptime: uptime::Uptime,
 }
 
 /// A fault in progress: the excuses that end with it.
@@ -286,6 +291,9 @@ impl Monitor {
         let mut state = self.state();
         if state.phase == Phase::Closed {
             return Reaction::StayDown;
+        }
+        if observed.restarts {
+            state.note_allowed_exit(&observed);
         }
         if state.phase == Phase::Starting || state.node(&observed.node).is_joining {
             return if observed.restarts { Reaction::Restart } else { Reaction::Abort(None) };

@@ -18,8 +18,9 @@ use super::home::{Home, file_name};
 use super::log_pipe::LogPipe;
 use super::monitor::Monitor;
 use super::process::{Launch, Reporting, RunningProcess};
+use super::silence::Silence;
 use super::storage::NodeStorage;
-use super::{command, files, listening};
+use super::{command, files, listening, post_start};
 use crate::faults::restart::Settings;
 use crate::faults::{Membership, Reconfiguration};
 use crate::image;
@@ -36,6 +37,7 @@ use crate::support::text::assignments;
 pub struct RunningNode {
     name: Name,
     network: Arc<Network>,
+    pub(super) silence: Arc<Silence>,
     monitor: Arc<Monitor>,
     secrets: Arc<Secrets>,
     home: Home,
@@ -56,6 +58,8 @@ struct State {
     /// As rendered for these settings.
     recipe: ServerSpec,
     reconfigurations: usize,
+    /// Its container is new or wiped. As in Docker, a restart does not repeat `post_start`.
+    are_hooks_due: bool,
     /// What names resolve to: a node's address, or nothing.
     answers: BTreeMap<Name, Option<Name>>,
 }
@@ -67,7 +71,7 @@ impl RunningNode {
         configuration: Configuration,
         network: &Arc<Network>,
         nodes: &Path,
-        NodeStorage { disk, container }: NodeStorage,
+        NodeStorage { mut disk, container }: NodeStorage,
         secrets: &Arc<Secrets>,
         reporting: &Reporting,
     ) -> Result<RunningNode, HarnessFault> {
@@ -75,6 +79,7 @@ impl RunningNode {
         let data =
             container.as_ref().map_or_else(|| data_of(&name), |it| it.layer.root().join(DATA));
         let home = Home { data, results: nodes.join(name.as_str()), container };
+        let silence = Silence::new(&name, network);
         let spawn = || -> io::Result<Vec<RunningProcess>> {
             fs::create_dir_all(&home.data)?;
             files::write(&home.data, &home.files(&recipe)?)?;
@@ -92,6 +97,8 @@ impl RunningNode {
                     endings: home.results.join(file_name(process, "exit-status")),
                     restart: recipe.restart,
                     network: Arc::clone(network),
+                    silence: (home.container.is_some() && process.is_none())
+                        .then(|| Arc::clone(&silence)),
                     container: home
                         .container
                         .as_ref()
@@ -103,12 +110,22 @@ impl RunningNode {
             Ok(processes)
         };
         let failed = |error| HarnessFault::Sandbox(format!("cannot start {name}: {error}"));
+        if let Some(disk) = &mut disk {
+            disk.writer = network.entry(&name).network_inode().map_err(failed)?;
+        }
         let mut beside = spawn().map_err(failed)?;
         let server = beside.pop().expect("the server is the last program");
-        let state = State { settings, recipe, reconfigurations: 0, answers: BTreeMap::new() };
+        let state = State {
+            settings,
+            recipe,
+            reconfigurations: 0,
+            are_hooks_due: true,
+            answers: BTreeMap::new(),
+        };
         Ok(RunningNode {
             name,
             network: Arc::clone(network),
+            silence,
             monitor: Arc::clone(&reporting.monitor),
             secrets: Arc::clone(secrets),
             home,
@@ -182,6 +199,7 @@ impl RunningNode {
     /// other files were deleted.
     pub async fn wipe_data(&self) -> io::Result<usize> {
         let _maintenance = self.maintenance.lock().await;
+        self.state().are_hooks_due = true;
         let own = self.home.files(&self.recipe())?;
         let container = self.home.container.clone();
         let reset = || container.map_or(Ok(0), |it| it.layer.reset(Path::new(DATA)));
@@ -243,6 +261,27 @@ impl RunningNode {
         }
         self.monitor.set_joining(&self.name, false);
         Ok(())
+    }
+
+    /// Call after a start.
+    pub(super) async fn run_due_hooks(&self) -> io::Result<()> {
+        let is_due = std::mem::take(&mut self.state().are_hooks_due);
+        let container = self.home.container.as_ref().filter(|_| is_due);
+        let Some((container, spec)) = container.zip(self.recipe().container) else { return Ok(()) };
+        let result =
+            post_start::run(&spec.post_start, container, &self.home.results, &self.secrets);
+        result.await.map_err(|why| io::Error::other(format!("{}: {why}", self.name)))
+    }
+
+    /// The time since the server last started.
+    pub(super) fn since_start(&self) -> Duration {
+        self.monitor.since_start(&self.name)
+    }
+
+    /// How long after a start its ready check cannot pass.
+    pub fn ready_delay(&self) -> Duration {
+        let health = self.health().filter(|_| self.recipe().ready.is_none());
+        health.map(|health| health.delay()).unwrap_or_default()
     }
 
     /// The health check of its container. It is the ready check if the recipe has none.

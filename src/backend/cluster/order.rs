@@ -3,20 +3,27 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::monitor::Monitor;
+use super::monitor::{Monitor, SHORTEST_UPTIME};
 use super::node::RunningNode;
 use super::{bootstrap, listening, ready};
-use crate::spec::{Awaited, Deployment, NodeRole, NodeSpec, TargetSpec};
+use crate::spec::{
+    Awaited, Deployment, LISTENS_WITHIN, NodeRole, NodeSpec, STABLE_UPTIME, TargetSpec,
+};
 use crate::support::error::HarnessFault;
+use crate::support::netns::EPHEMERAL;
+use crate::support::screen::say;
+use crate::support::text;
 
 /// How long a setup job may run.
 const JOB_WITHIN: Duration = Duration::from_secs(300);
-/// How long a service runs at least before the clients start, so that a failed start is no finding.
-const SHORTEST_UPTIME: Duration = Duration::from_secs(1);
+/// How long the run waits for a service that looks like a job, but is not declared as one.
+const LIKELY_JOB_WITHIN: Duration = Duration::from_secs(60);
+/// How long a dependency gets to listen under `service_started`. Many files rely on Docker's slower start.
+const HEAD_START: Duration = Duration::from_secs(2);
 const POLL: Duration = Duration::from_millis(20);
 
 pub struct Startup<'a> {
@@ -52,12 +59,18 @@ impl<'a> Startup<'a> {
         let each = self.slots.iter().enumerate().map(async |(position, slot)| {
             for (dependency, awaited) in self.dependencies(position) {
                 match awaited {
-                    Awaited::Started => drop(dependency.started().await),
+                    Awaited::Started => {
+                        let (node, started) = dependency.started().await;
+                        listening::wait(&node, &[], HEAD_START.saturating_sub(started.elapsed()))
+                            .await;
+                    }
                     Awaited::Ready => self.ready(dependency).await?,
+                    Awaited::Healthy => self.healthy(dependency).await?,
                 }
             }
             let node = Arc::new(start(slot.spec)?);
             tracing::info!("{} started", slot.spec.name);
+            node.run_due_hooks().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
             if let Some(command) = self.target.hooks.after_start.get(&slot.spec.name) {
                 bootstrap::after_start(command, &node).await?;
             }
@@ -67,7 +80,16 @@ impl<'a> Startup<'a> {
             }
             Ok(node)
         });
-        try_join_all(each).await
+        // A check may set up what another node waits for, so it runs whether or not anything awaits it.
+        let checks = self.slots.iter().map(async |slot| {
+            // With `prepare`, which comes later, it may not be able to pass yet.
+            let is_due = self.target.prepare.is_none() && slot.deployment.is_some();
+            match is_due && slot.started().await.0.health().is_some() {
+                true => self.ready(slot).await,
+                false => Ok(()),
+            }
+        });
+        Ok(tokio::try_join!(try_join_all(each), try_join_all(checks))?.0)
     }
 
     /// Waits until every node is ready and every setup job has finished.
@@ -84,7 +106,33 @@ impl<'a> Startup<'a> {
             }
             Ok(())
         });
-        try_join_all(each).await.map(drop)
+        try_join_all(each).await?;
+        let supporting = self.slots.iter().filter(|slot| slot.spec.role == NodeRole::Supporting);
+        join_all(supporting.map(async |slot| {
+            let (node, _) = slot.started().await;
+            let runs_once = slot.deployment.is_some_and(|it| it.runs_once);
+            let is_likely = runs_once || self.is_awaited_healthy(slot.spec, &node);
+            let within = if is_likely { LIKELY_JOB_WITHIN } else { STABLE_UPTIME };
+            let listens = || !node.listening_ports().is_empty();
+            self.monitor.await_possible_job(node.name(), within, listens).await;
+            if let Some(port) = node.listening_ports().first().filter(|port| **port < EPHEMERAL) {
+                node.expect_port(*port);
+            }
+        }))
+        .await;
+        Ok(())
+    }
+
+    /// What each node that depends on this one waits for.
+    fn awaited_of(&self, spec: &NodeSpec) -> Vec<Awaited> {
+        let all = self.target.stack.deployments.values();
+        all.filter_map(|it| it.depends_on.get(&spec.service.as_ref()?.name).copied()).collect()
+    }
+
+    fn is_awaited_healthy(&self, spec: &NodeSpec, node: &RunningNode) -> bool {
+        spec.role != NodeRole::Job
+            && node.health().is_some()
+            && self.awaited_of(spec).contains(&Awaited::Healthy)
     }
 
     fn dependencies(&self, position: usize) -> Vec<(&Slot<'a>, Awaited)> {
@@ -98,6 +146,19 @@ impl<'a> Startup<'a> {
             .iter()
             .filter_map(|other| Some((other, *slot.deployment?.depends_on.get(service(other)?)?)));
         declared.chain(previous.map(|previous| (previous, Awaited::Ready))).collect()
+    }
+
+    /// A setup job may itself wait for its dependents, as one does that creates their certificates and then
+    /// their users.
+    async fn healthy(&self, slot: &Slot<'a>) -> Result<(), HarnessFault> {
+        let (node, _) = slot.started().await;
+        match node.health().filter(|_| slot.spec.role == NodeRole::Job) {
+            Some(health) => tokio::select! {
+                finished = self.ready(slot) => finished,
+                healthy = health.wait(&node) => healthy,
+            },
+            None => self.ready(slot).await,
+        }
     }
 
     async fn ready(&self, slot: &Slot<'a>) -> Result<(), HarnessFault> {
@@ -128,7 +189,14 @@ impl<'a> Startup<'a> {
             })
         };
         tokio::select! {
-            () = finished => {}
+            () = finished => if self.is_awaited_healthy(spec, node) {
+                return Err(HarnessFault::Sandbox(format!(
+                    "{} exited with 0 before it was healthy. If it is a setup job, depend on it with \
+                     `service_completed_successfully`\n{}",
+                    spec.name,
+                    node.last_words()
+                )));
+            },
             ready = is_ready => ready?,
         }
         tracing::info!("{} is ready", spec.name);
@@ -143,26 +211,50 @@ impl<'a> Startup<'a> {
         if let Some(probe) = node.recipe().ready {
             return ready::wait(&probe, node).await;
         }
-        if let Some(health) = node.health() {
-            return health.wait(node).await;
-        }
-        let Some(service) = &spec.service else { return Ok(()) };
+        let ports = spec.service.as_ref().map_or(&[][..], |service| &service.ports);
+        let exposes = node.image().is_some_and(|image| !image.exposed_ports.is_empty());
         // A worker often runs the image of a server with another command.
-        let mut deployments = self.target.stack.deployments.values();
-        let is_server = deployments.any(|other| other.depends_on.contains_key(&service.name))
-            || spec.role == NodeRole::Database
+        let runs_server = spec.role == NodeRole::Database
             || spec
                 .site
                 .container()
                 .is_some_and(|it| it.command.is_none() && it.entrypoint.is_none());
-        let exposes = node.image().is_some_and(|image| !image.exposed_ports.is_empty());
-        if !service.ports.is_empty() || is_server && exposes {
-            let port = listening::wait(node, &service.ports).await;
-            // Clients show whether a database node recovers, and an undeclared port may change.
-            let is_checked = spec.role == NodeRole::Supporting && !service.ports.is_empty();
-            if let Some(port) = port.filter(|_| is_checked) {
-                node.expect_port(port);
+        let should_listen = !ports.is_empty() || exposes && runs_server;
+        if let Some(health) = node.health() {
+            health.wait(node).await?;
+            if should_listen {
+                // On a busy host the check can pass against a temporary server, which has no public port.
+                listening::wait(node, &[], listening::WITHIN).await;
             }
+            return Ok(());
+        }
+        let is_dependency = exposes && !self.awaited_of(spec).is_empty();
+        if spec.service.is_none() || !(should_listen || is_dependency) {
+            return Ok(());
+        }
+        // Clients show whether a database node is ready, and an image's port may be unused.
+        let is_required = spec.role == NodeRole::Supporting && !ports.is_empty();
+        let within = if is_required { LISTENS_WITHIN } else { listening::WITHIN };
+        match (listening::wait(node, ports, within).await, is_required) {
+            (Some(port), true) => node.expect_port(port),
+            (Some(_), false) => {}
+            (None, true) => {
+                let reason = format!(
+                    "it listens on none of its ports ({}). If it starts slowly or does not use them, give \
+                     it a health check or a `ready` probe, or remove the ports",
+                    text::list(&Vec::from_iter(ports.iter().map(u16::to_string)))
+                );
+                return Err(HarnessFault::NeverReady {
+                    within,
+                    reason,
+                    last_words: node.last_words(),
+                });
+            }
+            (None, false) => say(format!(
+                "splitbrain: warning: {} listens on none of its ports after {within:?}. Give it a health \
+                 check to say when it is ready",
+                spec.name
+            )),
         }
         Ok(())
     }

@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::container::ContainerProcess;
 use super::log_pipe::LogPipe;
 use super::monitor::{ExitKind, Monitor, Observed, Reaction};
+use super::silence::Silence;
 use super::{command, family};
 use crate::faults::SERVER;
 use crate::sandbox::Network;
@@ -52,6 +53,8 @@ pub struct Launch {
     pub endings: PathBuf,
     pub restart: bool,
     pub network: Arc<Network>,
+    /// For the main process of a container, without which its node is silent.
+    pub silence: Option<Arc<Silence>>,
     pub container: Option<ContainerProcess>,
     pub pipe: LogPipe,
 }
@@ -114,6 +117,7 @@ impl RunningProcess {
         reporting: &Reporting,
     ) -> io::Result<RunningProcess> {
         let child = launch.spawn(&program.command, &program)?;
+        launch.report_running(&reporting.monitor, true);
         let state = State {
             group: group(&child),
             wanted: Wanted::Up,
@@ -171,6 +175,8 @@ impl RunningProcess {
         let mut state = self.watched.state();
         if matches!(state.wanted, Wanted::Down | Wanted::Excused) {
             state.wanted = Wanted::Again;
+            // Containers that restart together must resolve each other's names.
+            self.watched.launch.silence.iter().for_each(|silence| silence.stopped.set(false));
             self.watched.changed.notify_one();
         }
     }
@@ -230,7 +236,11 @@ impl Watched {
         let launch = &self.launch;
         loop {
             let exit = child.wait().await;
+            launch.report_running(&reporting.monitor, false);
             launch.container.iter().for_each(ContainerProcess::exited);
+            if !matches!(self.state().wanted, Wanted::Again | Wanted::Gone) {
+                launch.set_stopped(true, &reporting);
+            }
             launch.pipe.drained().await;
             let status = exit.as_ref().map_or_else(ToString::to_string, |exit| describe(*exit));
             let wanted = self.state().wanted;
@@ -256,6 +266,7 @@ impl Watched {
                     return;
                 }
             }
+            launch.set_stopped(false, &reporting);
             tracing::info!("{} restarted", launch.log.label());
         }
     }
@@ -269,9 +280,8 @@ impl Watched {
         reporting: &Reporting,
     ) -> bool {
         let launch = &self.launch;
-        if exit.is_some_and(|exit| exit.success())
-            && reporting.monitor.finishes_job(&launch.log.node)
-        {
+        let is_clean = exit.is_some_and(|exit| exit.success());
+        if is_clean && reporting.monitor.finishes_job(&launch.log.node) {
             launch.note(&format!("{status}, as a setup job"));
             return false;
         }
@@ -281,7 +291,9 @@ impl Watched {
             process: launch.log.process.clone(),
             status: status.clone(),
             kind: exit.map_or(ExitKind::Other, |exit| self.kind(exit)),
-            restarts: launch.restart && reporting.monitor.allows_restart(&launch.log.node),
+            is_clean,
+            restarts: launch.restart
+                && reporting.monitor.allows_restart(&launch.log.node, is_clean),
             log: log.clone(),
         });
         let by = if reaction == Reaction::AwaitHeal { "by a fault" } else { "on its own" };
@@ -344,6 +356,7 @@ impl Watched {
                         state.log_start = self.launch.log_size();
                         let command = next.as_ref().unwrap_or(&state.program.command);
                         let child = self.launch.spawn(command, &state.program)?;
+                        self.launch.report_running(monitor, true);
                         (state.group, state.wanted) = (group(&child), Wanted::Up);
                         return Ok(Some(child));
                     }
@@ -355,6 +368,24 @@ impl Watched {
 }
 
 impl Launch {
+    /// The firewall follows in the background, so that exits are noticed without delay.
+    fn set_stopped(&self, is_stopped: bool, reporting: &Reporting) {
+        let Some(silence) = self.silence.clone() else { return };
+        silence.stopped.set(is_stopped);
+        let faults = reporting.faults.clone();
+        tokio::spawn(async move {
+            if let Err(error) = silence.apply().await {
+                let _ = faults.send(HarnessFault::Sandbox(error.to_string()));
+            }
+        });
+    }
+
+    fn report_running(&self, monitor: &Monitor, is_running: bool) {
+        if self.log.process.is_none() {
+            monitor.set_running(&self.log.node, is_running);
+        }
+    }
+
     fn log_path(&self) -> PathBuf {
         self.nodes.join(self.log.path())
     }
@@ -365,10 +396,11 @@ impl Launch {
 
     fn spawn(&self, command: &str, program: &Program) -> io::Result<Child> {
         let log = File::options().create(true).append(true).open(self.log_path())?;
-        let output = self.pipe.to_checked(log, &self.log.errors)?;
         if let Some(container) = &self.container {
-            return container.spawn(command, program, output);
+            return container
+                .spawn(command, program, |it| self.pipe.copy(it, log, &self.log.errors));
         }
+        let output = self.pipe.to_checked(log, &self.log.errors)?;
         let entry = self.network.entry(&self.log.node);
         command::at_node(command, &self.data, entry)
             .envs(&program.environment)

@@ -55,6 +55,14 @@ pub fn allowance(target: &TargetSpec) -> Duration {
     2 * target.failover_allowance + BACK_WITHIN
 }
 
+/// Requires every service but the setup jobs to be ready at the end of the run. Call before the first fault.
+pub fn expect_services(session: &Session) {
+    let (seen, now) = (&session.shared.tally.seen, session.shared.clock.now());
+    for node in session.topology.all().iter().filter(|node| session.monitor.is_service(node)) {
+        seen.services.observe(node, Service::Ready, now..now, Response::Served);
+    }
+}
+
 /// Probes the services that the workload does not use. Clients that are routed to the leader cannot see a
 /// follower that never rejoins. Call before the first fault.
 pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
@@ -182,6 +190,7 @@ impl<'a> Prober<'a> {
             deadline: deadline.or(Some(self.longest_deadline())),
             pulse: self.heart.between(since, ended),
             new_client_was_served,
+            has_crash_loop: outages.iter().any(|it| self.monitor.is_in_crash_loop(&it.node)),
             outages,
             stalls,
             degraded,
@@ -298,9 +307,20 @@ impl<'a> Prober<'a> {
     }
 
     async fn probe_ready(&self, node: &Name) -> Response {
+        if let Err(reason) = self.check_process(node) {
+            return Response::Failed(reason);
+        }
         let Some(readiness) = self.readiness_of(node) else { return Response::NoEffect };
         let result = readiness.check(self.monitor.last_heal()).await;
         result.map_or_else(Response::Failed, |()| Response::Served)
+    }
+
+    /// A service in a crash loop can pass its probe between two exits, or have none.
+    fn check_process(&self, node: &Name) -> Result<(), String> {
+        if restarts::is_lost(self.monitor, node) {
+            return Ok(());
+        }
+        self.monitor.check_stable(node).and_then(|()| self.monitor.check_running(node))
     }
 
     /// The outages, without those that an injected corruption or a change of roles explains.
@@ -309,8 +329,11 @@ impl<'a> Prober<'a> {
         let mut outages = self.services().outages();
         outages.retain(|outage| !monitor.has_finished(&outage.node));
         // Only the probe of a database's recipe may expect a role.
-        let has_roles =
-            |node: &Name| !self.target.is_attached() && self.nodes().any(|it| it == node);
+        let has_roles = |node: &Name| {
+            !self.target.is_attached()
+                && self.nodes().any(|it| it == node)
+                && self.check_process(node).is_ok()
+        };
         let is_failing_probe =
             |it: &Outage| it.service == Service::Ready && it.failures > 0 && has_roles(&it.node);
         let failing = outages.iter().filter(|outage| is_failing_probe(outage)).count();
@@ -349,6 +372,7 @@ impl<'a> Prober<'a> {
         self.patience
             .allowance
             .max(self.readiness_of(node).map(|it| it.within()).unwrap_or_default())
+            + self.monitor.probation(node)
     }
 
     fn longest_deadline(&self) -> Duration {

@@ -10,6 +10,7 @@ use super::{BACK_WITHIN, PAUSE};
 use crate::backend::cluster::monitor::{Monitor, Restart, damaged};
 use crate::run::clients::NodeClients;
 use crate::run::session::Session;
+use crate::spec::STABLE_UPTIME;
 use crate::store::exits::{Cause, Exit, Reason};
 use crate::support::text;
 
@@ -43,10 +44,16 @@ pub async fn confirm(session: &Session) {
     });
     join_all(each).await;
     // Nodes without clients are probed later, for `recovers`.
-    let others = session.handles.readiness().into_iter();
-    let restarts = others.filter_map(|(node, _)| monitor.unconfirmed_restart(&node));
-    if let Some(last) = restarts.map(|restart| restart.time).max() {
-        sleep_until(session.shared.clock.instant(last + SHORTEST_UPTIME).into()).await;
+    let settled = session.topology.all().iter().filter_map(|node| {
+        let has_clients = session.topology.database().contains(node);
+        let uptime = if has_clients { SHORTEST_UPTIME } else { STABLE_UPTIME };
+        Some(
+            monitor.unconfirmed_restart(node).filter(|_| !monitor.has_finished(node))?.time
+                + uptime,
+        )
+    });
+    if let Some(last) = settled.max() {
+        sleep_until(session.shared.clock.instant(last).into()).await;
     }
 }
 

@@ -19,9 +19,16 @@ impl Session {
     /// A node that is still not ready after this time, with the reason.
     pub async fn until_ready(&self, nodes: &[Name], within: Duration) -> Result<(), String> {
         let (since, deadline) = (self.shared.clock.now(), Instant::now() + within);
+        let probes = self.handles.readiness();
+        let delay = |node: &Name| {
+            probes
+                .iter()
+                .find(|(name, _)| name == node)
+                .map_or(Duration::ZERO, |(_, it)| it.delay())
+        };
         let wait = async |node: &Name| loop {
             match self.check_ready(node, since).await {
-                Err(_) if Instant::now() < deadline => sleep(PAUSE).await,
+                Err(_) if Instant::now() < deadline + delay(node) => sleep(PAUSE).await,
                 result => {
                     let (node, within) = (self.topology.label(node), text::duration(within));
                     return result
@@ -42,6 +49,7 @@ impl Session {
                 return read;
             }
         }
+        self.monitor.check_running(node)?;
         match self.handles.readiness().into_iter().find(|(name, _)| name == node) {
             Some((_, readiness)) => readiness.check(since).await,
             None => read,

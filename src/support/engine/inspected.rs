@@ -209,6 +209,10 @@ impl Timestamp {
         Timestamp(Utc::now())
     }
 
+    pub fn elapsed(self) -> Duration {
+        (Utc::now() - self.0).to_std().unwrap_or_default()
+    }
+
     pub fn before(self, duration: Duration) -> Timestamp {
         Timestamp(self.0 - duration)
     }

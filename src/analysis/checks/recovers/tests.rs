@@ -29,6 +29,7 @@ fn recovery(outages: &[(&str, Service, Extent)]) -> Recovery {
         deadline: None,
         pulse: Pulse { wanted: 4_200, kept: 4_190, idle_percent: Some(80) },
         new_client_was_served: false,
+        has_crash_loop: false,
         outages: outages.iter().map(outage).collect(),
         stalls: Vec::new(),
         degraded: Vec::new(),
@@ -85,6 +86,8 @@ fn an_outage_with_another_explanation_is_unknown() {
         assert!(reason.starts_with("n2 stopped serving writes. "), "{reason}");
         assert!(reason.contains(explanation), "{reason}");
     }
+    let looping = Recovery { pulse: busy, has_crash_loop: true, ..hung };
+    assert!(check(&looping, None, &REGISTER_TYPE, &[]).unwrap().validity.is_invalid());
 }
 
 #[test]

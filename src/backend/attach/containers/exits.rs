@@ -12,7 +12,6 @@ use super::{Containers, Instance, Recording};
 use crate::backend::cluster::monitor::{ExitKind, Observed, Reaction};
 use crate::faults::restart::RESTART as RESTART_FAULT;
 use crate::faults::{FaultRecord, Options};
-use crate::spec::MAY_EXIT_LABEL;
 use crate::store::exits::{Cause, Exit};
 use crate::support::engine::{Event, Inspected, Timestamp};
 use crate::support::error::HarnessFault;
@@ -24,7 +23,7 @@ const RELOADS: [&str; 3] = ["1", "10", "12"];
 #[derive(Debug, PartialEq, Eq)]
 enum Verdict {
     Crash,
-    /// Exit code 0, which is a crash unless it is a setup job.
+    /// Exit code 0, which ends a setup job.
     Finished,
     /// `docker stop`, `restart`, `kill` or `rm`.
     Requested,
@@ -92,11 +91,12 @@ impl Containers {
         let why = match verdict {
             Verdict::Finished if recording.monitor.finishes_job(&node) => return,
             Verdict::Finished | Verdict::Crash => {
-                let label = container.first.config.labels.get(MAY_EXIT_LABEL);
-                let restarts = label.is_some_and(|it| it == "true");
+                let is_clean = verdict == Verdict::Finished;
+                let restarts =
+                    container.is_supervised() && recording.monitor.allows_exit(&node, is_clean);
                 let error = format!("container {} exited ({status})", container.name);
                 let (process, kind) = (None, ExitKind::Other);
-                let observed = Observed { node, process, status, kind, restarts, log };
+                let observed = Observed { node, process, status, kind, is_clean, restarts, log };
                 if matches!(recording.monitor.exited(observed), Reaction::Abort(_)) {
                     self.fail(format!("{error} before the first fault"));
                 }

@@ -8,10 +8,11 @@ use futures::future::join_all;
 use splitbrain_checkers::history::{Name, Time};
 use tokio::time::{Instant, sleep};
 
-use super::{Container, Containers, Project};
+use super::tracking::PROJECT;
+use super::{Container, Containers, Project, policy};
 use crate::backend::Readiness;
 use crate::backend::attach::tell;
-use crate::spec::{NodeRole, NodeSpec, TargetSpec};
+use crate::spec::{Healthcheck, LISTENS_WITHIN, NodeRole, NodeSpec, TargetSpec};
 use crate::store::node_logs::printable;
 use crate::support::engine::{Engine, Health, Inspected, Timestamp};
 use crate::support::secrets::Secrets;
@@ -26,17 +27,33 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// How long a container without a health check may take to be ready.
 const READY_WITHIN: Duration = Duration::from_secs(30);
 
-/// Waits before a run until the containers with a health check are healthy.
+/// Waits before a run until the containers are healthy or, without a health check, listen on a published port.
 ///
 /// # Errors
 /// If one is not, unless the target has a driver. Its responses then show that the cluster works, and the run
-/// ignores that health check.
+/// ignores that health check. Also if a container is paused or has an invalid label.
 pub(in crate::backend::attach) async fn await_healthy(
     project: &Project,
     target: &TargetSpec,
 ) -> Result<(), String> {
     if let Some((_, name, _)) = project.containers.iter().find(|it| it.2.state.status == "paused") {
         return Err(format!("container {name} is paused. Run `docker unpause {name}`"));
+    }
+    let invalid = project.containers.iter().flat_map(|(_, name, container)| {
+        let labels = policy::labels(container).1.into_iter();
+        labels.map(move |it| {
+            format!("the label `{it}` of container {name} must be `true` or `false`")
+        })
+    });
+    let mut errors: Vec<String> = invalid.collect();
+    if target.driver.is_none() {
+        errors.extend(crash_loops(project).await?);
+        let services = project.containers.iter().filter(|it| it.0.role == NodeRole::Supporting);
+        let waits = services.map(|(_, name, _)| await_port(&project.engine, name));
+        errors.extend(join_all(waits).await.into_iter().filter_map(Result::err));
+    }
+    if !errors.is_empty() {
+        return Err(errors.join("\n"));
     }
     let mut secrets = Secrets::default();
     project.containers.iter().for_each(|(.., it)| it.add_secrets_to(&mut secrets));
@@ -61,6 +78,56 @@ pub(in crate::backend::attach) async fn await_healthy(
         "{}\nhelp: fix the service or its health check, or disable that with `healthcheck: {{ disable: \
          true }}`. No fault was injected",
         failures.join("\n")
+    ))
+}
+
+/// An error for each container of the Compose project that waits for its restart after a failure. It is not a
+/// node, so the run would not notice that it never recovers.
+async fn crash_loops(Project { engine, containers }: &Project) -> Result<Vec<String>, String> {
+    let mut services = containers.iter().filter(|(node, ..)| node.service.is_some());
+    let project = services.find_map(|(.., it)| it.config.labels.get(PROJECT));
+    let (Some(project), mut errors) = (project, Vec::new()) else { return Ok(Vec::new()) };
+    for listed in engine.list(true).await?.iter().filter(|it| it.project() == Some(project)) {
+        let name = listed.name();
+        if containers.iter().all(|(_, own, _)| own != name)
+            && let Some(Inspected { state, .. }) = engine.inspect(name).await?
+            && state.status == "restarting"
+            && state.exit_code != 0
+        {
+            errors.push(format!(
+                "container {name} is restarting after exit code {}. Fix it, or leave it out with \
+                 `docker stop {name}`",
+                state.exit_code
+            ));
+        }
+    }
+    Ok(errors)
+}
+
+/// A published port on which the container listens.
+pub(super) fn served_port(container: &Inspected) -> Option<u16> {
+    let listening = netns::listening_ports(container.process()?);
+    container.published_ports().into_iter().map(|(_, own)| own).find(|it| listening.contains(it))
+}
+
+async fn await_port(engine: &Engine, name: &str) -> Result<(), String> {
+    let is_pending = |it: &Inspected| {
+        it.healthcheck().is_none() && !it.published_ports().is_empty() && served_port(it).is_none()
+    };
+    let Some(first) = engine.inspect(name).await?.filter(is_pending) else { return Ok(()) };
+    let left = || LISTENS_WITHIN.saturating_sub(first.state.started_at.elapsed());
+    if !left().is_zero() {
+        tell(&[format!("waiting up to {} for {name} to listen", text::duration(left()))]);
+    }
+    while !left().is_zero() {
+        sleep(PAUSE).await;
+        if engine.inspect(name).await?.as_ref().and_then(served_port).is_some() {
+            return Ok(());
+        }
+    }
+    Err(format!(
+        "container {name} listens on none of its published ports. If it does not use them, give it a \
+         health check, or remove the ports"
     ))
 }
 
@@ -123,8 +190,8 @@ fn passes(container: &Inspected, since: Timestamp) -> Result<(), String> {
 struct ContainerReadiness {
     containers: Arc<Containers>,
     index: usize,
-    /// The deadline of its health check, if it passed that at the start of the run.
-    health: Option<Duration>,
+    /// Its health check, if it passed that at the start of the run.
+    health: Option<Healthcheck>,
 }
 
 impl Containers {
@@ -134,7 +201,7 @@ impl Containers {
         let readiness = |(index, container): (usize, &Container)| {
             let check =
                 container.first.healthcheck().filter(|_| status(&container.first) == HEALTHY);
-            let health = check.map(|check| check.decided_within());
+            let health = check.cloned();
             let readiness = ContainerReadiness { containers: Arc::clone(self), index, health };
             (container.node.name.clone(), Arc::new(readiness) as _)
         };
@@ -147,6 +214,10 @@ impl Readiness for ContainerReadiness {
     async fn check(&self, since: Time) -> Result<(), String> {
         let Containers { engine, all, recording, .. } = &*self.containers;
         let container = &all[self.index];
+        if self.health.is_none() && container.port.is_none() {
+            // The monitor knows whether it runs, and whether it has to.
+            return Ok(());
+        }
         let instance = container.running().ok_or(NOT_RUNNING)?;
         if self.health.is_none() {
             let listening = netns::listening_ports(instance.process);
@@ -160,7 +231,11 @@ impl Readiness for ContainerReadiness {
     }
 
     fn within(&self) -> Duration {
-        self.health.unwrap_or(READY_WITHIN)
+        self.health.as_ref().map_or(READY_WITHIN, Healthcheck::decided_within)
+    }
+
+    fn delay(&self) -> Duration {
+        self.health.as_ref().map(Healthcheck::interval).unwrap_or_default()
     }
 }
 

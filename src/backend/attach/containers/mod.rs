@@ -2,13 +2,14 @@
 //!
 //! - `server`: kills, stops, starts and pauses them. `restore` starts them for the watchdog and `heal`.
 //! - `tracking`: notices exits and starts, and follows new addresses. `redirect` does that for the command.
-//! - `exits`, `events`: what an exit means
+//! - `exits`, `events`, `policy`: what an exit means
 //! - `health`: health checks and readiness. `logs`: their output.
 
 mod events;
 mod exits;
 mod health;
 mod logs;
+mod policy;
 mod redirect;
 mod restore;
 mod server;
@@ -25,7 +26,7 @@ use super::relocation::Relocation;
 use super::supervisor::CLIENTS_WOULD_STAY;
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::backend::cluster::monitor::Monitor;
-use crate::spec::{Clients, Deployment, NodeSpec, Site, TargetSpec};
+use crate::spec::{Clients, NodeSpec, Site, TargetSpec};
 use crate::store::RunFolder;
 use crate::store::node_logs::Timestamper;
 use crate::support::clock::Clock;
@@ -212,7 +213,10 @@ impl Containers {
                 name: name.clone(),
                 first: first.clone(),
                 owner: project.owner(index),
-                port: node.port.filter(|port| listening.contains(port)),
+                port: node
+                    .port
+                    .or_else(|| health::served_port(first))
+                    .filter(|port| listening.contains(port)),
                 oom_kills: exits::oom_kills(),
                 state: Mutex::new(State { instance, has_exited, is_stopped, is_held, is_paused }),
                 observing: tokio::sync::Mutex::default(),
@@ -244,9 +248,8 @@ impl Containers {
         recording: Recording,
     ) -> Result<(), HarnessFault> {
         let (recording, since) = (self.recording.get_or_init(|| recording), Timestamp::now());
-        for Container { node, first, .. } in &self.all {
-            let may_be_job = ["", "no"].contains(&&*first.host_config.restart_policy.name);
-            recording.monitor.set_policy(node, &Deployment { may_be_job, ..Deployment::default() });
+        for container in &self.all {
+            recording.monitor.set_policy(&container.node, &container.deployment());
         }
         self.collect_logs(target, recording, since).await.map_err(HarnessFault::unwritten)?;
         let (reader, tracker) = (Arc::clone(self), Arc::clone(self));

@@ -17,7 +17,7 @@ use crate::support::netns;
 /// How often processes are checked while all containers run, and how often the engine is asked otherwise.
 const CHECK: Duration = Duration::from_millis(50);
 const POLL: Duration = Duration::from_millis(250);
-const PROJECT: &str = "com.docker.compose.project";
+pub(super) const PROJECT: &str = "com.docker.compose.project";
 
 /// Where the rules and the clients take the containers to be.
 pub(super) struct Places {
@@ -115,9 +115,16 @@ impl Containers {
             (state.has_exited, state.is_paused) = (false, false);
             drop(state);
             self.learn_secrets(&now);
+            self.report_running(index, true);
             container.serial.send_replace(serial);
         }
         Ok(())
+    }
+
+    fn report_running(&self, index: usize, is_running: bool) {
+        if let Some(recording) = self.recording.get() {
+            recording.monitor.set_running(&self.all[index].node.name, is_running);
+        }
     }
 
     fn note_exit(self: &Arc<Self>, index: usize) {
@@ -128,6 +135,7 @@ impl Containers {
         let instance = state.instance.clone();
         drop(state);
         self.disconnect(index);
+        self.report_running(index, false);
         if !instance.is_doomed {
             let exit = tokio::spawn(Arc::clone(self).record_exit(index, instance));
             self.tasks().exits.push(exit);

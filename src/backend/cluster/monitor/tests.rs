@@ -56,7 +56,15 @@ impl Scene {
 
 fn observed(node: &str, kind: ExitKind) -> Observed {
     let status = "exit code 2".into();
-    Observed { node: node.into(), process: None, status, kind, restarts: false, log: 0..0 }
+    Observed {
+        node: node.into(),
+        process: None,
+        status,
+        kind,
+        is_clean: false,
+        restarts: false,
+        log: 0..0,
+    }
 }
 
 #[test]

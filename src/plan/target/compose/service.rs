@@ -7,22 +7,12 @@ use super::tree::{Field, Value};
 use super::{container, keys, network};
 use crate::document::source::Place;
 use crate::plan::target::services::{Launch, ServiceRecipe};
-use crate::spec::{Awaited, Deployment, MAY_EXIT_LABEL, NodeRole, ServerSpec};
-
-/// The label that says whether a service is a setup job.
-const JOB_LABEL: &str = "splitbrain.job";
+use crate::spec::{Awaited, Deployment, Labels, NodeRole, RestartPolicy, ServerSpec};
 
 #[derive(Clone, Copy)]
 pub struct Service<'a> {
     pub project: &'a Project<'a>,
     pub field: &'a Field,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Restart {
-    Never,
-    OnFailure,
-    Always,
 }
 
 impl Service<'_> {
@@ -48,30 +38,33 @@ impl Service<'_> {
         let (decoder, name, keys) = (&self.project.decoder, self.name(), self.keys());
         keys::check(decoder, name, keys);
         let restart = self.restart();
-        let label = |name| decoder.flag_of(keys.get("labels")?, name);
-        let (is_job, may_exit) = (label(JOB_LABEL), label(MAY_EXIT_LABEL) == Some(true));
-        if may_exit && restart == Restart::Never {
-            let message = format!("the label `{MAY_EXIT_LABEL}` requires a restart policy");
+        let labels = self.labels();
+        if labels.may_exit && restart.is_none() {
+            let message = format!("the label `{}` requires a restart policy", Labels::MAY_EXIT);
             decoder.refuse(&self.place_of("labels"), message, "add `restart: always`");
         }
         let ports = network::ports(decoder, name, keys);
-        let is_server =
-            !ports.is_empty() || keys.get("healthcheck").is_some_and(|it| it.get("test").is_some());
+        let (extra_hosts, gateway_names) = network::extra_hosts(decoder, name, keys);
         let mut deployment = Deployment {
             host_name: decoder.text_of(keys, "hostname").unwrap_or_default(),
             networks: network::networks(self.project, name, keys),
             links: network::links(decoder, keys),
-            extra_hosts: network::extra_hosts(decoder, name, keys),
+            extra_hosts,
+            gateway_names,
+            domain_name: decoder.text_of(keys, "domainname"),
+            container_name: decoder.text_of(keys, "container_name"),
             sysctl: network::sysctls(decoder, name, keys),
-            may_be_job: is_job.is_none() && !is_server && restart != Restart::Always,
-            restarts_only_at_start: restart != Restart::Never && !may_exit,
-            ..Deployment::default()
+            runs_once: restart.is_none() && keys.get("restart").is_some(),
+            ..Deployment::of_container(restart, labels, !ports.is_empty())
         };
         if deployment.host_name.len() > 64 || deployment.host_name.contains(char::is_whitespace) {
             decoder.refuse(&self.place_of("hostname"), "invalid `hostname`", "up to 64 characters");
         }
-        let container_name = decoder.text_of(keys, "container_name");
-        let domain = decoder.text_of(keys, "domainname");
+        let container_name = deployment.container_name.clone();
+        let domain = deployment.domain_name.as_ref();
+        if domain.is_some_and(|domain| domain.contains(char::is_whitespace)) {
+            decoder.refuse(&self.place_of("domainname"), "invalid `domainname`", "a DNS name");
+        }
         let full_name = domain.map(|domain| format!("{}.{domain}", deployment.host_name));
         let full_name = full_name.filter(|_| !deployment.host_name.is_empty());
         for names in deployment.networks.values_mut() {
@@ -90,12 +83,12 @@ impl Service<'_> {
                 dependencies.push((linked.clone(), Awaited::Started, self.place_of("links")));
             }
         }
-        let server = ServerSpec { restart: restart != Restart::Never, ..container::read(self) };
+        let server = ServerSpec { restart: restart.is_some(), ..container::read(self) };
         let service = ServiceRecipe {
             name: name.into(),
             place: self.field.place.clone(),
             replicas,
-            role: if is_job == Some(true) { NodeRole::Job } else { NodeRole::Supporting },
+            role: if labels.is_job == Some(true) { NodeRole::Job } else { NodeRole::Supporting },
             client_port: None,
             ports,
             launch: Launch::Compose(Box::new(server)),
@@ -110,24 +103,35 @@ impl Service<'_> {
         self.keys().field(key).unwrap_or(self.field).place.clone()
     }
 
-    fn restart(&self) -> Restart {
+    fn labels(&self) -> Labels {
+        let decoder = &self.project.decoder;
+        let Some(all) = self.keys().get("labels") else { return Labels::default() };
+        let (labels, invalid) = Labels::parse(|name| decoder.text_of(all, name));
+        for name in invalid {
+            let place = &all.get(name).unwrap_or(all).place;
+            decoder.refuse(place, format!("invalid value of `{name}`"), "`true` or `false`");
+        }
+        labels
+    }
+
+    fn restart(&self) -> Option<RestartPolicy> {
         let (decoder, keys) = (&self.project.decoder, self.keys());
         let note_limit =
             || decoder.warnings.add("the number of restarts is not limited", self.name());
         let parse = |text: &str| match text.split_once(':').unwrap_or((text, "")) {
-            ("no" | "none" | "false", "") => Some(Restart::Never),
-            ("always" | "unless-stopped" | "any", "") => Some(Restart::Always),
-            ("on-failure", "") => Some(Restart::OnFailure),
+            ("no" | "none" | "false", "") => Some(None),
+            ("always" | "unless-stopped" | "any", "") => Some(Some(RestartPolicy::Always)),
+            ("on-failure", "") => Some(Some(RestartPolicy::OnFailure)),
             ("on-failure", limit) => limit.parse::<u32>().ok().map(|_| {
                 note_limit();
-                Restart::OnFailure
+                Some(RestartPolicy::OnFailure)
             }),
             _ => None,
         };
         let Some(policy) = keys.get("deploy").and_then(|deploy| deploy.get("restart_policy"))
         else {
             let accepted = "`no`, `always`, `on-failure` or `unless-stopped`";
-            return decoder.parsed_of(keys, "restart", accepted, parse).unwrap_or(Restart::Never);
+            return decoder.parsed_of(keys, "restart", accepted, parse).flatten();
         };
         decoder.allow_keys(
             policy,
@@ -139,7 +143,7 @@ impl Service<'_> {
         }
         let condition =
             decoder.parsed_of(policy, "condition", "`none`, `on-failure` or `any`", parse);
-        condition.unwrap_or(Restart::Always)
+        condition.unwrap_or(Some(RestartPolicy::Always))
     }
 
     fn dependencies(
@@ -156,7 +160,7 @@ impl Service<'_> {
                 "`service_started`, `service_healthy` or `service_completed_successfully`";
             let condition = decoder.parsed_of(value, "condition", accepted, |text| match text {
                 "service_started" => Some((Awaited::Started, false)),
-                "service_healthy" => Some((Awaited::Ready, false)),
+                "service_healthy" => Some((Awaited::Healthy, false)),
                 "service_completed_successfully" => Some((Awaited::Ready, true)),
                 _ => None,
             });

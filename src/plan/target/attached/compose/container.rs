@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::net::Ipv4Addr;
 
+use crate::spec::Labels;
 use crate::support::engine::{Inspected, Listed};
 use crate::support::netns;
 
 const SERVICE: &str = "com.docker.compose.service";
 const REPLICA: &str = "com.docker.compose.container-number";
-/// `true` marks a setup job.
-const JOB: &str = "splitbrain.job";
 /// `SERVICE:CONDITION[:RESTART],...`
 const DEPENDS_ON: &str = "com.docker.compose.depends_on";
 
@@ -79,6 +78,7 @@ impl Container {
             let (service, condition) = dependency.split_once(':')?;
             condition.starts_with("service_completed_successfully").then(|| service.into())
         };
+        let (labels, _) = Labels::parse(|name| listed.label(name).map(String::from));
         let dependencies = listed.label(DEPENDS_ON).unwrap_or_default().split(',');
         Container {
             id: inspected.id.clone(),
@@ -90,7 +90,7 @@ impl Container {
             aliases: aliases.into_iter().collect(),
             network,
             published: inspected.published_ports().into_iter().collect(),
-            is_labelled_job: listed.label(JOB) == Some("true"),
+            is_labelled_job: labels.is_job == Some(true),
             awaited_jobs: dependencies.filter_map(job).collect(),
             state: found.map(|(process, ip)| running(process, ip)),
         }

@@ -10,9 +10,7 @@ use super::container::{Container, NetworkMode, Running};
 use super::select::Selected;
 use crate::faults::Network;
 use crate::spec::{NodeRole, NodeSpec, Service, Site, node_names};
-
-/// Ports from here on are usually chosen by the kernel, and change with each start.
-const EPHEMERAL: u16 = 32768;
+use crate::support::netns::EPHEMERAL;
 
 /// The selected containers are n1, n2, ... in their order. The others are named after their services.
 pub fn build(
