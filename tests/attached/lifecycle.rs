@@ -1,7 +1,5 @@
 //! Start order, jobs, exits and recovery. Each project gives the same result in the sandbox and on Docker.
 
-use std::thread;
-
 use crate::docker::Docker;
 
 const WEB: &str = "x-app: &app { image: local/app, init: true }
@@ -27,11 +25,9 @@ fn assert_both(docker: &Docker, services: &str, fault: &str, is_right: fn(i32, &
         let words = Vec::from_iter(printed.split_whitespace()).join(" ");
         assert!(is_right(output.status.code().unwrap(), &words), "{services}\n{script}\n{printed}");
     };
-    thread::scope(|scope| {
-        scope.spawn(|| run("splitbrain run w.yaml --target compose.yaml"));
-        run("trap 'docker compose -p app down --timeout 0' EXIT; docker compose -p app up --detach
-             splitbrain run w.yaml --compose app --yes");
-    });
+    run("splitbrain run w.yaml --target compose.yaml");
+    run("trap 'docker compose -p app down --timeout 0' EXIT; docker compose -p app up --detach
+         splitbrain run w.yaml --compose app --yes");
 }
 
 #[test]
@@ -79,7 +75,7 @@ fn health_checks_hooks_and_undeclared_jobs_run_in_dockers_order() {
     let services = r#"
   store:
     <<: *app
-    user: nobody
+    user: nonroot
     command: sh -c 'sleep 2; [ ! -e /tmp/checked ] && exec httpd -f -p 80 -h /tmp'
     healthcheck: { test: touch /tmp/checked, interval: 15s, start_period: 1m, start_interval: 6s }
     post_start:
@@ -88,7 +84,7 @@ fn health_checks_hooks_and_undeclared_jobs_run_in_dockers_order() {
   setup:
     <<: *app
     depends_on: { store: { condition: service_healthy } }
-    command: sh -ec 'wget -qO- store/hook | grep "hello 0"; wget -qO- store/second | grep nobody; touch /done; sleep 8'
+    command: sh -ec 'wget -qO- store/hook | grep "hello 0"; wget -qO- store/second | grep nonroot; touch /done; sleep 8'
     healthcheck: { test: test -e /done, interval: 1s }
   certificates:
     <<: *app
