@@ -69,6 +69,8 @@ fn a_command_passes_only_if_it_may_have_reached_a_container() {
         let workload = format!("phases: [healthy: 1s, {{ {fault}, for: 3s }}, healthy: 1s]");
         let run = shell.run(&workload, &format!("--compose app {options} -- sh t.sh"));
         let check = if exit == 0 { "valid" } else { "unknown" };
+        // The command is idle during that partition, which therefore cannot be verified.
+        let exit = if fault == of_clients { 2 } else { exit };
         assert_eq!((run.exit, &*run.finding("command")), (exit, check), "{last}: {}", run.story());
     }
 }

@@ -3,7 +3,7 @@
 //! It shares this host's network, where a packet socket would need root. Instead this reads the open
 //! connections from `/proc`, and the closed ones from the multicast groups of sock_diag(7), as `ss --events`
 //! does. Neither names a process, so every new connection to a node counts that is not known to be
-//! splitbrain's. "Nothing" is therefore reliable, while another program can cause "something".
+//! splitbrain's.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
@@ -178,7 +178,8 @@ impl Endpoints {
         all
     }
 
-    /// Whether a TCP connection to this peer has reached a node. A refused one has the port 0.
+    /// Whether a TCP connection to this peer has reached a node. The kernel reports the port 0 for one that
+    /// was refused, or that its owner aborted with `SO_LINGER`.
     fn counts(&self, peer: SocketAddr, has_data: bool) -> bool {
         let (ip, port) = (peer.ip(), peer.port());
         let is_node =
@@ -276,9 +277,9 @@ mod tests {
             let mut client = TcpStream::connect(address).unwrap();
             client.write_all(data.as_bytes()).unwrap();
             // A reset leaves no trace in the table of connections.
-            setsockopt(&client, sockopt::Linger, &libc::linger { l_onoff: 1, l_linger: 0 })
-                .unwrap();
-            let _held = is_held.then_some(client);
+            let (peer, _) = server.accept().unwrap();
+            setsockopt(&peer, sockopt::Linger, &libc::linger { l_onoff: 1, l_linger: 0 }).unwrap();
+            let _held = is_held.then_some((peer, client));
             assert_eq!(traffic.finish() == Some(true), counts, "{is_probed} {data:?} {is_held}");
         }
     }
