@@ -66,6 +66,9 @@ pub(crate) fn value(value: &Value) -> String {
 }
 
 fn push_value(value: &Value, out: &mut String) {
+    if let Some(json) = crate::verbatim::text(value) {
+        return out.push_str(&message(json));
+    }
     match value {
         Value::Text(text) if looks_like_another_type(text) => {
             out.push_str(&format!("{:?}", name(text)));

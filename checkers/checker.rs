@@ -6,6 +6,7 @@ use crate::history::{History, Operation, Value};
 use crate::keys::{self, KeyResult};
 use crate::limits::Limits;
 use crate::transactions::Model;
+use crate::{register, versioned};
 
 /// What a check takes for granted. One for all checkers: each looks at what concerns it.
 #[derive(Debug, Clone, Default)]
@@ -50,9 +51,18 @@ pub struct Checker {
 }
 
 impl Checker {
+    /// The checker that decides this history: [`versioned`] for a register whose operations have
+    /// versions, and otherwise this one.
+    pub fn for_history(&self, history: &History) -> &Checker {
+        let is_register =
+            [register::REGISTER.name, register::CAS_REGISTER.name].contains(&self.name);
+        let has_versions = history.operations.first().is_some_and(versioned::is_request);
+        if is_register && has_versions { &versioned::VERSIONED_KV } else { self }
+    }
+
     /// Checks the whole history on this thread.
     pub fn run(&self, history: &History, options: &Options<'_>) -> Finding {
-        match self.scope {
+        match self.for_history(history).scope {
             Scope::Whole(check) => check(history, options),
             Scope::Key(check_key) => {
                 keys::check_each(self.check, history, |operations| check_key(operations, options))

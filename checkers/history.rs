@@ -253,8 +253,10 @@ pub struct Operation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<Name>,
     /// What was asked: the value to write, `[expected, new]` of a cas, nil for a read.
+    #[serde(serialize_with = "crate::verbatim::serialize")]
     pub input: Value,
     /// What came back: the value of an ok read, else as the completion has it.
+    #[serde(serialize_with = "crate::verbatim::serialize")]
     pub output: Value,
     pub invoke: Time,
     /// When the completion came: `None` if it never did.
@@ -333,6 +335,9 @@ impl fmt::Display for Operation {
         if let Some((request, response)) = crate::invariants::describe(self) {
             f.write_str(&request)?;
             return response.map_or(Ok(()), |response| write!(f, " -> {response}"));
+        }
+        if let Some(text) = crate::model::structured(self) {
+            return f.write_str(&text);
         }
         match (&self.f, self.input.as_pair(), self.outcome) {
             (Function::Read | Function::ReplicaRead, _, Outcome::Ok) => {

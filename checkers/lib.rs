@@ -40,6 +40,8 @@
 //! - [`register`]: registers with compare-and-set, O(n log n) if written values are unique
 //! - [`queue`], [`stack`], [`priority_queue`], [`set`], [`lock`]: specialised O(n log n) checkers
 //! - [`search`], [`model`]: a general search for any other sequential model
+//! - [`versioned`]: a key-value store with versions, revisions, ranges and transactions
+//! - [`program`]: a model that another program defines
 //!
 //! # Weaker models, isolation and invariants
 //!
@@ -85,6 +87,7 @@ mod numbering;
 pub mod packed;
 pub mod partition;
 pub mod priority_queue;
+pub mod program;
 pub mod queue;
 pub mod register;
 pub mod registry;
@@ -102,6 +105,8 @@ pub mod text;
 pub mod transactions;
 mod two_states;
 pub mod unique_ids;
+mod verbatim;
 pub mod verdict;
+pub mod versioned;
 pub mod watch;
 mod words;

@@ -4,7 +4,8 @@ use crate::checker::Checker;
 use crate::queue::{self, total};
 use crate::{
     bank, counter, echo, invariants, ladder, lock, log, long_fork, monotonic, priority_queue,
-    register, search, set, stack, staleness, stock, text, transactions, unique_ids, watch,
+    register, search, set, stack, staleness, stock, text, transactions, unique_ids, versioned,
+    watch,
 };
 
 /// In the order in which they are listed. Not a constant: each crate that uses one compiles again
@@ -41,6 +42,7 @@ pub static CHECKERS: &[Checker] = &[
     search::REENTRANT_MUTEX,
     search::SEMAPHORE,
     search::MULTI_REGISTER,
+    versioned::VERSIONED_KV,
     search::APPEND_STRING,
     search::COUNTER,
     transactions::LIST_APPEND,

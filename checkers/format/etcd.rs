@@ -1,14 +1,30 @@
-//! Requests of etcd's robustness suite (`client-N/operations.json`), each as reads and writes of
-//! single keys.
+//! Requests of etcd's robustness tests (`client-N/operations.json`), as operations of the
+//! [versioned](crate::versioned) model.
 //!
-//! A transaction becomes its operations, all in the time that it took; what they depended on
-//! (revisions, conditions) is not looked at, so nothing is refuted that etcd was free to do. A range
-//! says something of the keys that it returned. A put with a lease is refused: its value may vanish.
+//! The shapes are those of `tests/robustness/model/types.go` in etcd. A revision or version of 0 in
+//! a response was not recorded. As in etcd's own validation, a request with an `Error` may take
+//! effect at any later time.
 
 use serde_json::Value as Json;
 
-use super::calls::{Step, get, scalar};
+use super::calls::{Step, get, only};
+use super::fields::plain;
+use crate::abbreviate;
 use crate::history::{Kind, Value};
+use crate::versioned::record;
+
+const TYPES: [&str; 6] = ["range", "txn", "compact", "defragment", "leasegrant", "leaserevoke"];
+const STATUS: [&str; 7] = [
+    "revision",
+    "error",
+    "clienterror",
+    "persisted",
+    "persistedrevision",
+    "partialresponse",
+    "memberid",
+];
+const RANGE: [&str; 4] = ["start", "end", "limit", "keysonly"];
+const LEASES: &str = "leases are not modelled; record without them, or pass --model-program";
 
 /// Whether an input is such a request.
 pub(super) fn is_request(input: &Json) -> bool {
@@ -19,105 +35,201 @@ pub(super) fn is_request(input: &Json) -> bool {
     })
 }
 
-/// What the request did; nothing if it is none to keys.
+/// The request as one operation, or as none if it is a defragmentation.
 ///
 /// # Errors
-/// What cannot be told of it.
-pub(super) fn steps(input: &Json, output: &Json) -> Result<Vec<Step>, String> {
-    let error = get(output, &["error", "clienterror"]).and_then(Json::as_str);
-    let is_persisted = get(output, &["persisted", "partialresponse"]).and_then(Json::as_bool);
-    let error = error.filter(|error| !error.is_empty()).map(str::to_owned);
-    let error =
-        error.or_else(|| Some("no response".to_owned()).filter(|_| is_persisted == Some(true)));
-    if let Some(range) = get(input, &["range"]) {
-        // An old revision says nothing of the present one.
-        let is_old = get(range, &["revision"]).and_then(Json::as_i64).unwrap_or_default() != 0;
-        let answer = get(output, &["range"]).filter(|_| error.is_none() && !is_old);
-        return Ok(answer.map(|answer| reads(range, answer)).unwrap_or_default());
-    }
-    let Some(txn) = get(input, &["txn"]) else { return Ok(Vec::new()) };
-    let answer = get(output, &["txn"]);
-    let has_failed = answer.and_then(|answer| get(answer, &["failure"])).and_then(Json::as_bool);
-    let branches: &[&str] = match (&error, has_failed) {
-        (Some(_), _) => &["operationsonsuccess", "operationsonfailure"],
-        (None, Some(true)) => &["operationsonfailure"],
-        (None, _) => &["operationsonsuccess"],
+/// It uses a lease, or a field is unknown or has the wrong type.
+pub(super) fn steps(input: &Json, output: &Json, has_returned: bool) -> Result<Vec<Step>, String> {
+    let input = Object::new(input, "Input".into(), &[&TYPES[..], &["type"]].concat())?;
+    let output = Object::new(output, "Output".into(), &[&TYPES[..], &STATUS].concat())?;
+    let (f, (request, response)) = match input.text("Type")? {
+        "range" => ("kv-range", read(&input, &output)?),
+        "txn" => ("kv-txn", transaction(&input, &output)?),
+        "compact" => {
+            let revision = input.object("Compact", &["revision"])?.number("Revision")?;
+            output.object("Compact", &[])?;
+            ("kv-compact", (vec![("revision", Some(revision.unwrap_or(0).into()))], Vec::new()))
+        }
+        "defragment" => return Ok(Vec::new()),
+        _ => return Err(LEASES.to_owned()),
     };
-    let all = |json: Option<&Json>| json.and_then(Json::as_array).cloned().unwrap_or_default();
-    let results = all(answer.and_then(|answer| get(answer, &["results"])));
-    let mut steps = Vec::new();
-    for operation in
-        branches.iter().flat_map(|branch| all(get(txn, &[branch])).into_iter().enumerate())
-    {
-        steps.extend(step(&operation.1, results.get(operation.0), error.as_ref())?);
-    }
-    Ok(steps)
+    let error = Some(output.text("Error")?).filter(|error| !error.is_empty()).map(str::to_owned);
+    let (kind, output) = match has_returned && error.is_none() {
+        true => (Kind::Ok, record(completion(&output, input.text("Type")?, response)?)),
+        false => (Kind::Info, Value::Nil),
+    };
+    Ok(vec![Step { f, key: None, input: record(request), kind, output, error }])
 }
 
-/// One operation of a transaction.
-fn step(
-    operation: &Json,
-    result: Option<&Json>,
-    error: Option<&String>,
-) -> Result<Vec<Step>, String> {
-    let kind = get(operation, &["type"]).and_then(Json::as_str).unwrap_or_default();
-    let part = |name: &str| get(operation, &[name]).unwrap_or(&Json::Null);
-    let (change, value) = match kind {
-        "range-operation" => {
-            let result = result.filter(|_| error.is_none());
-            return Ok(result.map(|result| reads(part("range"), result)).unwrap_or_default());
+type Fields = Vec<(&'static str, Option<Value>)>;
+
+fn completion(output: &Object<'_>, kind: &str, mut response: Fields) -> Result<Fields, String> {
+    let error = |name: &str| Ok(vec![("error", Some(name.into()))]);
+    match output.text("ClientError")? {
+        "" => {}
+        text if text.ends_with("has been compacted") => return error("compacted"),
+        text if text.ends_with("is a future revision") => return error("future"),
+        text => return Err(format!("unknown `ClientError` `{}`", abbreviate::message(text))),
+    }
+    let mut revision = output.positive("Revision")?;
+    if output.flag("Persisted")? || output.flag("PartialResponse")? {
+        if kind != "txn" {
+            return Err(format!("a partial response to a {kind} request is not modelled"));
         }
+        response = vec![("succeeded", Some("unknown".into()))];
+        revision = output.positive("PersistedRevision")?.or(revision);
+    } else if kind != "compact" && output.field(kind).is_none() {
+        return Err(format!("`Output` has neither a {kind} response nor an `Error`"));
+    }
+    // The revision in the response to a compaction is not linearizable.
+    response.push(("revision", revision.filter(|_| kind != "compact")));
+    Ok(response)
+}
+
+fn read(input: &Object<'_>, output: &Object<'_>) -> Result<(Fields, Fields), String> {
+    let options = input.object("Range", &[&RANGE[..], &["revision"]].concat())?;
+    let mut request = range(&options)?;
+    request.push(("revision", options.positive("Revision")?));
+    Ok((request, result(&output.object("Range", &["kvs", "count"])?, options.flag("KeysOnly")?)?))
+}
+
+fn transaction(input: &Object<'_>, output: &Object<'_>) -> Result<(Fields, Fields), String> {
+    let txn = input.object("Txn", &["conditions", "operationsonsuccess", "operationsonfailure"])?;
+    let conditions = txn.objects("Conditions", &["key", "expectedrevision", "expectedversion"])?;
+    let branch = |name| txn.objects(name, &["type", "range", "put", "delete"]);
+    let (then, otherwise) = (branch("OperationsOnSuccess")?, branch("OperationsOnFailure")?);
+    let request = vec![
+        ("if", Some(records(conditions.iter().map(condition))?)),
+        ("then", Some(records(then.iter().map(step))?)),
+        ("else", Some(records(otherwise.iter().map(step))?)),
+    ];
+    let response = output.object("Txn", &["failure", "results"])?;
+    let succeeded = !response.flag("Failure")?;
+    let steps = if succeeded { then } else { otherwise };
+    let results = response.objects("Results", &["kvs", "count", "deleted"])?;
+    let results = records(results.iter().enumerate().map(|(position, it)| {
+        let keys_only = |step: &Object<'_>| step.object("Range", &RANGE)?.flag("KeysOnly");
+        result(it, steps.get(position).map_or(Ok(false), keys_only)?)
+    }))?;
+    let results = response.field("Results").map(|_| results);
+    Ok((request, vec![("succeeded", Some(Value::Bool(succeeded))), ("results", results)]))
+}
+
+fn condition(it: &Object<'_>) -> Result<Fields, String> {
+    let expected = match it.positive("ExpectedVersion")? {
+        None => ("if-mod-revision", Some(it.number("ExpectedRevision")?.unwrap_or(0).into())),
+        version => ("if-version", version),
+    };
+    Ok(vec![("key", Some(it.text("Key")?.into())), expected])
+}
+
+fn step(it: &Object<'_>) -> Result<Fields, String> {
+    let (options, delete) = (it.object("Range", &RANGE)?, it.object("Delete", &["key"])?);
+    let put = it.object("Put", &["key", "value", "leaseid"])?;
+    match it.text("Type")? {
+        "range-operation" => range(&options),
+        "delete-operation" => Ok(vec![("delete", Some(delete.text("Key")?.into()))]),
+        "put-operation" if put.number("LeaseID")?.unwrap_or(0) != 0 => Err(LEASES.to_owned()),
         "put-operation" => {
-            let put = part("put");
-            if get(put, &["leaseid"]).and_then(Json::as_i64).unwrap_or_default() != 0 {
-                return Err(
-                    "a put with a lease is not supported, because its value may expire".to_owned()
-                );
-            }
-            (put, get(put, &["value"]).map_or(Value::Nil, value_or_hash))
+            Ok(vec![("put", Some(put.text("Key")?.into())), ("value", Some(value(&put)?))])
         }
-        "delete-operation" => (part("delete"), Value::Nil),
-        other => return Err(format!("unknown etcd operation `{other}`")),
-    };
-    let kind = if error.is_some() { Kind::Info } else { Kind::Ok };
-    let key = get(change, &["key"]).and_then(Json::as_str).map(str::to_owned);
-    Ok(vec![Step {
-        f: "write",
-        key,
-        input: value.clone(),
-        kind,
-        output: value,
-        error: error.cloned(),
-    }])
-}
-
-/// What a range says of each key: of a single one also that it is not there.
-fn reads(range: &Json, answer: &Json) -> Vec<Step> {
-    let read = |key: &Json, output: Value| Step {
-        f: "read",
-        key: key.as_str().map(str::to_owned),
-        input: Value::Nil,
-        kind: Kind::Ok,
-        output,
-        error: None,
-    };
-    let found = get(answer, &["kvs"]).and_then(Json::as_array).map_or(&[][..], Vec::as_slice);
-    let start = get(range, &["start"]).unwrap_or(&Json::Null);
-    let is_single = get(range, &["end"]).and_then(Json::as_str).unwrap_or_default().is_empty();
-    if is_single && found.is_empty() {
-        return vec![read(start, Value::Nil)];
+        other => Err(format!("unknown etcd operation `{}`", abbreviate::name(other))),
     }
-    let pairs =
-        found.iter().filter_map(|pair| Some((get(pair, &["key"])?, get(pair, &["value"])?)));
-    pairs.map(|(key, value)| read(key, value_or_hash(value))).collect()
 }
 
-/// Long values were recorded by their hash.
-fn value_or_hash(value: &Json) -> Value {
-    match (get(value, &["value"]), get(value, &["hash"]).and_then(Json::as_u64)) {
-        (_, Some(hash @ 1..)) => Value::Text(format!("hash {hash}").into()),
-        (Some(text), _) => scalar(text),
-        (None, _) if value.is_object() => Value::Nil,
-        (None, _) => scalar(value),
+fn range(options: &Object<'_>) -> Result<Fields, String> {
+    let end = match options.text("End")? {
+        "" => None,
+        // All keys from the start.
+        "\0" => Some("".into()),
+        end => Some(end.into()),
+    };
+    let start = Some(options.text("Start")?.into());
+    Ok(vec![("start", start), ("end", end), ("limit", options.positive("Limit")?)])
+}
+
+fn result(it: &Object<'_>, keys_only: bool) -> Result<Fields, String> {
+    let entry = |it: &Object<'_>| {
+        Ok(vec![
+            ("key", Some(it.text("Key")?.into())),
+            ("value", Some(value(it)?).filter(|_| !keys_only)),
+            ("version", it.positive("Version")?),
+            ("mod-revision", it.positive("ModRevision")?),
+        ])
+    };
+    let entries = it.objects("KVs", &["key", "value", "modrevision", "version"])?;
+    Ok(vec![
+        ("entries", Some(records(entries.iter().map(entry))?)),
+        ("count", it.number("Count")?.map(Value::Int)),
+        ("deleted", it.number("Deleted")?.map(Value::Int)),
+    ])
+}
+
+/// Long values are recorded by their hash.
+fn value(parent: &Object<'_>) -> Result<Value, String> {
+    if let Some(Json::String(text)) = parent.field("Value") {
+        return Ok(text.as_str().into());
+    }
+    let value = parent.object("Value", &["value", "hash"])?;
+    let text = value.text("Value")?;
+    Ok(value.positive("Hash")?.map_or_else(|| text.into(), |hash| Value::pair("hash".into(), hash)))
+}
+
+fn records(all: impl Iterator<Item = Result<Fields, String>>) -> Result<Value, String> {
+    all.map(|fields| fields.map(record)).collect::<Result<_, _>>().map(Value::List)
+}
+
+/// A Go struct without unknown fields. An absent field has its zero value.
+struct Object<'j> {
+    json: &'j Json,
+    path: String,
+}
+
+impl<'j> Object<'j> {
+    fn new(json: &'j Json, path: String, known: &[&str]) -> Result<Self, String> {
+        if !json.is_object() && !json.is_null() {
+            return Err(format!("`{path}` is not an object"));
+        }
+        only(json, &path, known)?;
+        Ok(Object { json, path })
+    }
+
+    fn field(&self, name: &str) -> Option<&'j Json> {
+        get(self.json, &[&plain(name)])
+    }
+
+    fn typed<T>(
+        &self,
+        name: &str,
+        expected: &str,
+        convert: fn(&'j Json) -> Option<T>,
+    ) -> Result<Option<T>, String> {
+        let error = || format!("`{}.{name}` is not {expected}", self.path);
+        self.field(name).map(|json| convert(json).ok_or_else(error)).transpose()
+    }
+
+    fn text(&self, name: &str) -> Result<&'j str, String> {
+        self.typed(name, "a string", Json::as_str).map(Option::unwrap_or_default)
+    }
+
+    fn flag(&self, name: &str) -> Result<bool, String> {
+        self.typed(name, "true or false", Json::as_bool).map(Option::unwrap_or_default)
+    }
+
+    fn number(&self, name: &str) -> Result<Option<i64>, String> {
+        self.typed(name, "an integer", Json::as_i64)
+    }
+
+    fn positive(&self, name: &str) -> Result<Option<Value>, String> {
+        Ok(self.number(name)?.filter(|number| *number > 0).map(Value::Int))
+    }
+
+    fn object(&self, name: &str, known: &[&str]) -> Result<Object<'j>, String> {
+        Object::new(self.field(name).unwrap_or(&Json::Null), format!("{}.{name}", self.path), known)
+    }
+
+    fn objects(&self, name: &str, known: &[&str]) -> Result<Vec<Object<'j>>, String> {
+        let items = self.typed(name, "a list", Json::as_array)?.into_iter().flatten();
+        items.map(|item| Object::new(item, format!("{}.{name}", self.path), known)).collect()
     }
 }

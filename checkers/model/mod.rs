@@ -85,6 +85,10 @@ pub trait Model: Clone {
     const OBJECT: &'static str;
     /// The functions that it has.
     const FUNCTIONS: &'static [&'static str];
+    /// Set this if [`enables`](Model::enables) rules out few indeterminate operations, or if steps
+    /// are slow. The search then tries those operations last, checks its limits at every step, and
+    /// reports an excerpt where minimising a counterexample would take too long.
+    const DEFERS_UNANSWERED: bool = false;
     /// All that later answers depend on.
     type State: Clone + Eq + Hash;
     /// An operation with what was observed. Equal actions do the same in every state.
@@ -161,6 +165,15 @@ pub trait Model: Clone {
         true
     }
 
+    /// Whether any indeterminate action may have to take effect between that state and the action
+    /// that completes next. Used only with [`DEFERS_UNANSWERED`](Model::DEFERS_UNANSWERED).
+    fn may_await_unanswered(&self, _state: &Self::State, _due: &Self::Action) -> bool {
+        true
+    }
+
+    /// Announces the actions that the search will try next, so that the model can batch them.
+    fn prepare(&self, _pending: &mut dyn Iterator<Item = &Self::Action>) {}
+
     /// Whether the pure action, which is in flight at the first of these times and completes at
     /// the second, may still be allowed in this or some later state. True where it is not known.
     fn may_follow(
@@ -181,6 +194,11 @@ pub trait Model: Clone {
 
     /// How many bytes a state holds outside itself.
     fn heap_bytes(_state: &Self::State) -> usize {
+        0
+    }
+
+    /// The bytes of the model's own caches, which count towards the memory limit.
+    fn cache_bytes(&self) -> usize {
         0
     }
 
@@ -263,8 +281,16 @@ fn answer(operation: &Operation) -> Option<&Value> {
     (operation.outcome == Outcome::Ok).then_some(&operation.output)
 }
 
+/// The text of an operation whose input and output are structures of their own.
+pub(crate) fn structured(operation: &Operation) -> Option<String> {
+    crate::versioned::describe(operation).or_else(|| crate::verbatim::describe(operation))
+}
+
 /// What an operation did: `enqueue 5`, `dequeue -> 5`, `acquire`; long values cut short.
 pub(crate) fn said(operation: &Operation) -> String {
+    if let Some(text) = structured(operation) {
+        return text;
+    }
     let is_register = !matches!(operation.f, Function::Other(_));
     if is_register && operation.key.is_none() {
         return operation.to_string();

@@ -31,6 +31,15 @@ impl<'l> Budget<'l> {
         if bytes > self.limits.memory_bytes { Err(Spent::Memory) } else { Ok(()) }
     }
 
+    /// Takes the steps of work that is already done, up to the limit.
+    pub(super) fn charge(&mut self, steps: usize) {
+        self.used = self.used.saturating_add(steps as u64).min(self.limits.steps);
+    }
+
+    pub(super) fn check_time(&self) -> Result<(), Spent> {
+        if self.limits.is_over() { Err(Spent::Time) } else { Ok(()) }
+    }
+
     /// Takes one step.
     pub(super) fn step(&mut self) -> Result<(), Spent> {
         if self.used == self.limits.steps {

@@ -39,7 +39,9 @@
 //! be the one that was missing. Then the witness begins at the last moment when nothing was in
 //! flight, with every state that some order of the operations before leads to: its sentence says
 //! when that was, and which these states are, and only operations since then are forgotten. If the
-//! budget for making a witness small is spent, its sentence says that, too.
+//! budget for making a witness small is spent, its sentence says that, too. For a model that
+//! sets [`Model::DEFERS_UNANSWERED`], the witness is then an excerpt: the first operation that could
+//! not be linearized, and those nearest to it.
 //!
 //! ```
 //! # use splitbrain_checkers::{notation, registry};
@@ -61,6 +63,7 @@
 //! ```
 
 mod budget;
+mod excerpt;
 mod parse;
 mod slots;
 mod states;
@@ -80,6 +83,7 @@ use crate::limits::Spent;
 use crate::model::{self, Model, Parsed};
 use crate::words::{count, few, thousands};
 use budget::Budget;
+use excerpt::excerpt;
 use parse::{Understood, groups, parse};
 use timeline::Timeline;
 use walk::{Ending, Walk, Walked};
@@ -125,7 +129,19 @@ pub struct Situation {
 /// Whether the operations of one object are linearizable. They may come in any order.
 /// Operations that the model does not have make it unknown.
 pub fn check<M: Model>(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
-    let report = explore::<M>(operations, options);
+    key_result(explore::<M>(operations, options), operations)
+}
+
+/// As [`check`], with a model that the options cannot create.
+pub(crate) fn check_with<M: Model>(
+    model: &M,
+    operations: &[&Operation],
+    options: &Options<'_>,
+) -> KeyResult {
+    key_result(search(&|| Ok(model.clone()), operations, options, true), operations)
+}
+
+fn key_result(report: Report, operations: &[&Operation]) -> KeyResult {
     KeyResult {
         validity: report.validity,
         violations: report.violations,
@@ -156,16 +172,21 @@ pub fn check_history<M: Model>(history: &History, options: &Options<'_>) -> Find
 
 /// As [`check`], with what the search took and how far it got.
 pub fn explore<M: Model>(operations: &[&Operation], options: &Options<'_>) -> Report {
-    search::<M>(operations, options, true)
+    search(&|| M::new(options), operations, options, true)
 }
 
 /// As [`explore`], without splitting the object into its parts. It is slower, and there for
 /// comparison.
 pub fn explore_unsplit<M: Model>(operations: &[&Operation], options: &Options<'_>) -> Report {
-    search::<M>(operations, options, false)
+    search(&|| M::new(options), operations, options, false)
 }
 
-fn search<M: Model>(operations: &[&Operation], options: &Options<'_>, split: bool) -> Report {
+fn search<M: Model>(
+    new: &dyn Fn() -> Result<M, String>,
+    operations: &[&Operation],
+    options: &Options<'_>,
+    split: bool,
+) -> Report {
     let mut report = Report {
         validity: Validity::Valid,
         violations: 0,
@@ -174,7 +195,7 @@ fn search<M: Model>(operations: &[&Operation], options: &Options<'_>, split: boo
         memory_bytes: 0,
         progress: None,
     };
-    let (model, parsed) = match parse::<M>(operations, options) {
+    let (model, parsed) = match new().and_then(|model| parse(model, operations)) {
         Ok(parsed) => parsed,
         Err(reason) => {
             report.validity = Validity::Unknown { reason };
@@ -193,7 +214,7 @@ fn search<M: Model>(operations: &[&Operation], options: &Options<'_>, split: boo
             let part: Vec<&Operation> =
                 group.iter().map(|source| operations[*source as usize]).collect();
             // A model of its own: its states need to know nothing of the other parts.
-            if let Ok(understood) = parse::<M>(&part, options) {
+            if let Ok(understood) = new().and_then(|model| parse(model, &part)) {
                 search_part(understood, &part, options, &mut budget, &mut report);
             }
         }
@@ -227,6 +248,8 @@ fn search_part<M: Model>(
             report.violations += 1;
             if !report.validity.is_invalid() {
                 let until = timeline.time(walked.furthest).unwrap_or(Time::MAX);
+                let excerpt =
+                    M::DEFERS_UNANSWERED.then(|| excerpt::<M>(&timeline, &walked, operations));
                 let base = walked.base.and_then(|base| {
                     let time = timeline.time(base.moment.checked_sub(1)?)?;
                     Some(Start { time, states: base.states })
@@ -238,6 +261,7 @@ fn search_part<M: Model>(
                     operations,
                     (until, base),
                     (options, budget.used),
+                    excerpt.flatten(),
                 );
                 report.validity = Validity::Invalid { witness: Box::new(witness) };
             }

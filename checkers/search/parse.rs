@@ -1,6 +1,5 @@
 //! From operations to the actions of a model, and which of them belong together.
 
-use crate::checker::Options;
 use crate::history::{Function, Operation, Outcome, Time};
 use crate::model::{Model, Parsed, Parts};
 
@@ -10,10 +9,9 @@ pub(super) type Understood<M> = (M, Vec<Parsed<<M as Model>::Action>>);
 /// The model with these operations, and their actions; those that cannot matter are left out.
 /// The model still has to [settle](Model::settle) before its states are asked for.
 pub(super) fn parse<M: Model>(
+    mut model: M,
     operations: &[&Operation],
-    options: &Options<'_>,
 ) -> Result<Understood<M>, String> {
-    let mut model = M::new(options)?;
     let mut parsed = Vec::with_capacity(operations.len());
     for (source, operation) in operations.iter().enumerate() {
         let action = match (&operation.f, operation.outcome) {

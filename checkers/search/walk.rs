@@ -36,6 +36,7 @@
 //! they fail.
 
 mod branch;
+mod deferred;
 
 use rustc_hash::FxHashSet;
 
@@ -45,6 +46,7 @@ use super::states::{StateId, States};
 use super::timeline::Timeline;
 use crate::limits::Spent;
 use crate::model::{After, Model};
+use deferred::Deferred;
 
 /// How a walk ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,6 +114,7 @@ pub(super) struct Walk<'w, 'l, M: Model, S> {
     budget: &'w mut Budget<'l>,
     states: States<M::State>,
     stack: Vec<Configuration<S>>,
+    deferred: Deferred<S>,
     seen: FxHashSet<Configuration<S>>,
     /// The next cut, as a position in the timeline's; what has reached it; how much of the stack
     /// is older than the last cut; and how many steps were taken when it was crossed.
@@ -155,6 +158,7 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
             steps_at_first_crossing: 0,
             budget,
             stack,
+            deferred: Deferred::new(),
             seen: FxHashSet::default(),
             cut: 0,
             crossed: Vec::new(),
@@ -174,6 +178,17 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
     /// Walks until an order is found, none is left, or a limit is reached.
     pub(super) fn run(mut self) -> Walked<M::State> {
         let ending = loop {
+            if M::DEFERS_UNANSWERED
+                && self.crossed.is_empty()
+                && let Some(configuration) = self.deferred.pop_before(self.stack.last())
+            {
+                if let Err(spent) = self.take_step() {
+                    break Ending::Spent(spent);
+                }
+                self.seek(configuration.level as usize);
+                self.branch(configuration, true);
+                continue;
+            }
             if self.stack.len() == self.floor || self.is_too_long() {
                 if !self.crossed.is_empty() {
                     self.cross();
@@ -193,7 +208,7 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
             self.reached(&configuration);
             match stop {
                 Stop::DeadEnd => {}
-                Stop::Due => self.branch(configuration),
+                Stop::Due => self.branch(configuration, false),
                 Stop::Cut if self.level == self.timeline.moments.len() => {
                     break Ending::Linearized;
                 }
@@ -225,7 +240,7 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
     /// Goes on behind the cut with what has come to it.
     fn cross(&mut self) {
         let mut crossed = std::mem::take(&mut self.crossed);
-        if self.stack.is_empty() {
+        if self.stack.is_empty() && self.deferred.is_empty() {
             self.forget(&mut crossed);
         }
         self.floor = self.stack.len();
@@ -283,7 +298,10 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
     }
 
     fn take_step(&mut self) -> Result<(), Spent> {
-        if self.budget.is_to_count() {
+        if M::DEFERS_UNANSWERED {
+            self.budget.check_time()?;
+        }
+        if M::DEFERS_UNANSWERED || self.budget.is_to_count() {
             let bytes = self.bytes();
             self.budget.count(bytes)?;
         }
@@ -295,6 +313,8 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
         let heap = self.in_flight.heap_bytes();
         self.timeline.bytes()
             + self.states.bytes()
+            + self.model.cache_bytes()
+            + self.deferred.bytes()
             + self.seen.capacity() * (each + 1)
             + (self.stack.capacity() + self.crossed.capacity()) * each
             + (self.seen.len() + self.stack.len() + self.crossed.len()) * heap

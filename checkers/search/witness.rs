@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 
 use super::budget::Budget;
 use super::timeline::Timeline;
-use super::walk::{Ending, SHOWN, Walked};
+use super::walk::{Ending, Reached, SHOWN, Walked};
 use crate::checker::Options;
 use crate::evidence::sort_by_invocation;
 use crate::finding::{Arrow, Relation, Witness};
@@ -39,6 +39,9 @@ const ALONE: usize = 32;
 /// another one.
 const MOST: usize = 8;
 
+/// The most operations that are minimised if an excerpt can be shown instead.
+const AFFORDABLE: usize = 200;
+
 /// Where a witness begins: what ended by then is in the states.
 #[derive(Debug, Clone)]
 pub(super) struct Start<S> {
@@ -47,13 +50,14 @@ pub(super) struct Start<S> {
 }
 
 /// The witness of a refuted history. No order gets past `until`; `since` is the last moment when
-/// nothing was in flight.
+/// nothing was in flight. The `excerpt` replaces a long witness that could not be minimised.
 pub(super) fn witness<M: Model>(
     model: &M,
     parsed: &[Parsed<M::Action>],
     operations: &[&Operation],
     (until, since): (Time, Option<Start<M::State>>),
     (options, steps): (&Options<'_>, u64),
+    excerpt: Option<Witness>,
 ) -> Witness {
     let mut model = model.clone();
     let beginning = Start { time: Time(0), states: vec![model.initial()] };
@@ -72,18 +76,20 @@ pub(super) fn witness<M: Model>(
         start: beginning,
         is_from_beginning: true,
         until,
-        patience: 2 * steps + STEPS.0,
+        patience: if excerpt.is_some() { STEPS_SINCE.0 } else { 2 * steps + STEPS.0 },
+        affordable: if excerpt.is_some() { AFFORDABLE } else { usize::MAX },
         left: STEPS,
         is_unsure: false,
         smallest: Vec::new(),
     };
-    let from_beginning = questions.smallest(until);
-    let Some(since) = since.filter(|_| questions.is_unsure || from_beginning.len() > MOST) else {
-        return questions.say(&from_beginning);
-    };
-    (questions.start, questions.is_from_beginning, questions.left) = (since, false, STEPS_SINCE);
-    let since = questions.smallest(until);
-    questions.say(&since)
+    let mut kept = questions.smallest(until);
+    if let Some(since) = since.filter(|_| questions.is_unsure || kept.len() > MOST) {
+        (questions.start, questions.is_from_beginning, questions.left) =
+            (since, false, STEPS_SINCE);
+        kept = questions.smallest(until);
+    }
+    let excerpt = excerpt.filter(|_| questions.is_unsure && kept.len() > MOST);
+    excerpt.unwrap_or_else(|| questions.say(&kept))
 }
 
 fn forgotten(operation: &Operation) -> Operation {
@@ -105,6 +111,8 @@ struct Questions<'a, M: Model> {
     until: Time,
     /// Steps for the question whether anything is refuted at all.
     patience: u64,
+    /// More candidates than this are not minimised.
+    affordable: usize,
     /// Steps that the next question, and all to come, may take.
     left: (u64, u64),
     /// Whether a question took too long.
@@ -118,6 +126,10 @@ impl<M: Model> Questions<'_, M> {
     fn smallest(&mut self, until: Time) -> Vec<u32> {
         self.look_until(until);
         let mut candidates = self.candidates();
+        if candidates.len() > self.affordable {
+            self.is_unsure = true;
+            return candidates;
+        }
         self.smallest = candidates.clone();
         // The few that are nearest to where it failed: mostly what is wrong is not far away.
         let nearest: Vec<u32> = candidates.iter().copied().take(ALONE).collect();
@@ -154,7 +166,11 @@ impl<M: Model> Questions<'_, M> {
         later.retain(|finish| *finish > until);
         later.sort_unstable();
         let mut next = 7;
-        while self.until < Time::MAX && !self.is_refuted(&self.candidates()) {
+        while self.until < Time::MAX {
+            let candidates = self.candidates();
+            if candidates.len() > self.affordable || self.is_refuted(&candidates) {
+                break;
+            }
             self.until = later.get(next).copied().unwrap_or(Time::MAX);
             next = 2 * next + 1;
         }
@@ -261,27 +277,30 @@ impl<M: Model> Questions<'_, M> {
     fn contradiction(&mut self, kept: &[u32]) -> Option<String> {
         self.left.1 = self.left.1.max(self.left.0);
         let (timeline, walked) = self.ask(kept);
-        let due = timeline.due(walked.furthest)?;
+        let due = timeline.due(walked.furthest).filter(|_| walked.ending == Ending::Stuck)?;
         let operation = self.operations[due.source as usize];
-        let is_all = walked.frontier.len() < SHOWN;
-        let mut states: Vec<String> =
-            walked.frontier.into_iter().map(|reached| reached.state).collect();
-        states.sort();
-        states.dedup();
-        if !is_all {
-            states.push("similar".to_owned());
-        }
         Some(format!(
             " Until {} completed, the object was {}, which rules that operation out.",
             model::who(operation),
-            few(&states, "or")
+            states(&walked.frontier)
         ))
     }
 }
 
+/// The states of a frontier, as alternatives.
+pub(super) fn states(frontier: &[Reached]) -> String {
+    let mut states: Vec<String> = frontier.iter().map(|reached| reached.state.clone()).collect();
+    states.sort();
+    states.dedup();
+    if frontier.len() >= SHOWN {
+        states.push("similar".to_owned());
+    }
+    few(&states, "or")
+}
+
 /// An arrow from each operation to those that began after it ended, without those that others
 /// imply.
-fn arrows(operations: &[Operation]) -> Vec<Arrow> {
+pub(super) fn arrows(operations: &[Operation]) -> Vec<Arrow> {
     // In more of them nobody sees anything, and there are too many pairs.
     const MOST_OPERATIONS: usize = 200;
     if operations.len() > MOST_OPERATIONS {

@@ -158,6 +158,13 @@ const MODELS: &[(&str, &str, &str, &str, &str)] = &[
         "0 invariant@funded final -> [0 []]",
         "0 invariant@funded final -> [1 [[[id 7]]]]",
     ),
+    (
+        "versioned-kv",
+        "nil",
+        "0 kv-create@x {:value a}",
+        "1 kv-put@x {:value b :if-version 1}",
+        "1 kv-put@x {:value b :if-version 0}",
+    ),
     ("append-string", "nil", "0 append a; 0 append b", "1 get -> ab", "1 get -> ba"),
     (
         "multi-register rw-register",

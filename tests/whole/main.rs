@@ -13,6 +13,7 @@ mod built_in_recipes;
 mod check;
 mod check_host;
 mod check_isolation;
+mod check_models;
 mod ci;
 mod clients;
 mod clocks;

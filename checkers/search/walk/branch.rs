@@ -8,14 +8,36 @@ use crate::search::timeline::Candidate;
 
 impl<M: Model, S: Slots> Walk<'_, '_, M, S> {
     /// Pushes every configuration that one more effect leads to, the most promising one last.
-    pub(super) fn branch(&mut self, configuration: Configuration<S>) {
+    /// If the model defers indeterminate operations, they get a second visit with `is_deferred`.
+    pub(super) fn branch(&mut self, configuration: Configuration<S>, is_deferred: bool) {
         let timeline = self.timeline;
         let due = &timeline.candidates[timeline.moments[self.level].candidate as usize];
         self.find_related(&configuration, due);
         let has_choice = self.related.len() > 1;
-        if has_choice && !self.seen.insert(configuration.clone()) {
+        if has_choice && !is_deferred && !self.seen.insert(configuration.clone()) {
             return;
         }
+        let is_tried = |it: &Candidate| !M::DEFERS_UNANSWERED || it.is_sure() != is_deferred;
+        let related = || self.related.iter().map(|id| &timeline.candidates[*id as usize]);
+        if M::DEFERS_UNANSWERED {
+            self.budget.charge(self.related.len());
+            let state = self.states.state(configuration.state);
+            if !is_deferred
+                && related().any(|it| !it.is_sure())
+                && self.model.may_await_unanswered(state, timeline.action(due))
+            {
+                self.deferred.push(configuration.clone(), timeline);
+            }
+        }
+        if is_deferred {
+            // One batch for this state. Its successors need only the acknowledged operations.
+            self.model.prepare(&mut related().map(|it| timeline.action(it)));
+            for place in 0..self.related.len() {
+                self.after(configuration.state, &timeline.candidates[self.related[place] as usize]);
+            }
+        }
+        let related = self.related.iter().map(|id| &timeline.candidates[*id as usize]);
+        self.model.prepare(&mut related.filter(|it| it.is_sure()).map(|it| timeline.action(it)));
         let is_due_refused = has_choice && self.after(configuration.state, due).is_none();
         let mut next: Vec<((u8, u32), Configuration<S>)> = Vec::new();
         let mut last_action = None;
@@ -26,7 +48,9 @@ impl<M: Model, S: Slots> Walk<'_, '_, M, S> {
             {
                 continue;
             }
-            if !candidate.is_sure() && !self.is_enabled(&configuration, candidate) {
+            if !is_tried(candidate)
+                || !candidate.is_sure() && !self.is_enabled(&configuration, candidate)
+            {
                 continue;
             }
             let Some(after) = self.effect(&configuration, candidate, due) else { continue };
@@ -34,10 +58,12 @@ impl<M: Model, S: Slots> Walk<'_, '_, M, S> {
                 continue;
             }
             let rank = match candidate.slot == due.slot {
-                true => 0,
-                false if is_due_refused && self.allows(&after, due) => 1,
-                false if candidate.is_sure() => 2,
-                false => 3,
+                // Probably a read that the model does not know to be pure.
+                _ if M::DEFERS_UNANSWERED && after.state == configuration.state => 0,
+                true => 1,
+                false if is_due_refused && self.allows(&after, due) => 2,
+                false if candidate.is_sure() => 3,
+                false => 4,
             };
             // The last on the stack is tried first.
             let key = (rank, candidate.completes);
