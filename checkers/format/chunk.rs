@@ -1,9 +1,11 @@
 //! Events as the parsers leave them: what was said, and nothing made up for what was not.
 
 use std::ops::Range;
+use std::sync::Arc;
 
+use super::annotations::Annotations;
 use super::names::{NameId, Names};
-use super::{Problem, ProblemKind};
+use super::{Mapping, Problem, ProblemKind};
 use crate::history::{Event, Function, Kind, Operation, Process, Time, Value};
 use crate::packed::Encoder;
 use crate::settled::FINAL;
@@ -65,11 +67,20 @@ pub struct Chunk {
     pub(super) has_separated_keys: Option<bool>,
     /// Whether these lines may mean something else in the whole file.
     pub(super) is_irregular: bool,
+    pub(super) mapping: Arc<Mapping>,
+    pub(super) annotations: Annotations,
+    /// As `problems`, but in what is certainly a history.
+    pub(super) doubts: Vec<Problem>,
 }
 
 impl Chunk {
-    pub(super) fn new(is_packed: bool) -> Chunk {
-        Chunk { steps: is_packed.then(Encoder::default), ..Chunk::default() }
+    pub(super) fn new(mapping: &Arc<Mapping>, is_packed: bool) -> Chunk {
+        Chunk {
+            mapping: mapping.clone(),
+            names: Names::new(mapping.is_verbatim),
+            steps: is_packed.then(Encoder::default),
+            ..Chunk::default()
+        }
     }
 
     /// Moves the values of transactions to [`Chunk::steps`], where the parser has not done so.

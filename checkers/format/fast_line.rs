@@ -87,7 +87,10 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
 
     #[inline]
     fn event(&mut self, line: u32, chunk: &mut Chunk) -> Option<usize> {
-        let Chunk { entries, names, steps, .. } = chunk;
+        let Chunk { entries, names, steps, mapping, .. } = chunk;
+        if mapping.changes_fields() {
+            return None;
+        }
         let mut entry = Entry {
             line,
             index: None,

@@ -7,10 +7,12 @@
 
 use std::fmt::Display;
 
-use super::chunk::Entry;
+use super::Mapping;
+use super::chunk::{Chunk, Entry};
 use super::jsonl::function;
 use super::names::{NameId, Names};
-use crate::history::{Function, Kind, Process, Time, Value};
+use crate::abbreviate;
+use crate::history::{Function, Kind, Name, Process, Time, Value};
 use crate::log::SEEK;
 
 /// A field that an event can have.
@@ -34,8 +36,38 @@ pub(super) enum Field {
     Seek,
 }
 
-/// A field, and whether it was said under its first name.
-pub(super) type Named = (Field, bool);
+/// What a field of an event is read as.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum Named {
+    Standard(Field),
+    /// Counts only in the absence of the standard name.
+    Synonym(Field, Name),
+    /// Named by the user's mapping. Overrides the standard name unless it is nil.
+    Mapped(Field),
+    Unknown(Name),
+    Ignored,
+}
+
+impl Named {
+    pub fn new(name: &str, mapping: &Mapping, names: &mut Names) -> Named {
+        let Some(mapped) = mapping.field(name, &[]) else { return Named::Ignored };
+        match field(mapped) {
+            Some((field, _)) if mapped != name => Named::Mapped(field),
+            Some((field, true)) => Named::Standard(field),
+            Some((field, false)) => Named::Synonym(field, names.name(name)),
+            None => Named::Unknown(names.name(name)),
+        }
+    }
+
+    pub fn field(&self) -> Option<Field> {
+        match self {
+            Named::Standard(field) | Named::Synonym(field, _) | Named::Mapped(field) => {
+                Some(*field)
+            }
+            Named::Unknown(_) | Named::Ignored => None,
+        }
+    }
+}
 
 /// What suites call the fencing token of a lock.
 pub(super) const TOKENS: [&str; 6] =
@@ -73,8 +105,8 @@ const NAMES: [(Field, &[&str]); 13] = [
     (Field::Seek, &["seektobeginning"]),
 ];
 
-/// The field of that name.
-pub(super) fn field(name: &str) -> Option<Named> {
+/// The field of that name, and whether the name is its standard one.
+fn field(name: &str) -> Option<(Field, bool)> {
     let first = match name {
         "index" => Field::Index,
         "time" => Field::Time,
@@ -87,9 +119,15 @@ pub(super) fn field(name: &str) -> Option<Named> {
         "intended" => Field::Intended,
         "error" => Field::Error,
         other => {
-            let name = plain(other);
+            // Runs for every annotation, so it does not allocate.
+            let (mut letters, mut length) = ([0; 16], 0);
+            for letter in other.bytes().filter(|it| it.is_ascii_alphanumeric() || !it.is_ascii()) {
+                *letters.get_mut(length)? = letter.to_ascii_lowercase();
+                length += 1;
+            }
             return NAMES.iter().find_map(|(field, names)| {
-                let place = names.iter().position(|known| *known == name)?;
+                let place =
+                    names.iter().position(|known| known.as_bytes() == &letters[..length])?;
                 Some((*field, place == 0))
             });
         }
@@ -100,6 +138,18 @@ pub(super) fn field(name: &str) -> Option<Named> {
 /// In small letters, and nothing but letters and digits.
 pub(crate) fn plain(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// Whether the [`plain`] form of the name is one of these, which are ASCII.
+pub(super) fn is_among(name: &str, names: &[&str]) -> bool {
+    let letters = || name.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase());
+    names.iter().any(|known| letters().eq(known.chars()))
+}
+
+/// The message for two fields that compete for one role.
+pub(super) fn ambiguous(first: &str, second: &str, role: &str) -> String {
+    let [first, second] = [first, second].map(abbreviate::name);
+    format!("`{first}` and `{second}` could both be `{role}`; pass --ignore-field with one of them")
 }
 
 /// What is known of an event while its fields are read.
@@ -120,8 +170,11 @@ pub(super) struct Draft {
     is_final: bool,
     token: Value,
     seeks: bool,
-    /// One bit for each field that was said under its first name.
-    said: u16,
+    /// One bit for each field that has a value.
+    given: u16,
+    /// Synonyms and mapped fields, which are resolved when all fields are known.
+    deferred: Vec<(Named, Value)>,
+    unknown: Vec<Name>,
 }
 
 impl Draft {
@@ -130,12 +183,19 @@ impl Draft {
     /// # Errors
     /// What is wrong with its value, and what would be accepted.
     pub fn put(&mut self, named: Named, value: Value, names: &mut Names) -> Result<(), String> {
-        match self.counts(named) {
-            false => Ok(()),
-            // It may be something else that is called so.
-            true if !named.1 => self.set(named.0, value, names).or(Ok(())),
-            true => self.set(named.0, value, names),
+        match named {
+            Named::Standard(field) => return self.set(field, value, names),
+            Named::Unknown(name) if value != Value::Nil => self.annotate(name),
+            Named::Unknown(_) | Named::Ignored => {}
+            Named::Mapped(_) => self.deferred.insert(0, (named, value)),
+            Named::Synonym(..) => self.deferred.push((named, value)),
         }
+        Ok(())
+    }
+
+    /// Takes an unknown field that is not nil.
+    pub fn annotate(&mut self, name: Name) {
+        self.unknown.push(name);
     }
 
     /// As [`Draft::put`] of a text, which few fields keep.
@@ -143,34 +203,59 @@ impl Draft {
     /// # Errors
     /// As [`Draft::put`].
     pub fn put_text(&mut self, named: Named, text: &str, names: &mut Names) -> Result<(), String> {
-        match named {
-            (Field::Type, true) => {
-                self.counts(named);
-                self.kind = Some(kind_of(text).ok_or_else(|| no_kind(text))?);
-            }
-            (Field::F, true) => {
-                self.counts(named);
-                self.f = Some(function(text.strip_prefix(':').unwrap_or(text), names));
-            }
-            (Field::Node | Field::Key | Field::Error, _) if self.counts(named) => {
-                let name = Some(names.id(text));
-                match named.0 {
-                    Field::Node => self.node = name,
-                    Field::Key => self.key = name,
-                    _ => self.error = name,
-                }
-            }
-            (Field::Node | Field::Key | Field::Error, _) => {}
-            _ => return self.put(named, Value::Text(names.name(text)), names),
+        let Named::Standard(field) = named else {
+            return self.put(named, Value::Text(names.name(text)), names);
+        };
+        match field {
+            Field::Type => self.kind = Some(kind_of(text).ok_or_else(|| no_kind(text))?),
+            Field::F => self.f = Some(function(text.strip_prefix(':').unwrap_or(text), names)),
+            Field::Node => self.node = Some(names.id(text)),
+            Field::Key => self.key = Some(names.id(text)),
+            Field::Error => self.error = Some(names.id(text)),
+            _ => return self.set(field, Value::Text(names.name(text)), names),
         }
+        self.given |= 1 << field as u16;
         Ok(())
     }
 
-    /// Whether a field of that name counts: not if it was said under its first name.
-    fn counts(&mut self, (field, is_first): Named) -> bool {
-        let bit = 1 << field as u16;
-        self.said |= if is_first { bit } else { 0 };
-        is_first || self.said & bit == 0
+    fn has(&self, field: Field) -> bool {
+        self.given & 1 << field as u16 != 0
+    }
+
+    /// Applies the mapped fields, and then the synonyms of fields that are still absent.
+    ///
+    /// # Errors
+    /// A mapped field has an invalid value.
+    pub fn resolve(&mut self, line: u32, chunk: &mut Chunk) -> Result<(), String> {
+        let mut used: Vec<(Field, Name, Value)> = Vec::new();
+        for (named, value) in std::mem::take(&mut self.deferred) {
+            match named {
+                Named::Mapped(field) if value != Value::Nil => {
+                    self.set(field, value, &mut chunk.names)?
+                }
+                Named::Synonym(field, name) if value != Value::Nil => {
+                    let role = NAMES[field as usize].1[0];
+                    // With a value of another type, the name means something else.
+                    if !self.has(field) && self.set(field, value.clone(), &mut chunk.names).is_ok()
+                    {
+                        chunk.annotations.synonyms.insert((name.clone(), role));
+                        used.push((field, name, value));
+                        continue;
+                    }
+                    if let Some((_, first, _)) =
+                        used.iter().find(|it| it.0 == field && it.2 != value)
+                        && !matches!(field, Field::Node | Field::Process)
+                        && Draft::default().set(field, value, &mut chunk.names).is_ok()
+                    {
+                        let message = ambiguous(first, &name, role);
+                        chunk.problem(line as usize, super::ProblemKind::Unreadable, message);
+                    }
+                    self.annotate(name);
+                }
+                _ => {}
+            }
+        }
+        Ok(())
     }
 
     fn set(&mut self, field: Field, value: Value, names: &mut Names) -> Result<(), String> {
@@ -184,6 +269,8 @@ impl Draft {
                 Value::Text(name) => {
                     self.f = Some(function(name.strip_prefix(':').unwrap_or(name), names));
                 }
+                // For `--map-op`.
+                Value::Int(number) => self.f = Some(function(&number.to_string(), names)),
                 other => return Err(format!("`f` is `{other}`; expected a name such as read")),
             },
             Field::Node => self.node = name(value, names),
@@ -194,6 +281,7 @@ impl Draft {
             Field::Token => self.token = value,
             Field::Seek => self.seeks = value == Value::Bool(true),
         }
+        self.given |= 1 << field as u16;
         Ok(())
     }
 
@@ -209,7 +297,9 @@ impl Draft {
     ///
     /// # Errors
     /// It has no type.
-    pub fn entry(self, line: u32, names: &mut Names) -> Result<Entry, String> {
+    pub fn entry(mut self, line: u32, chunk: &mut Chunk) -> Result<Entry, String> {
+        self.resolve(line, chunk)?;
+        let (names, has_value) = (&mut chunk.names, self.has(Field::Value));
         let mut entry = Entry {
             line,
             index: self.index,
@@ -225,6 +315,15 @@ impl Draft {
             intended: self.intended.map(Time),
             error: self.error,
         };
+        for name in self.unknown {
+            chunk.annotations.add_beside(name, &entry, has_value);
+        }
+        if chunk.mapping.is_verbatim {
+            if self.token != Value::Nil {
+                return Err("a model program gets no token beside `value`; move it into the value, or pass --map-field or --ignore-field".to_owned());
+            }
+            return Ok(entry);
+        }
         entry.mark(self.is_final, names);
         if self.token != Value::Nil
             && entry.kind == Kind::Ok
@@ -329,18 +428,21 @@ mod tests {
         assert_eq!(field(":Process"), Some((Field::Process, true)));
         assert_eq!(field("CLIENT_ID"), Some((Field::Process, false)));
         assert_eq!(field("clock-offsets"), None);
-        let mut names = Names::default();
+        let mut chunk = Chunk::default();
+        let named = |name| Named::new(name, &Mapping::default(), &mut Names::default());
         for order in [["process", "client"], ["client", "process"]] {
             let mut draft = Draft::default();
             for name in order {
                 let number = if name == "process" { 7 } else { 1 };
-                draft.put(field(name).unwrap(), Value::Int(number), &mut names).unwrap();
+                draft.put(named(name), Value::Int(number), &mut chunk.names).unwrap();
             }
+            draft.resolve(1, &mut chunk).unwrap();
             assert_eq!(draft.process, Some(Process::Client(7)));
         }
         // Something else that is called client.
         let mut draft = Draft::default();
-        draft.put(field("client").unwrap(), Value::Bool(true), &mut names).unwrap();
+        draft.put(named("client"), Value::Bool(true), &mut chunk.names).unwrap();
+        draft.resolve(1, &mut chunk).unwrap();
         assert!(!draft.has_process());
     }
 

@@ -1,12 +1,15 @@
 //! A history in the words of a model: suites have other names and shapes for the same thing.
 
-use super::fields::{TOKENS, plain, whole_number};
-use super::keyed::entry_of;
-use super::maps::{has_registers, take_values};
-use super::steps::take_steps;
-use crate::abbreviate;
+use super::doubts::{Doubts, unknown_field};
+use super::fields::{TOKENS, is_among, plain, whole_number};
+use super::keyed::{entry_of, fields, fields_besides};
+use super::mapping::Mapping;
+use super::maps::{has_registers, report_unmatched, take_comparisons, take_values};
+use super::parsed::Side;
+use super::results::{take_echoes, take_statuses};
+use super::steps::{name_transactions, take_steps};
 use crate::checker::Checker;
-use crate::history::{Function, History, Operation, Outcome, Value};
+use crate::history::{Function, History, MISMATCH, Operation, Outcome, Value};
 
 /// Names of the same operation, in the plain form of [`plain`].
 const SAME: [&[&str]; 10] = [
@@ -22,6 +25,43 @@ const SAME: [&[&str]; 10] = [
     &["generate", "generateid", "nextid", "id"],
 ];
 
+/// The columns of a bank's row.
+const ROW: [&[&str]; 2] = [&["id", "account", "accountid"], &["balance", "amount", "value"]];
+
+/// What the model would not check, located by the index of its operation.
+pub(super) type Unchecked = Doubts<(u64, Side)>;
+
+impl Unchecked {
+    pub fn field(&mut self, operation: &Operation, side: Side, name: &str) {
+        // Checkers ignore the output of an operation that was not acknowledged.
+        if side == Side::Input || operation.outcome == Outcome::Ok {
+            let place = format!("the {} of {}", side.name(), operation.f);
+            self.add((operation.index, side), unknown_field(name, &place));
+        }
+    }
+
+    /// Reports the fields of a map that have none of the roles.
+    pub fn fields_besides(
+        &mut self,
+        operation: &Operation,
+        side: Side,
+        map: &Value,
+        roles: &[&[&str]],
+    ) {
+        fields_besides(map, roles).for_each(|name| self.field(operation, side, name));
+    }
+}
+
+/// The name of a function that some model has. Synonyms of register operations get the standard name.
+pub(super) fn standard_name(name: &str) -> Option<&'static str> {
+    const OTHERS: [&str; 10] =
+        ["append", "push", "pop", "drain", "remove", "contains", "inc", "dec", "txn", "echo"];
+    let (registers, others) = SAME.split_at(4);
+    let register = registers.iter().find(|names| is_among(name, names)).map(|names| names[0]);
+    let mut others = others.iter().copied().flatten().chain(&OTHERS).copied();
+    register.or_else(|| others.find(|other| is_among(name, &[other])))
+}
+
 /// Says the operations as the model knows them, and returns what a person should know of that.
 ///
 /// - other names of its functions: `broadcast` is `add`, `put` is `write`
@@ -30,27 +70,84 @@ const SAME: [&[&str]; 10] = [
 /// - a drain that says `exhausted`, whose values were dequeued one by one: it took nothing more
 /// - steps of transactions as maps
 /// - the balances of a bank as a list: those of the accounts 0, 1, ...
+///
+/// Fields that the model does not check only get a note. [`Parsed::fit`](super::Parsed::fit) makes them
+/// problems.
 pub fn fit(history: &mut History, checker: &Checker) -> Vec<String> {
-    let operations = &mut history.operations[..];
-    let mut notes = rename(operations, checker);
-    let knows = |name: &str| checker.functions.contains(&name);
-    if knows("txn") {
-        notes.extend(take_steps(operations));
-    }
-    if checker.name == "lock" {
-        notes.extend(take_tokens(operations));
-    } else if knows("drain") {
-        operations.iter_mut().filter(|o| o.outcome == Outcome::Ok).for_each(end_drain);
-    } else if checker.name == "bank" {
-        operations.iter_mut().for_each(number_accounts);
-    } else if has_registers(checker) {
-        if matches!(checker.name, "register" | "cas-register") {
-            take_keys(operations);
-            take_versions(operations);
-        }
-        notes.extend(take_values(operations));
-    }
+    let (mut notes, unchecked) = adapt(&mut history.operations, checker, &Mapping::default());
+    notes.extend(unchecked.into_problems(|_| 0).map(|problem| problem.message));
     notes
+}
+
+pub(super) fn adapt(
+    operations: &mut [Operation],
+    checker: &Checker,
+    mapping: &Mapping,
+) -> (Vec<String>, Unchecked) {
+    let mut found = Unchecked::default();
+    let (mut notes, unchecked) = (rename(operations, checker), &mut found);
+    let knows = |name: &str| checker.functions.contains(&name);
+    if checker.functions == ["txn"] {
+        notes.extend(name_transactions(operations));
+    }
+    if knows("txn") {
+        notes.extend(take_steps(operations, unchecked));
+    }
+    if knows("drain") {
+        operations.iter_mut().filter(|o| o.outcome == Outcome::Ok).for_each(end_drain);
+    }
+    if matches!(checker.name, "register" | "cas-register") {
+        take_keys(operations, unchecked);
+        take_versions(operations, mapping, unchecked);
+    }
+    let is_refusal = |o: &Operation| o.output == Value::Bool(false);
+    let is_status = |o: &Operation| is_refusal(o) || fields(&o.output).is_some();
+    match checker.name {
+        "versioned-kv" => report_malformed_requests(operations, unchecked),
+        "echo" => notes.extend(take_echoes(operations, unchecked)),
+        "bank" => operations.iter_mut().for_each(|o| number_accounts(o, unchecked)),
+        // Their reads may be maps from keys to values.
+        "monotonic" | "monotonic-process" | "comments" => {
+            notes.extend(take_values(operations, unchecked))
+        }
+        _ if knows("acquire") => {
+            take_statuses(operations, is_refusal, mapping, unchecked);
+            report_lock_fields(operations, unchecked);
+            if checker.name == "lock" {
+                take_tokens(operations);
+            }
+        }
+        _ if has_registers(checker) => {
+            take_comparisons(operations, unchecked);
+            notes.extend(take_values(operations, unchecked));
+            let is_update = |o: &Operation| matches!(o.f, Function::Write | Function::Cas);
+            take_statuses(operations, is_update, mapping, unchecked);
+            report_unmatched(operations, false, unchecked);
+        }
+        name if ["add", "enqueue", "push", "append"].into_iter().any(knows) => {
+            notes.extend(take_values(operations, unchecked));
+            // An `add` returns false for an element that the set already has.
+            let is_update = |o: &Operation| match o.f.as_str() {
+                "add" => is_status(o) && !is_refusal(o),
+                "enqueue" | "push" | "append" | "put" => is_status(o),
+                _ => false,
+            };
+            take_statuses(operations, is_update, mapping, unchecked);
+            report_unmatched(operations, name.contains("set"), unchecked);
+        }
+        _ => {}
+    }
+    (notes, found)
+}
+
+fn report_malformed_requests(operations: &[Operation], unchecked: &mut Unchecked) {
+    for operation in operations {
+        if let Some(error) = crate::versioned::input_error(operation) {
+            unchecked.add((operation.index, Side::Input), error);
+        } else if let Some(error) = crate::versioned::output_error(operation) {
+            unchecked.add((operation.index, Side::Output), error);
+        }
+    }
 }
 
 /// Gives functions the name that the checker has for them.
@@ -65,6 +162,9 @@ fn rename(operations: &mut [Operation], checker: &Checker) -> Vec<String> {
         let Some(name) = known.or_else(|| known_as(f.as_str(), checker)) else { continue };
         if !renamed.iter().any(|(from, _)| from == f) {
             renamed.push((f.clone(), name.clone()));
+        }
+        if name == Function::Cas && operation.outcome == Outcome::Fail {
+            operation.error.get_or_insert_with(|| MISMATCH.into());
         }
         operation.f = name;
     }
@@ -86,31 +186,31 @@ fn known_as(name: &str, checker: &Checker) -> Option<Function> {
     checker.functions.iter().find(is_same).map(|known| Function::from_name(known))
 }
 
+/// A lock's operations may have a token, and name their holder, which is the process.
+fn report_lock_fields(operations: &[Operation], unchecked: &mut Unchecked) {
+    const ROLES: [&[&str]; 6] =
+        [&TOKENS, &["client"], &["uid"], &["owner"], &["holder"], &["node"]];
+    for operation in operations {
+        for side in [Side::Input, Side::Output] {
+            unchecked.fields_besides(operation, side, side.of(operation), &ROLES);
+        }
+    }
+}
+
 /// Of acquires that returned a map, the fencing token.
-fn take_tokens(operations: &mut [Operation]) -> Option<String> {
-    let mut unknown = None;
+fn take_tokens(operations: &mut [Operation]) {
     for operation in operations {
         if operation.f.as_str() != "acquire" || operation.outcome != Outcome::Ok {
             continue;
         }
         if let Some(token) = entry_of(&operation.output, &TOKENS) {
             operation.output = number(token);
-        } else if let Value::List(fields) = &operation.output {
-            let is_number = |field: &&Value| matches!(field.as_pair(), Some((_, Value::Int(_))));
-            unknown = unknown.or(fields.iter().find(is_number).map(ToString::to_string));
         }
         // What was asked is no token; what came back in its place is.
         if matches!(operation.output, Value::Int(_)) && operation.input != operation.output {
             operation.input = Value::Nil;
         }
     }
-    let names = TOKENS.join(", ");
-    unknown.map(|field| {
-        format!(
-            "ignored `{}` in acquire results; a fencing token must be named one of: {names}",
-            abbreviate::name(&field)
-        )
-    })
 }
 
 /// A number that may have been recorded as text.
@@ -120,7 +220,7 @@ fn number(value: &Value) -> Value {
 }
 
 /// Values that are all maps of one key are those of a register of that name.
-fn take_keys(operations: &mut [Operation]) {
+fn take_keys(operations: &mut [Operation], unchecked: &mut Unchecked) {
     let entry = |value: &Value| match value {
         Value::List(items) if items.len() == 1 => {
             let (key, value) = items[0].as_pair()?;
@@ -139,14 +239,19 @@ fn take_keys(operations: &mut [Operation]) {
             operation.key = Some(key.to_string().into());
             operation.input = value;
         }
-        if let Some((_, value)) = entry(&operation.output) {
+        if let Some((key, value)) = entry(&operation.output) {
+            if operation.key.as_deref() != Some(&key.to_string())
+                && operation.outcome == Outcome::Ok
+            {
+                unchecked.field(operation, Side::Output, &key.to_string());
+            }
             operation.output = value;
         }
     }
 }
 
 /// Of registers that return their version, writes ask with none: `[nil 5]`, and `[3 5]` comes back.
-fn take_versions(operations: &mut [Operation]) {
+fn take_versions(operations: &mut [Operation], mapping: &Mapping, unchecked: &mut Unchecked) {
     let writes = |o: &&Operation| o.f != Function::Read && !o.is_delete();
     let asks = |o: &Operation| match o.input.as_pair() {
         Some((Value::Nil, asked)) => o.f != Function::Cas || asked.as_pair().is_some(),
@@ -159,6 +264,13 @@ fn take_versions(operations: &mut [Operation]) {
     let value =
         |pair: &Value| pair.as_pair().map_or_else(|| pair.clone(), |(_, value)| value.clone());
     for operation in operations {
+        if operation.output.as_pair().is_some_and(|(version, _)| *version != Value::Nil)
+            && mapping.field("version", &["output"]).is_some()
+        {
+            let message = "the result is `[version value]`, and this model has no versions; pass \
+                           --ignore-field version to check only the values";
+            unchecked.add((operation.index, Side::Output), message.to_owned());
+        }
         operation.input = value(&operation.input);
         operation.output = value(&operation.output);
     }
@@ -175,11 +287,23 @@ fn end_drain(operation: &mut Operation) {
 }
 
 /// Balances in a list get the numbers of their accounts, and a transfer `[from to amount]` its names.
-fn number_accounts(operation: &mut Operation) {
+fn number_accounts(operation: &mut Operation, unchecked: &mut Unchecked) {
+    if operation.f.as_str() == "transfer" {
+        for side in [Side::Input, Side::Output] {
+            unchecked.fields_besides(
+                operation,
+                side,
+                side.of(operation),
+                &[&["from"], &["to"], &["amount"]],
+            );
+        }
+    } else if let Value::List(rows) = &operation.output {
+        rows.iter().for_each(|row| unchecked.fields_besides(operation, Side::Output, row, &ROW));
+    }
     let is_scalar = |item: &Value| !matches!(item, Value::List(_));
     let row = |item: &Value| {
-        let account = entry_of(item, &["id", "account", "accountid"])?;
-        Some(Value::pair(account.clone(), entry_of(item, &["balance", "amount", "value"])?.clone()))
+        let account = entry_of(item, ROW[0])?;
+        Some(Value::pair(account.clone(), entry_of(item, ROW[1])?.clone()))
     };
     match (operation.f.as_str(), &mut operation.output, &mut operation.input) {
         ("read", Value::List(balances), _) if balances.iter().all(is_scalar) => {
@@ -247,7 +371,7 @@ mod tests {
             assert_eq!(notes, ["`lock` is treated as `acquire`"]);
         }
         let (.., notes) = checked("lock", &[(":acquire", "nil", "{:serial 3}")]);
-        assert!(notes[0].starts_with("ignored `[serial 3]` in acquire results"));
+        assert!(notes[0].starts_with("unknown field `serial` in the output of acquire"));
     }
 
     #[test]
@@ -276,7 +400,7 @@ mod tests {
         let events = [(":put", "5", "5"), (":get", "nil", "{:value 5 :version 9}")];
         let (rank, shown, notes) = checked("register", &events);
         assert_eq!((rank, shown[1].as_str()), (0, "r -> 5 5"));
-        assert_eq!(notes.last().unwrap(), "reads returned maps; ignored fields: version");
+        assert!(notes.last().unwrap().starts_with("unknown field `version` in the output of read"));
     }
 
     #[test]
@@ -311,9 +435,9 @@ mod tests {
             super::super::ambiguous_reads(&history, checker)
         };
         let message = ambiguity("read -> {:id 5 :size 6}").unwrap();
-        assert!(message.starts_with("reads return maps with the fields id and size"), "{message}");
-        assert!(ambiguity("read -> {:id 0}").is_some());
-        for read in ["read -> {:id 1 :value 5}", "read -> {:size 5}", "read -> 6", "read -> [5]"] {
+        assert!(message.starts_with("unknown field `id` in the output of read"), "{message}");
+        assert!(ambiguity("read -> {:id 0}").is_some() && ambiguity("read -> {:size 5}").is_some());
+        for read in ["read -> {:id 1 :value 5}", "read -> 6", "read -> [5]"] {
             assert_eq!(ambiguity(read), None, "{read}");
         }
     }

@@ -8,17 +8,15 @@
 
 use super::chunk::{Chunk, Entry};
 use super::edn::{Edn, EdnError, Reader};
-use super::fields::{Draft, Field, field};
+use super::fields::{Draft, Field, Named};
 use super::names::Names;
 use super::{ProblemKind, fast_line};
 use crate::history::Value;
 
 /// Parses the history.
-pub(super) fn parse(bytes: &[u8]) -> Chunk {
-    let mut chunk = Chunk::default();
-    let close = parse_into(bytes, None, &mut chunk);
+pub(super) fn parse(bytes: &[u8], chunk: &mut Chunk) {
+    let close = parse_into(bytes, None, chunk);
     chunk.report_unclosed(chunk.lines, close);
-    chunk
 }
 
 /// Parses a part of the history. `open` and the result are the closing bracket of the list of events
@@ -51,7 +49,7 @@ pub(super) fn parse_into(bytes: &[u8], mut open: Option<u8>, chunk: &mut Chunk) 
             // A line of plain words is one problem.
             Ok(form)
                 if is_atom(&form) && chunk.problems.last().is_some_and(|it| it.line == line) => {}
-            Ok(form) => match entry(form, line, &mut chunk.names) {
+            Ok(form) => match entry(form, line, chunk) {
                 Ok(entry) => chunk.entries.push(entry),
                 Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
             },
@@ -76,7 +74,7 @@ fn is_atom(form: &Edn) -> bool {
 }
 
 /// Makes an event of a map.
-pub(super) fn entry(form: Edn, line: usize, names: &mut Names) -> Result<Entry, String> {
+pub(super) fn entry(form: Edn, line: usize, chunk: &mut Chunk) -> Result<Entry, String> {
     let fields = match form {
         Edn::Map(fields) => fields,
         // A record: #jepsen.history.Op{...}
@@ -86,15 +84,19 @@ pub(super) fn entry(form: Edn, line: usize, names: &mut Names) -> Result<Entry, 
         },
         other => return Err(format!("expected an event map {{:type ...}}, found `{other}`")),
     };
-    let mut draft = Draft::default();
+    let (mut draft, names) = (Draft::default(), &mut chunk.names);
     for (key, form) in fields {
         let (Edn::Keyword(name) | Edn::Text(name) | Edn::Symbol(name)) = key else { continue };
-        let Some(field) = field(&name) else { continue };
+        let field = Named::new(&name, &chunk.mapping, names);
         let form = match field {
-            (Field::Value, _) => match tuple(form) {
+            Named::Unknown(name) if !matches!(form, Edn::Nil) => {
+                draft.annotate(name);
+                continue;
+            }
+            _ if field.field() == Some(Field::Value) => match tuple(form) {
                 Ok((key, form)) => {
                     let key = value(key, names);
-                    draft.put((Field::Key, true), key, names)?;
+                    draft.put(Named::Standard(Field::Key), key, names)?;
                     form
                 }
                 Err(form) => form,
@@ -104,7 +106,7 @@ pub(super) fn entry(form: Edn, line: usize, names: &mut Names) -> Result<Entry, 
         let value = value(form, names);
         draft.put(field, value, names)?;
     }
-    draft.entry(line as u32, names)
+    draft.entry(line as u32, chunk)
 }
 
 /// The name of a keyword, the text of a string, else EDN.
@@ -141,12 +143,14 @@ pub(super) fn value(form: Edn, names: &mut Names) -> Value {
         Edn::Sequence(items) | Edn::Set(items) => {
             Value::List(items.into_iter().map(|item| value(item, names)).collect())
         }
-        Edn::Map(entries) => super::maps::map(
-            entries
+        Edn::Map(entries) => {
+            let pairs = entries
                 .into_iter()
                 .map(|(key, item)| Value::pair(value(key, names), value(item, names)))
-                .collect(),
-        ),
+                .collect();
+            names.map(pairs)
+        }
+        Edn::Symbol(text) => names.literal(&text),
         other => Value::Text(names.name(&plain(&other))),
     }
 }

@@ -13,7 +13,7 @@
 
 use super::chunk::{Chunk, Entry};
 use super::edn::{Edn, EdnError, Reader};
-use super::fields::{Draft, Field};
+use super::fields::{Draft, Field, Named};
 use super::jepsen::value;
 use super::names::Names;
 use super::table::HEAD;
@@ -104,13 +104,11 @@ fn is_process(event: &[u8]) -> bool {
 }
 
 /// Parses the log.
-pub(super) fn parse(bytes: &[u8]) -> Chunk {
-    let mut chunk = Chunk::default();
+pub(super) fn parse(bytes: &[u8], chunk: &mut Chunk) {
     match delimiter(bytes) {
-        Some(delimiter) => parse_lines(&with_tabs(bytes, delimiter), &mut chunk),
-        None => parse_lines(bytes, &mut chunk),
+        Some(delimiter) => parse_lines(&with_tabs(bytes, delimiter), chunk),
+        None => parse_lines(bytes, chunk),
     }
-    chunk
 }
 
 /// Parses whole lines whose columns are separated by white space.
@@ -121,7 +119,7 @@ pub(super) fn parse_lines(bytes: &[u8], chunk: &mut Chunk) {
             chunk.passed_over += usize::from(!line.trim_ascii().is_empty());
             continue;
         };
-        match entry(event, chunk.lines, &mut chunk.names) {
+        match entry(event, chunk.lines, chunk) {
             Ok(entry) => chunk.entries.push(entry),
             Err(_) if !line.ends_with(b"\n") => {
                 let message = "the file is truncated in this line; all earlier lines were read";
@@ -132,17 +130,23 @@ pub(super) fn parse_lines(bytes: &[u8], chunk: &mut Chunk) {
     }
 }
 
-fn entry(event: &[u8], line: usize, names: &mut Names) -> Result<Entry, String> {
+fn entry(event: &[u8], line: usize, chunk: &mut Chunk) -> Result<Entry, String> {
+    let names = &mut chunk.names;
     let mut reader = Reader::new(event);
     let expected = |_: EdnError| "expected PROCESS :TYPE :F VALUE, separated by tabs".to_owned();
     let mut draft = Draft::default();
     for field in [Field::Process, Field::Type, Field::F] {
-        draft.put((field, true), next_value(&mut reader, names).map_err(expected)?, names)?;
+        draft.put(
+            Named::Standard(field),
+            next_value(&mut reader, names).map_err(expected)?,
+            names,
+        )?;
     }
     let said = next_value(&mut reader, names).map_err(expected)?;
     // An exception may be told at any length, and in any form.
     let error = reader.form().ok();
-    let mut entry = draft.entry(line as u32, names)?;
+    let mut entry = draft.entry(line as u32, chunk)?;
+    let names = &mut chunk.names;
     entry.error = match error {
         Some(Edn::Nil) | None => None,
         Some(error) => Some(names.id(&super::jepsen::plain(&error))),

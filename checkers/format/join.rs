@@ -1,10 +1,16 @@
 //! From events as they were read to a history.
 
+use super::annotations::{Annotations, Keys};
 use super::chunk::{Chunk, Entry};
-use super::keyed::may_hold_key;
+use super::conflicts::Conflicts;
+use super::keyed::{may_hold_key, other_key};
 use super::names::{NameId, Names};
-use super::order::JITTER;
-use super::{Format, FormatError, PackedReading, Problem, ProblemKind, Reading};
+use super::order::{Arranged, JITTER};
+use super::parsed::{Lines, Side};
+use super::{
+    Format, FormatError, Interpretation, Mapping, PackedReading, Problem, ProblemKind, Reading,
+};
+use crate::abbreviate;
 use crate::clock::Clock;
 use crate::history::{
     Completion, Event, Function, HistoryBuilder, HistoryError, Kind, MISMATCH, Name, Operation,
@@ -92,17 +98,27 @@ pub struct Joiner {
     say_process: Option<bool>,
     /// Whether it was said that only some events have times, and that only some have processes.
     mixed: (bool, bool),
+    annotations: Annotations,
+    doubts: Vec<Problem>,
+    keys: Keys,
+    conflicts: Conflicts,
+    has_index: bool,
+    /// Failed compare-and-sets that found another value.
+    mismatches: usize,
+    /// Kept only for a [`Parsed`](super::Parsed).
+    pub(super) operation_lines: Option<Lines>,
 }
 
 impl Joiner {
     pub fn new(format: Format) -> Self {
-        Self::with_packer(format, None)
+        Self { operation_lines: None, ..Self::with_packer(format, None) }
     }
 
     pub(super) fn with_packer(format: Format, packer: Option<Packer>) -> Self {
         Self {
             format,
             builder: HistoryBuilder::new(),
+            operation_lines: packer.is_none().then(Lines::default),
             packer,
             names: Names::default(),
             shared: Vec::new(),
@@ -114,13 +130,20 @@ impl Joiner {
             pace: Pace::default(),
             say_process: None,
             mixed: (false, false),
+            annotations: Annotations::default(),
+            doubts: Vec::new(),
+            keys: Keys::default(),
+            conflicts: Conflicts::default(),
+            has_index: false,
+            mismatches: 0,
         }
     }
 
     /// For events that [`arrange`](super::order::arrange) has put in order.
-    pub(super) fn arranged(format: Format) -> Self {
+    pub(super) fn arranged(format: Format, arranged: &Arranged) -> Self {
+        let Arranged { conflicts, has_index, .. } = *arranged;
         let pace = Pace { is_known: true, ..Pace::default() };
-        Self { pace, ..Self::new(format) }
+        Self { pace, conflicts, has_index, ..Self::with_packer(format, None) }
     }
 
     /// Whether index and time say of all events so far that they stand as they happened, and
@@ -130,7 +153,7 @@ impl Joiner {
     }
 
     pub(super) fn has_problems(&self) -> bool {
-        !self.problems.is_empty()
+        !self.problems.is_empty() || self.annotations.problems(self.keys).next().is_some()
     }
 
     /// False if the history should be packed, and cannot be.
@@ -144,6 +167,8 @@ impl Joiner {
         for problem in chunk.problems {
             self.problems.push(Problem { line: self.lines + problem.line, ..problem });
         }
+        self.doubts.extend(chunk.doubts);
+        self.annotations.merge(chunk.annotations, self.lines);
         self.shared.clear();
         self.shared.resize(chunk.names.len(), None);
         if let Some(has_keys) = chunk.has_separated_keys {
@@ -169,7 +194,10 @@ impl Joiner {
 
     fn add(&mut self, entry: Entry, steps: &[u8], names: &Names) -> Result<(), HistoryError> {
         let index = entry.index.unwrap_or(self.events);
+        let line = self.lines + entry.line as usize;
         if !self.pace.is_known {
+            self.has_index = entry.index.is_some();
+            self.conflicts.observe(&entry, entry.kind, line);
             self.pace.step(&entry);
         }
         let time = match entry.time {
@@ -197,29 +225,59 @@ impl Joiner {
         if outcome == Outcome::Fail && entry.f == Function::Cas && error.is_none() {
             error = Some(self.names.name(MISMATCH));
         }
+        if outcome == Outcome::Fail && entry.f == Function::Cas {
+            self.mismatches += usize::from(error.as_deref() == Some(MISMATCH));
+        }
+        if let Some(Process::Client(process)) = entry.process {
+            self.match_invocation(process, &entry, line, names);
+        }
         let completion = Completion { index, time, outcome, output: entry.value, error };
         match entry.process {
-            Some(Process::Client(process)) => {
-                if self.pace.has_separated_keys == Some(true) && entry.key.is_some() {
-                    let key = self.name(entry.key, names);
-                    self.pace.is_broken |= self.in_flight(process).is_none_or(|it| it.key != key);
-                }
-                // Some suites drain by dequeues, and record only their completions as such.
-                if entry.f.as_str() == "dequeue"
-                    && let Some(drain) = self.in_flight(process)
-                    && drain.f.as_str() == "drain"
-                {
-                    drain.f = entry.f;
-                }
-                match &mut self.packer {
-                    Some(packer) => packer.complete(process, completion, steps),
-                    None => self.builder.complete(process, completion),
-                }
-            }
+            Some(Process::Client(process)) => match &mut self.packer {
+                Some(packer) => packer.complete(process, completion, steps),
+                None => self.builder.complete(process, completion),
+            },
             _ => {
                 let key = self.name(entry.key, names);
                 self.builder.complete_unnamed(&entry.f, key.as_ref(), completion)
             }
+        }
+    }
+
+    /// Reports a completion whose key or function is not that of its invocation.
+    #[inline]
+    fn match_invocation(&mut self, process: u64, entry: &Entry, line: usize, names: &Names) {
+        let Some(open) = self.in_flight(process) else { return };
+        let key = entry.key.map(|key| names.get(key)).filter(|key| open.key.as_ref() != Some(key));
+        let mut message = key.map(|key| {
+            let invoked = open
+                .key
+                .as_deref()
+                .map_or("none".into(), |it| format!("`{}`", abbreviate::name(it)));
+            other_key(&abbreviate::name(key), &invoked)
+        });
+        if open.f != entry.f {
+            match (open.f.as_str(), entry.f.as_str()) {
+                // Some suites drain by dequeues, and record only their completions as such.
+                ("drain", "dequeue") => open.f = entry.f.clone(),
+                // This is also the function of an event without one.
+                ("txn", _) | (_, "txn") => {}
+                _ => {
+                    message = Some(format!(
+                        "this completion has the `f` `{}`, but its invocation has `{}`; pass --map-op \
+                         if they are the same operation",
+                        entry.f, open.f
+                    ));
+                }
+            }
+        }
+        let index = open.index;
+        if let Some(lines) = &mut self.operation_lines {
+            lines.add(index, Side::Output, line);
+        }
+        if let Some(message) = message {
+            self.pace.is_broken |= self.pace.has_separated_keys == Some(true);
+            self.inconsistent(line, message);
         }
     }
 
@@ -241,6 +299,11 @@ impl Joiner {
             Some(Process::Client(process)) => Some(process),
             _ => None,
         };
+        self.keys.present |= entry.key.is_some();
+        self.keys.absent |= entry.key.is_none();
+        if let Some(lines) = &mut self.operation_lines {
+            lines.add(index, Side::Input, self.lines + entry.line as usize);
+        }
         let operation = Operation {
             index,
             process: process.unwrap_or_default(),
@@ -324,14 +387,40 @@ impl Joiner {
         self.problems.push(Problem { line, kind: ProblemKind::Inconsistent, message });
     }
 
+    /// How the events so far were read. `syntax` names the format.
+    pub(super) fn interpretation(
+        &self,
+        syntax: &str,
+        clock: Clock,
+        mapping: &Mapping,
+    ) -> Interpretation {
+        let order = match clock {
+            _ if self.has_index => "`index`",
+            Clock::Nanoseconds if mapping.order != Some(super::Order::Index) => "time",
+            _ => "position",
+        };
+        let mut notes = vec![format!("read as {syntax}, ordered by {order}")];
+        notes.extend(mapping.note().into_iter().chain(self.annotations.notes(self.keys)));
+        let mut alternatives = self.annotations.alternatives(self.keys, mapping);
+        alternatives.extend(self.conflicts.alternative(mapping));
+        Interpretation { notes, alternatives }
+    }
+
+    fn collect_problems(&mut self) {
+        self.problems.append(&mut self.doubts);
+        self.problems.extend(self.annotations.problems(self.keys));
+        self.problems.sort_by_key(|problem| problem.line);
+    }
+
     /// Ends the history: operations in the order of their invocations, problems in that of lines.
     ///
     /// # Errors
     /// Not one event could be read, and not because the first was cut off.
     pub fn finish(mut self) -> Result<Reading, FormatError> {
-        self.problems.sort_by_key(|problem| problem.line);
+        let is_history = self.events > 0 || !self.doubts.is_empty();
+        self.collect_problems();
         let is_cut = |problem: &Problem| problem.kind == ProblemKind::CutOff;
-        if self.events == 0
+        if !is_history
             && !self.problems.iter().any(is_cut)
             && let Some(first) = self.problems.first()
         {
@@ -346,14 +435,21 @@ impl Joiner {
     }
 
     /// As [`Joiner::finish`], without notes. `None` unless operations were packed, and all of them.
-    pub(super) fn finish_packed(mut self) -> Option<PackedReading> {
-        self.problems.sort_by_key(|problem| problem.line);
+    pub(super) fn finish_packed(mut self, interpretation: Interpretation) -> Option<PackedReading> {
+        self.collect_problems();
         let clock = self.clock();
         let history = self.packer?.finish().filter(|history| !history.is_empty())?;
-        Some(PackedReading { history, problems: self.problems, clock, notes: Vec::new() })
+        Some(PackedReading {
+            history,
+            problems: self.problems,
+            clock,
+            notes: Vec::new(),
+            interpretation,
+            mismatches: self.mismatches,
+        })
     }
 
-    fn clock(&self) -> Clock {
+    pub(super) fn clock(&self) -> Clock {
         if self.has_times { Clock::Nanoseconds } else { Clock::Events }
     }
 }

@@ -1,17 +1,15 @@
 //! A JSON array of events, as elle-cli has them. Index, time and process may be absent; so may
 //! `f`, which is then "txn", as in Elle's histories.
 
-use super::chunk::{Chunk, Entry};
+use super::chunk::Chunk;
 use super::jsonl::{Absent, explain, parse_event};
 use super::text::count_lines;
 use super::{ProblemKind, fast_line};
 
 /// Parses the array.
-pub(super) fn parse(bytes: &[u8]) -> Chunk {
-    let mut chunk = Chunk::default();
-    let close = parse_into(bytes, closing_bracket(bytes), &mut chunk);
+pub(super) fn parse(bytes: &[u8], chunk: &mut Chunk) {
+    let close = parse_into(bytes, closing_bracket(bytes), chunk);
     chunk.report_unclosed(chunk.lines, close);
-    chunk
 }
 
 /// `None` if the objects stand one after the other, without an array around them.
@@ -25,8 +23,8 @@ pub(super) fn parse_into(bytes: &[u8], close: Option<u8>, chunk: &mut Chunk) -> 
     each_object(bytes, close, chunk, |rest, line, chunk| {
         fast_line::json_event(rest, line as u32, chunk, &mut scratch).or_else(|| {
             let object = &rest[..object_length(rest)?];
-            match parse_event(object, &mut chunk.names, Absent::Allowed) {
-                Ok(entry) => chunk.entries.push(Entry { line: line as u32, ..entry }),
+            match parse_event(object, line as u32, chunk, Absent::Allowed) {
+                Ok(entry) => chunk.entries.push(entry),
                 Err(error) => chunk.problem(line, ProblemKind::Unreadable, explain(&error)),
             }
             Some(object.len())

@@ -6,7 +6,7 @@
 //!
 //! `process`, `type` and `f` are needed. `process` is a number, a name or "nemesis". `key` may be a
 //! number; it is kept as text. Other names of fields are in `fields.rs`; those that we do not know
-//! are passed over. An object as a value
+//! are annotations (`annotations.rs`). An object as a value
 //! becomes the list of its pairs `[key value]`, in the order of the file. What a value of ours
 //! cannot hold (fractions, integers beyond 64 bits) is kept as its JSON text.
 
@@ -15,7 +15,7 @@ use std::fmt;
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 
 use super::chunk::{Chunk, Entry};
-use super::fields::{Draft, Named, field};
+use super::fields::{Draft, Named};
 use super::names::Names;
 use super::{ProblemKind, fast_line, text};
 use crate::history::{Function, List, Value};
@@ -85,8 +85,8 @@ fn general_line(line: &[u8], chunk: &mut Chunk) {
     }
     // As in an array whose brackets were cut away.
     let line = if line.ends_with(b"},") { &line[..line.len() - 1] } else { line };
-    match parse_event(line, &mut chunk.names, Absent::Refused) {
-        Ok(entry) => chunk.entries.push(Entry { line: number as u32, ..entry }),
+    match parse_event(line, number as u32, chunk, Absent::Refused) {
+        Ok(entry) => chunk.entries.push(entry),
         Err(error) if !is_whole && error.is_eof() => {
             let message = "the file is truncated in this line; all earlier lines were read";
             chunk.problem(number, ProblemKind::CutOff, message.to_owned());
@@ -103,14 +103,15 @@ pub(super) enum Absent {
     Allowed,
 }
 
-/// Parses one event; its line is left at 0.
+/// Parses one event.
 pub(super) fn parse_event(
     json: &[u8],
-    names: &mut Names,
+    line: u32,
+    chunk: &mut Chunk,
     absent: Absent,
 ) -> Result<Entry, serde_json::Error> {
     let mut deserializer = serde_json::Deserializer::from_slice(json);
-    let entry = deserializer.deserialize_map(EventVisitor { names, absent })?;
+    let entry = deserializer.deserialize_map(EventVisitor { line, chunk, absent })?;
     deserializer.end()?;
     Ok(entry)
 }
@@ -123,7 +124,8 @@ pub(super) fn explain(error: &serde_json::Error) -> String {
 }
 
 struct EventVisitor<'n> {
-    names: &'n mut Names,
+    line: u32,
+    chunk: &'n mut Chunk,
     absent: Absent,
 }
 
@@ -135,16 +137,20 @@ impl<'de> Visitor<'de> for EventVisitor<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Entry, A::Error> {
-        let names = self.names;
+        let chunk = self.chunk;
         let mut draft = Draft::default();
-        while let Some(field) = map.next_key_seed(FieldSeed)? {
-            match field {
-                Some(field) => {
-                    map.next_value_seed(FieldValue { field, draft: &mut draft, names })?;
-                }
-                None => drop(map.next_value::<IgnoredAny>()?),
+        while let Some(field) = map.next_key_seed(FieldSeed(chunk))? {
+            if field.field().is_some() {
+                map.next_value_seed(FieldValue {
+                    field,
+                    draft: &mut draft,
+                    names: &mut chunk.names,
+                })?;
+            } else if let (Some(IgnoredAny), Named::Unknown(name)) = (map.next_value()?, field) {
+                draft.annotate(name);
             }
         }
+        draft.resolve(self.line, chunk).map_err(A::Error::custom)?;
         if self.absent == Absent::Refused {
             if !draft.has_process() {
                 return Err(A::Error::missing_field("process"));
@@ -153,28 +159,28 @@ impl<'de> Visitor<'de> for EventVisitor<'_> {
                 return Err(A::Error::missing_field("f"));
             }
         }
-        draft.entry(0, names).map_err(A::Error::custom)
+        draft.entry(self.line, chunk).map_err(A::Error::custom)
     }
 }
 
-struct FieldSeed;
+struct FieldSeed<'c>(&'c mut Chunk);
 
-impl<'de> DeserializeSeed<'de> for FieldSeed {
-    type Value = Option<Named>;
+impl<'de> DeserializeSeed<'de> for FieldSeed<'_> {
+    type Value = Named;
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
         deserializer.deserialize_str(self)
     }
 }
 
-impl Visitor<'_> for FieldSeed {
-    type Value = Option<Named>;
+impl Visitor<'_> for FieldSeed<'_> {
+    type Value = Named;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a field name")
     }
 
     fn visit_str<E: Error>(self, name: &str) -> Result<Self::Value, E> {
-        Ok(field(name))
+        Ok(Named::new(name, &self.0.mapping, &mut self.0.names))
     }
 }
 
@@ -280,7 +286,7 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
     fn visit_u64<E: Error>(self, value: u64) -> Result<Value, E> {
         Ok(match i64::try_from(value) {
             Ok(value) => Value::Int(value),
-            Err(_) => Value::Text(value.to_string().into()),
+            Err(_) => self.names.literal(&value.to_string()),
         })
     }
 
@@ -292,7 +298,7 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
         {
             return Ok(Value::Int(value as i64));
         }
-        Ok(Value::Text(value.to_string().into()))
+        Ok(self.names.literal(&value.to_string()))
     }
 
     fn visit_str<E: Error>(self, value: &str) -> Result<Value, E> {
@@ -317,6 +323,6 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
             pairs.push(Value::pair(key, map.next_value_seed(ValueSeed { names })?));
         }
         pairs.shrink_to_fit();
-        Ok(super::maps::map(pairs))
+        Ok(names.map(pairs))
     }
 }

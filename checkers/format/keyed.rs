@@ -14,11 +14,14 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::chunk::{Chunk, Entry};
-use super::fields::plain;
+use super::doubts::{Doubts, unknown_field};
+use super::fields::is_among;
 use crate::history::{Function, Kind, List, Process, Value};
 
-const KEY: [&str; 2] = ["key", "k"];
-const VALUE: [&str; 3] = ["value", "val", "v"];
+pub(super) const KEY: [&str; 2] = ["key", "k"];
+pub(super) const VALUE: [&str; 3] = ["value", "val", "v"];
+pub(super) const OLD: [&str; 3] = ["old", "expected", "from"];
+pub(super) const NEW: [&str; 5] = ["new", "to", "value", "val", "v"];
 
 /// What is taken out of a value.
 type Tuple = (Value, Value);
@@ -33,12 +36,14 @@ pub(super) fn may_hold_key(entry: &Entry) -> bool {
         Value::Nil => false,
         _ => entry.f == Function::Read,
     };
-    entry.key.is_none() && entry.f.as_str() != "txn" && (may_ask || entry.kind != Kind::Invoke)
+    let names_keys = entry.f.as_str() == "txn" || entry.f.as_str().starts_with("kv-");
+    entry.key.is_none() && !names_keys && (may_ask || entry.kind != Kind::Invoke)
 }
 
 /// Takes the values apart if the whole history is one of objects by key.
 pub(super) fn separate_keys(chunk: &mut Chunk) {
-    if !chunk.entries.iter().all(may_hold_key) {
+    // Porcupine operations name their keys.
+    if chunk.times_only || chunk.mapping.is_verbatim || !chunk.entries.iter().all(may_hold_key) {
         return;
     }
     let is_client = |entry: &&mut Entry| entry.process != Some(Process::Nemesis);
@@ -48,12 +53,21 @@ pub(super) fn separate_keys(chunk: &mut Chunk) {
     let asks = |entry: &&&mut Entry| entry.kind == begin;
     let all =
         |take: fn(&Entry) -> Option<Tuple>| entries.iter().filter(asks).all(|e| take(e).is_some());
+    let has_maps = all(of_map);
+    let has_rows = has_maps && are_rows(&entries);
     let take = match () {
-        () if all(of_map) && are_rows(&entries) => of_row,
-        () if all(of_map) => of_map,
+        () if has_rows => of_row,
+        () if has_maps => of_map,
         () if all(of_vector) && is_told_by_vectors(&entries) => of_vector,
         () => return,
     };
+    // Only where values are lists can a completion's value alone look like a key and a value.
+    let has_lists = |entry: &&mut Entry| {
+        !is_of_register(entry)
+            || entry.f == Function::Write && matches!(take(entry), Some((_, Value::List(_))))
+    };
+    let is_ambiguous = !has_maps && entries.iter().any(has_lists);
+    let mut doubts = Doubts::default();
     // The key that was asked for, and the functions whose ends do not repeat it.
     let mut asked = FxHashMap::default();
     let mut alone = FxHashSet::default();
@@ -65,7 +79,7 @@ pub(super) fn separate_keys(chunk: &mut Chunk) {
             asked.insert(process, own.clone());
         }
         let key = asked.get(&process).cloned().flatten();
-        if entry.kind == Kind::Ok && entry.value != Value::Nil && own != key {
+        if is_ambiguous && entry.kind == Kind::Ok && entry.value != Value::Nil && own != key {
             alone.insert(entry.f.clone());
         }
         keys.push(key);
@@ -76,12 +90,43 @@ pub(super) fn separate_keys(chunk: &mut Chunk) {
             Some((own, value))
                 if own == key && (entry.kind == Kind::Invoke || !alone.contains(&entry.f)) =>
             {
+                if has_maps && !has_rows && matches!(entry.kind, Kind::Invoke | Kind::Ok) {
+                    report_dropped(entry, &mut doubts);
+                }
                 entry.value = value;
+            }
+            Some((own, value)) if !is_ambiguous && entry.kind == Kind::Ok => {
+                entry.value = value;
+                if chunk.mapping.field("key", &["output"]).is_some() {
+                    doubts.add(
+                        entry.line as usize,
+                        other_key(&format!("{own:#}"), &format!("`{key:#}`")),
+                    );
+                }
             }
             _ => {}
         }
         entry.key = Some(chunk.names.id(&key.to_string()));
     }
+    chunk.doubts.extend(doubts.into_problems(|line| line));
+}
+
+/// Reports the fields that [`of_map`] does not use.
+fn report_dropped(entry: &Entry, doubts: &mut Doubts) {
+    let has_old = entry.f == Function::Cas && entry_of(&entry.value, &OLD).is_some();
+    let roles: &[&[&str]] = if has_old { &[&KEY, &OLD, &NEW] } else { &[&KEY, &VALUE] };
+    for name in fields_besides(&entry.value, roles) {
+        let side = if entry.kind == Kind::Invoke { "input" } else { "output" };
+        doubts.add(entry.line as usize, unknown_field(name, &format!("the {side} of {}", entry.f)));
+    }
+}
+
+/// The message for a completion that names another key than its invocation.
+pub(super) fn other_key(completed: &str, invoked: &str) -> String {
+    format!(
+        "this completion has the `key` `{completed}`, but its invocation has {invoked}; record the same \
+         key in both, or pass --ignore-field output.key"
+    )
 }
 
 /// [`separate_keys`] for one block of a file, in the common case: reads, writes and cas whose
@@ -110,7 +155,9 @@ pub(super) fn separate_block_keys(chunk: &mut Chunk) {
             && (!has_value || has_key())
     };
     let is_client = |entry: &Entry| entry.process != Some(Process::Nemesis);
-    if !chunk.entries.iter().all(|entry| !is_client(entry) || fits(entry)) {
+    if chunk.mapping.is_verbatim
+        || !chunk.entries.iter().all(|entry| !is_client(entry) || fits(entry))
+    {
         chunk.has_separated_keys = Some(false);
         return;
     }
@@ -164,20 +211,21 @@ fn of_vector(entry: &Entry) -> Option<Tuple> {
 /// `{key k, value v}`, `{key k, old o, new n}`, `{key k}`.
 fn of_map(entry: &Entry) -> Option<Tuple> {
     let key = entry_of(&entry.value, &KEY)?.clone();
-    if let Some(value) = entry_of(&entry.value, &VALUE) {
-        return Some((key, value.clone()));
-    }
-    let old = entry_of(&entry.value, &["old", "expected", "from"]);
-    let new = entry_of(&entry.value, &["new", "to"]);
-    Some((key, old.zip(new).map_or(Value::Nil, |(old, new)| Value::pair(old.clone(), new.clone()))))
+    let part = |names| entry_of(&entry.value, names).cloned();
+    let value = match part(&OLD).filter(|_| entry.f == Function::Cas) {
+        Some(old) => part(&NEW).map(|new| Value::pair(old, new)),
+        None => part(&VALUE),
+    };
+    Some((key, value.unwrap_or_default()))
 }
 
 /// `{key k, ...}`: the other fields are the value.
 fn of_row(entry: &Entry) -> Option<Tuple> {
     let key = entry_of(&entry.value, &KEY)?.clone();
-    let others = fields(&entry.value)?.filter(|(name, _)| !KEY.contains(&plain(name).as_str()));
+    let others = fields(&entry.value)?.filter(|(name, _)| !is_among(name, &KEY));
     let row: List = others.map(|(name, value)| Value::pair(name.into(), value.clone())).collect();
-    Some((key, if row.is_empty() { Value::Nil } else { Value::List(row) }))
+    let is_blank = row.iter().all(|field| matches!(field.as_pair(), Some((_, Value::Nil))));
+    Some((key, if is_blank { Value::Nil } else { Value::List(row) }))
 }
 
 /// Whether the maps are the rows of registers: no field is named as their value, or writes have further
@@ -209,10 +257,25 @@ pub(super) fn fields(map: &Value) -> Option<impl Iterator<Item = (&str, &Value)>
     is_map.then(|| items.iter().filter_map(field))
 }
 
+/// The fields of a map that [`entry_of`] selects for none of the roles. Each role is a list of synonyms.
+pub(super) fn fields_besides<'v>(
+    map: &'v Value,
+    roles: &[&[&str]],
+) -> impl Iterator<Item = &'v str> {
+    let is_used = move |value| {
+        roles.iter().filter_map(|role| entry_of(map, role)).any(|it| std::ptr::eq(it, value))
+    };
+    fields(map)
+        .into_iter()
+        .flatten()
+        .filter(move |(_, value)| !is_used(*value))
+        .map(|(name, _)| name)
+}
+
 /// What a map has under one of these names.
 pub(super) fn entry_of<'v>(map: &'v Value, names: &[&str]) -> Option<&'v Value> {
     names.iter().find_map(|wanted| {
-        fields(map)?.find_map(|(name, value)| (plain(name) == *wanted).then_some(value))
+        fields(map)?.find_map(|(name, value)| is_among(name, &[wanted]).then_some(value))
     })
 }
 

@@ -1,24 +1,25 @@
-//! Registers and ids whose values are maps.
+//! Values that are maps.
 //!
-//! A map is one value. A read is reduced to one field only if no maps were written and that field is
-//! called `value`, or is the only one and holds a written value.
+//! A map is one value, compared whole, unless it wraps a field named `value`. If a result equals no
+//! stored value, a field that only some of the maps have may be the reason, so its meaning is unknown.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use rustc_hash::FxHashSet;
 
-use super::fields::plain;
-use super::keyed::{entry_of, fields};
-use crate::abbreviate;
+use super::fields::is_among;
+use super::fit::Unchecked;
+use super::keyed::{NEW, OLD, entry_of, fields};
+use super::mapping::returns_value;
+use super::parsed::Side;
 use crate::checker::Checker;
 use crate::history::{Function, History, List, Operation, Outcome, Value};
-use crate::words::few;
 
 const VALUE: [&str; 2] = ["value", "val"];
 
 /// Whether the model is about registers that are read and written one at a time.
 pub(super) fn has_registers(checker: &Checker) -> bool {
-    checker.functions.contains(&"read") && checker.functions.contains(&"write")
+    ["read", "write", "delete"].iter().all(|f| checker.functions.contains(f))
 }
 
 /// A map as a value: its `[key value]` pairs, sorted so that their order in the file does not matter.
@@ -27,85 +28,140 @@ pub(super) fn map(mut pairs: List) -> Value {
     Value::List(pairs)
 }
 
-/// The field names of the reads, if they all returned a map or nil.
-fn read_fields(operations: &[Operation]) -> Option<BTreeSet<&str>> {
-    let mut names = BTreeSet::new();
-    for result in results(operations) {
-        names.extend(fields(result)?.map(|(name, _)| name));
-    }
-    (!names.is_empty()).then_some(names)
-}
-
 fn is_read(operation: &Operation) -> bool {
-    operation.f == Function::Read && operation.outcome == Outcome::Ok
+    operation.outcome == Outcome::Ok
+        && operation.f != Function::ReplicaRead
+        && returns_value(operation.f.as_str())
 }
 
-/// What the reads returned, except nil.
-fn results(operations: &[Operation]) -> impl Iterator<Item = &Value> {
-    let all = operations.iter().filter(|o| is_read(o)).map(|read| &read.output);
-    all.filter(|result| **result != Value::Nil)
+/// The value that an operation may have stored.
+fn stored(operation: &Operation) -> Option<&Value> {
+    match operation.f.as_str() {
+        "add" | "insert" | "enqueue" | "push" | "append" | "put" => Some(&operation.input),
+        _ => operation.written(),
+    }
 }
 
-fn is_any_written<'v>(
-    mut values: impl Iterator<Item = &'v Value>,
-    operations: &[Operation],
-) -> bool {
-    let written: FxHashSet<&Value> = written(operations).collect();
-    values.any(|value| written.contains(value))
+fn names(value: &Value) -> impl Iterator<Item = &str> {
+    fields(value).into_iter().flatten().map(|(name, _)| name)
 }
 
-/// The values that writes and cas may have left.
-fn written(operations: &[Operation]) -> impl Iterator<Item = &Value> {
-    operations.iter().filter(|operation| !operation.is_delete()).filter_map(Operation::written)
-}
-
-/// Reduces the maps that reads returned to the register's value. Returns a note on ignored fields.
-pub(super) fn take_values(operations: &mut [Operation]) -> Option<String> {
-    let names: Vec<String> = read_fields(operations)?.into_iter().map(str::to_owned).collect();
-    let only = plain(&names[0]);
-    let wanted: &[&str] = if names.len() == 1 { &[&only] } else { &VALUE };
-    let has_it = |value: &Value| entry_of(value, wanted).is_some();
-    let values = || results(operations).filter_map(|result| entry_of(result, wanted));
-    let is_named = wanted.iter().any(|name| VALUE.contains(name));
-    let is_whole = |value: &Value| if is_named { has_it(value) } else { !is_scalar(value) };
-    if !results(operations).all(has_it)
-        || written(operations).any(is_whole)
-        || (!is_named && !is_any_written(values(), operations))
+/// Reads a cas of `{old, new}` as a pair, unless the register itself holds pairs.
+pub(super) fn take_comparisons(operations: &mut [Operation], unchecked: &mut Unchecked) {
+    let writes_pair = |o: &Operation| {
+        o.f == Function::Write && matches!(o.input.as_pair(), Some((Value::Text(_), _)))
+    };
+    if operations.iter().any(writes_pair) {
+        return;
+    }
+    for cas in operations.iter_mut().filter(|o| o.f == Function::Cas && fields(&o.input).is_some())
     {
+        unchecked.fields_besides(cas, Side::Input, &cas.input, &[&OLD, &NEW]);
+        let Some((old, new)) = entry_of(&cas.input, &OLD).zip(entry_of(&cas.input, &NEW)) else {
+            continue;
+        };
+        let pair = Value::pair(old.clone(), new.clone());
+        if cas.output == cas.input {
+            cas.output = pair.clone();
+        }
+        cas.input = pair;
+    }
+}
+
+/// Unwraps the field `value`, unless it is one column of the rows that were written.
+pub(super) fn take_values(
+    operations: &mut [Operation],
+    unchecked: &mut Unchecked,
+) -> Option<String> {
+    let is_row = |value: &Value| entry_of(value, &VALUE).is_some() && names(value).count() > 1;
+    if operations.iter().filter_map(stored).any(is_row) {
         return None;
     }
-    for read in operations.iter_mut().filter(|o| is_read(o)) {
-        read.output = entry_of(&read.output, wanted).cloned().unwrap_or_default();
+    let mut is_wrapped = false;
+    for operation in operations {
+        for side in [Side::Input, Side::Output] {
+            let Some(value) = entry_of(side.of(operation), &VALUE).cloned() else { continue };
+            unchecked.fields_besides(operation, side, side.of(operation), &[&VALUE]);
+            *side.of_mut(operation) = value;
+            is_wrapped = true;
+        }
+        if let (Function::Cas, Value::List(pair)) = (&operation.f, &mut operation.input) {
+            let is_echo = matches!(&operation.output, Value::List(output) if output == pair);
+            for part in pair.iter_mut().filter(|it| names(it).all(|name| is_among(name, &VALUE))) {
+                if let Some(value) = entry_of(part, &VALUE).cloned() {
+                    *part = value;
+                    if is_echo {
+                        operation.output = Value::Nil;
+                    }
+                }
+            }
+        }
     }
-    let ignored = names.iter().filter(|name| !wanted.contains(&plain(name).as_str()));
-    let ignored = listed(ignored.map(String::as_str));
-    Some(match ignored {
-        Some(ignored) => format!("reads returned maps; ignored fields: {ignored}"),
-        None => format!("reads returned maps; `{}` is the value", abbreviate::name(&names[0])),
-    })
+    is_wrapped.then(|| "the field `value` of a map is its value".to_owned())
 }
 
-fn is_scalar(value: &Value) -> bool {
-    !matches!(value, Value::List(_))
+/// Reports the arguments of reads, and the fields that keep a result from equalling a stored value.
+/// With `has_elements`, a `read` returns a list of stored values.
+pub(super) fn report_unmatched(
+    operations: &[Operation],
+    has_elements: bool,
+    unchecked: &mut Unchecked,
+) {
+    let results = || {
+        operations.iter().flat_map(|o| {
+            let values = match (&o.output, o.input.as_pair()) {
+                (_, Some((old, _))) if o.f == Function::Cas && o.outcome == Outcome::Ok => {
+                    std::slice::from_ref(old)
+                }
+                _ if !is_read(o) => &[],
+                (Value::List(items), _) if has_elements || o.f.as_str() == "drain" => items,
+                (output, _) => std::slice::from_ref(output),
+            };
+            values.iter().filter(|value| **value != Value::Nil).map(move |value| (o, value))
+        })
+    };
+    let writes = || operations.iter().filter_map(|o| Some((o, stored(o)?)));
+    let has_lists = writes().any(|(_, value)| matches!(value, Value::List(_)));
+    let mut has_arguments = false;
+    for read in operations.iter().filter(|o| is_read(o)) {
+        if read.input != read.output {
+            has_arguments |= fields(&read.input).is_some();
+            unchecked.fields_besides(read, Side::Input, &read.input, &[]);
+        }
+        if !has_lists {
+            unchecked.fields_besides(read, Side::Output, &read.output, &[]);
+        }
+    }
+    let all = || {
+        let inputs = writes().filter(|it| *it.1 != Value::Nil).map(|it| (Side::Input, it));
+        inputs.chain(results().map(|it| (Side::Output, it)))
+    };
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    all()
+        .flat_map(|(_, (_, value))| names(value))
+        .for_each(|it| *counts.entry(it).or_default() += 1);
+    if counts.is_empty() {
+        return;
+    }
+    let values: FxHashSet<&Value> = writes().map(|(_, value)| value).collect();
+    if !has_arguments && results().all(|(_, result)| values.contains(result)) {
+        return;
+    }
+    let total = all().count();
+    for (side, (operation, value)) in
+        all().filter(|(_, (o, value))| has_lists || **value != o.output)
+    {
+        // Such a map may stand for a missing key.
+        let is_blank = fields(value).is_some_and(|mut all| all.all(|it| *it.1 == Value::Nil));
+        let unknown = names(value).filter(|name| is_blank || counts[name] < total);
+        unknown.for_each(|name| unchecked.field(operation, side, name));
+    }
 }
 
-fn listed<'n>(names: impl Iterator<Item = &'n str>) -> Option<String> {
-    let names: Vec<String> = names.map(|name| abbreviate::name(name).into()).collect();
-    (!names.is_empty()).then(|| few(&names, "and"))
-}
-
-/// An error message if, after [`fit`](super::fit), all reads of a register return maps with a field
-/// that no write has. The checker would report each of them as a value that was never written.
+/// An error message if, after [`fit`](super::fit), the reads and the writes of a register are maps with
+/// different fields. The checker would report such a read as a value that was never written.
 pub fn ambiguous_reads(history: &History, checker: &Checker) -> Option<String> {
-    let operations = &history.operations;
-    let names = has_registers(checker).then(|| read_fields(operations))??;
-    written(operations).next()?;
-    let known: BTreeSet<&str> =
-        written(operations).filter_map(fields).flatten().map(|(name, _)| name).collect();
-    let is_ambiguous = !is_any_written(results(operations), operations);
-    let unknown = listed(names.difference(&known).copied()).filter(|_| is_ambiguous)?;
-    Some(format!(
-        "reads return maps with the fields {unknown}, which no write has. Record only the \
-         register's value, or name its field `value`"
-    ))
+    let mut unchecked = Unchecked::default();
+    has_registers(checker).then(|| report_unmatched(&history.operations, false, &mut unchecked))?;
+    unchecked.into_problems(|_| 0).next().map(|problem| problem.message)
 }

@@ -6,16 +6,22 @@
 //! - EDN, Jepsen's: events one after the other, or in one vector or list (`edn.rs`, `jepsen.rs`)
 //! - lines of text in which Jepsen tells its events: `history.txt`, its console (`jepsen_log.rs`)
 //! - a table with a header (`table.rs`)
-//! - whole operations, as users of Porcupine write them down (`calls.rs`, `etcd.rs`)
+//! - whole operations, as users of Porcupine write them down (`calls.rs`, `etcd.rs`, `lab.rs`)
 //! - the text format of Plume, PolySI and AWDIT ([`plume`])
 //!
 //! Each may be UTF-8 or UTF-16 and have comments and blank lines (`text.rs`). Whatever can be read
 //! is read; what cannot is a [`Problem`] with its line. A history whose end is missing is a history
 //! of the time before. The order of events is that of `order.rs`. A [`Stream`] reads a long
 //! file in blocks, which the caller can parse in parallel.
+//!
+//! For another tool's file, use [`read_with`] and [`Parsed::fit`]. They take a [`Mapping`], and report
+//! everything that was not understood and could change the verdict.
 
+mod annotations;
 mod calls;
 mod chunk;
+mod conflicts;
+mod doubts;
 mod edn;
 mod etcd;
 mod fast_line;
@@ -27,11 +33,16 @@ mod join;
 mod json_array;
 pub mod jsonl;
 mod keyed;
+mod lab;
+mod mapping;
 mod maps;
 mod names;
 mod order;
+mod parsed;
 pub mod plume;
 mod recorded;
+mod request;
+mod results;
 mod steps;
 mod stream;
 mod table;
@@ -43,11 +54,17 @@ use serde::Serialize;
 use crate::clock::Clock;
 use crate::history::{History, Value};
 pub use chunk::Chunk;
+pub(crate) use doubts::unknown_field;
 pub(crate) use edn::{Edn, Reader as EdnReader};
 pub use fit::fit;
 pub use join::Joiner;
+pub use mapping::{Mapping, Order, Status};
 pub use maps::ambiguous_reads;
-pub use recorded::{Recorded, SecondRun, read_recorded, read_together};
+pub use parsed::{Alternative, Interpretation, Parsed, Question};
+pub use recorded::{
+    Recorded, SecondRun, read_recorded, read_together, read_together_with, read_with,
+};
+pub(crate) use results::is_acknowledgement;
 pub use stream::{Assembler, PackedReading, Rejection, Stream};
 pub use text::without_mark;
 pub use write::{write_content, write_event, write_history, write_place};
@@ -145,7 +162,7 @@ pub fn detect(bytes: &[u8]) -> Result<Format, FormatError> {
     if plume::is_plume(bytes) {
         return Ok(Format::JepsenLog);
     }
-    recorded::form(text::without_mark(bytes)).map(|form| form.format())
+    recorded::form(text::without_mark(bytes), &Mapping::default()).map(|form| form.format())
 }
 
 /// The value that a text says in EDN, of which JSON's numbers, strings and arrays are a part:

@@ -4,7 +4,8 @@ use std::num::NonZeroU32;
 
 use rustc_hash::FxHashMap;
 
-use crate::history::Name;
+use crate::history::{List, Name, Value};
+use crate::verbatim;
 
 /// Which of the names of a chunk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -20,12 +21,31 @@ pub(super) struct Names {
     /// The last name met with each of a few cheap hashes: most lines name the same few nodes and
     /// keys.
     recent: Vec<Option<NameId>>,
+    /// Whether maps and numbers keep their JSON types.
+    is_verbatim: bool,
 }
 
 /// The binary logarithm of the number of recent names.
 const RECENT_BITS: u32 = 13;
 
 impl Names {
+    pub fn new(is_verbatim: bool) -> Names {
+        Names { is_verbatim, ..Names::default() }
+    }
+
+    /// The value of a map with these `[key value]` pairs.
+    pub fn map(&self, pairs: List) -> Value {
+        if self.is_verbatim { verbatim::object(&pairs) } else { super::maps::map(pairs) }
+    }
+
+    /// The value of a symbol, or of a number that is not an `i64`.
+    pub fn literal(&mut self, text: &str) -> Value {
+        if self.is_verbatim && serde_json::from_str::<serde_json::Number>(text).is_ok() {
+            return verbatim::wrap(text);
+        }
+        Value::Text(self.name(text))
+    }
+
     /// The number of the name for that text.
     pub fn id(&mut self, text: &str) -> NameId {
         if let Some(id) = self.known.get(text) {

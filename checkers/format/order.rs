@@ -1,13 +1,15 @@
 //! In which order the events of a file happened, and what their times are.
 //!
-//! An `index` that grows says it; else times that grow do; else the events happened as they stand
-//! in the file. Times that are all equal, or missing on some events, say nothing. So no two events
-//! of a file are taken for simultaneous but where nothing tells their order: events of several
-//! clients that were sorted by equal times.
+//! Unless the user chooses an [`Order`], a unique `index` orders them, then `time`, then their position.
+//! Times that are all equal say nothing. Where the result disagrees with the times, `conflicts.rs` offers
+//! the time order as an alternative.
 
 use rustc_hash::FxHashMap;
 
 use super::chunk::{Chunk, Entry};
+use super::conflicts::Conflicts;
+use super::mapping::returns_value;
+use super::{Order, ProblemKind};
 use crate::clock::Clock;
 use crate::history::{Kind, Process, Time};
 
@@ -33,16 +35,22 @@ pub(super) struct Arranged {
     pub is_told: bool,
     /// Whether operations were recorded only when they ended.
     pub only_ends: bool,
+    /// Whether `index` orders the events.
+    pub has_index: bool,
+    pub conflicts: Conflicts,
 }
 
 /// Brings the events of a whole file into order.
 pub(super) fn arrange(chunk: &mut Chunk) -> Arranged {
-    let entries = &mut chunk.entries;
+    let (entries, order) = (&mut chunk.entries, chunk.mapping.order);
     number_processes(entries);
     let mut basis = Basis::File;
     let mut second_run = None;
     let mut clock = Clock::Events;
     let mut is_told = true;
+    let (mut conflicts, mut untimed) = (Conflicts::default(), None);
+    let only_ends = !entries.is_empty()
+        && !entries.iter().any(|entry| is_client(entry) && entry.kind == Kind::Invoke);
     if chunk.times_only {
         entries.sort_by_key(|entry| entry.time);
         clock = Clock::Nanoseconds;
@@ -55,29 +63,80 @@ pub(super) fn arrange(chunk: &mut Chunk) -> Arranged {
                 second_run = begins_again(entries);
                 entries.iter_mut().for_each(|entry| entry.index = None);
                 is_told = has_times(entries);
-                if has_times(entries) && !never_goes_back(entries) && grows_by_process(entries) {
-                    entries.sort_by_key(|entry| entry.time);
-                    basis = Basis::Time;
-                    clock = Clock::Nanoseconds;
-                }
             }
         }
-        if basis != Basis::Time && has_times(entries) && setback(entries) <= JITTER {
-            clock = Clock::Nanoseconds;
-            part(entries);
+        let is_unsorted = || {
+            entries.iter().all(|entry| entry.index.is_none())
+                && has_times(entries)
+                && !never_goes_back(entries)
+        };
+        if order.map_or_else(is_unsorted, |order| order == Order::Time) {
+            untimed = first_untimed(entries);
+            if untimed.is_none() {
+                sort_by_time(entries);
+                (basis, clock) = (Basis::Time, Clock::Nanoseconds);
+            }
+        }
+        if basis != Basis::Time {
+            conflicts = find_conflicts(entries, only_ends);
+            if has_times(entries) && setback(entries) <= JITTER {
+                clock = Clock::Nanoseconds;
+                part(entries);
+            }
         }
     }
+    let has_index = entries.iter().any(|entry| entry.index.is_some());
     for (position, entry) in entries.iter_mut().enumerate() {
         let index = *entry.index.get_or_insert(position as u64);
         if clock == Clock::Events {
             entry.time = Some(Time(index));
         }
     }
-    let only_ends = !entries.iter().any(|entry| is_client(entry) && entry.kind == Kind::Invoke);
     if only_ends {
         add_beginnings(entries);
     }
-    Arranged { basis, clock, second_run, is_told, only_ends }
+    if let Some(line) = untimed.filter(|_| order == Some(Order::Time)) {
+        let message =
+            "`time` is missing, or before that of the process's previous event; pass --order index";
+        chunk.problem(line as usize, ProblemKind::Inconsistent, message.to_owned());
+    }
+    Arranged { basis, clock, second_run, is_told, only_ends, has_index, conflicts }
+}
+
+fn find_conflicts(entries: &[Entry], only_ends: bool) -> Conflicts {
+    let mut conflicts = Conflicts::default();
+    let times = || entries.iter().filter_map(|entry| entry.time);
+    if times().min() == times().max() {
+        return conflicts;
+    }
+    for entry in entries {
+        conflicts.observe(entry, entry.kind, entry.line as usize);
+        if only_ends {
+            // The next operation of the process begins here.
+            conflicts.observe(entry, Kind::Invoke, entry.line as usize);
+        }
+    }
+    conflicts
+}
+
+/// Equal times stay concurrent, unless they all belong to one process.
+fn sort_by_time(entries: &mut [Entry]) {
+    let mut previous = Time(0);
+    for entry in entries.iter_mut() {
+        previous = *entry.time.get_or_insert(previous);
+        entry.index = None;
+    }
+    entries.sort_by_key(|entry| entry.time);
+    let mut next = Time(0);
+    for tie in entries.chunk_by_mut(|one, other| one.time == other.time) {
+        let is_sequential =
+            tie.iter().all(|it| it.process.is_some() && it.process == tie[0].process);
+        let start = tie[0].time.unwrap_or_default().max(next);
+        for (position, entry) in (0..).zip(tie) {
+            let time = start.0.saturating_add(if is_sequential { position } else { 0 });
+            (entry.time, next) = (Some(Time(time)), Time(time.saturating_add(1)));
+        }
+    }
 }
 
 fn is_client(entry: &Entry) -> bool {
@@ -137,13 +196,14 @@ fn setback(entries: &[Entry]) -> u64 {
     most
 }
 
-/// Whether the times of each process grow. Events without a process are one.
-fn grows_by_process(entries: &[Entry]) -> bool {
+/// The line of the first client event whose time is missing or goes back within its process. Events
+/// without a process count as one.
+fn first_untimed(entries: &[Entry]) -> Option<u32> {
     let mut last = FxHashMap::default();
-    entries.iter().all(|entry| {
-        let before = last.insert(entry.process, entry.time);
-        before.is_none_or(|before| before <= entry.time)
-    })
+    let is_untimed = |entry: &&Entry| {
+        entry.time.is_none_or(|time| last.insert(entry.process, time) > Some(time))
+    };
+    entries.iter().filter(|entry| is_client(entry)).find(is_untimed).map(|entry| entry.line)
 }
 
 /// The line where a process begins again: its index or, without one, its time goes back to before
@@ -208,7 +268,7 @@ fn add_beginnings(entries: &mut Vec<Entry>) {
 
 /// Whether an invocation of that function says a value; others return one.
 fn takes_value(f: &str) -> bool {
-    !matches!(f, "read" | "dequeue" | "drain" | "pop" | "poll" | "generate" | "acquire" | "release")
+    !returns_value(f) && !matches!(f, "acquire" | "release")
 }
 
 #[cfg(test)]
@@ -217,7 +277,8 @@ mod tests {
     use super::*;
 
     fn arranged(text: &str) -> (Arranged, Vec<(u64, u64)>) {
-        let mut chunk = jepsen::parse(text.as_bytes());
+        let mut chunk = Chunk::default();
+        jepsen::parse(text.as_bytes(), &mut chunk);
         let arranged = arrange(&mut chunk);
         let places = chunk.entries.iter().map(|e| (e.index.unwrap(), e.time.unwrap().0)).collect();
         (arranged, places)

@@ -1,12 +1,14 @@
 //! Reading whole files: which form they have, and what has to be said of how they were read.
 
+use std::sync::Arc;
+
 use super::chunk::{Chunk, Entry};
 use super::keyed::separate_keys;
 use super::order::{Arranged, Basis, arrange};
 use super::table::Header;
 use super::{
-    Format, FormatError, Joiner, Problem, ProblemKind, Reading, calls, jepsen, jepsen_log,
-    json_array, jsonl, plume, table, text,
+    Format, FormatError, Joiner, Mapping, Parsed, Problem, ProblemKind, Reading, calls, jepsen,
+    jepsen_log, json_array, jsonl, plume, table, text,
 };
 use crate::history::Process;
 use crate::words::{count, few};
@@ -54,20 +56,37 @@ impl Form {
         }
     }
 
-    fn parse(&self, text: &[u8]) -> Chunk {
+    pub fn name(&self) -> &'static str {
         match self {
-            Form::Lines => jsonl::parse_chunk(text),
-            Form::Array => json_array::parse(text),
-            Form::Calls => calls::parse(text),
-            Form::Edn => jepsen::parse(text),
-            Form::Log => jepsen_log::parse(text),
-            Form::Table(header) => table::parse(text, header),
+            Form::Lines => "JSON Lines",
+            Form::Array => "JSON events",
+            Form::Calls => "Porcupine operations",
+            Form::Edn => "EDN",
+            Form::Log => "a Jepsen log",
+            Form::Table(_) => "CSV",
         }
+    }
+
+    fn parse(&self, text: &[u8], mapping: &Arc<Mapping>) -> Chunk {
+        let mut chunk = Chunk::new(mapping, false);
+        match self {
+            Form::Lines => jsonl::parse_into(text, &mut chunk),
+            Form::Array => json_array::parse(text, &mut chunk),
+            Form::Calls => calls::parse(text, &mut chunk),
+            Form::Edn => jepsen::parse(text, &mut chunk),
+            Form::Log => jepsen_log::parse(text, &mut chunk),
+            Form::Table(header) => table::parse(text, header, &mut chunk),
+        }
+        // Whole operations are mapped before they are translated.
+        if *self != Form::Calls {
+            chunk.apply_mapping();
+        }
+        chunk
     }
 }
 
 /// Tells the form by the first characters that are neither white space nor comment.
-pub(super) fn form(text: &[u8]) -> Result<Form, FormatError> {
+pub(super) fn form(text: &[u8], mapping: &Mapping) -> Result<Form, FormatError> {
     let mut beginning = text.trim_ascii_start();
     while let Some(line) = beginning.split(|byte| *byte == b'\n').next()
         && text::is_comment(line.trim_ascii())
@@ -78,7 +97,7 @@ pub(super) fn form(text: &[u8]) -> Result<Form, FormatError> {
     match (solid.next(), solid.next(), solid.next()) {
         (None, ..) if text.trim_ascii().is_empty() => Err(FormatError::Empty),
         (Some(b'{'), Some(b'"'), _) | (Some(b'['), Some(b'{'), Some(b'"'))
-            if calls::are_calls(beginning) =>
+            if calls::are_calls(beginning, mapping) =>
         {
             Ok(Form::Calls)
         }
@@ -87,11 +106,11 @@ pub(super) fn form(text: &[u8]) -> Result<Form, FormatError> {
         (Some(b'{' | b'[' | b'('), ..) => Ok(Form::Edn),
         // A record: #jepsen.history.Op{...}; a heading of a text has a space there.
         (Some(b'#'), ..) if beginning.get(1).is_some_and(u8::is_ascii_alphabetic) => Ok(Form::Edn),
-        _ => match table::header(text) {
+        _ => match table::header(text, mapping) {
             Some(header) => Ok(Form::Table(header)),
             None if jepsen_log::is_log(text) => Ok(Form::Log),
             None => {
-                if let Some(first) = table::missing_column(text) {
+                if let Some(first) = table::missing_column(text, mapping) {
                     return Err(FormatError::NoEvent { first });
                 }
                 let beginning = text.trim_ascii_start();
@@ -114,12 +133,20 @@ fn is_over_lines(text: &[u8]) -> bool {
 /// # Errors
 /// As [`read`](super::read).
 pub fn read_recorded(bytes: &[u8]) -> Result<Recorded, FormatError> {
+    read_with(bytes, &Mapping::default()).map(|parsed| parsed.recorded)
+}
+
+/// As [`read_recorded`], with a mapping. Plume's format has no names, and ignores it.
+///
+/// # Errors
+/// As [`read`](super::read).
+pub fn read_with(bytes: &[u8], mapping: &Mapping) -> Result<Parsed, FormatError> {
     let text = text::decode(bytes);
     if plume::is_plume(&text) {
-        return plume::Table::parse(&text).into_recorded();
+        return plume::Table::parse(&text).into_recorded().map(Parsed::from);
     }
-    let form = form(&text)?;
-    join(form.format(), form.parse(&text::without_comments(text)), 1)
+    let form = form(&text, mapping)?;
+    join(&form, form.parse(&text::without_comments(text), &Arc::new(mapping.clone())), 1)
 }
 
 /// Reads several files of one run, each with its name, as one history. A process that is in several
@@ -130,23 +157,39 @@ pub fn read_recorded(bytes: &[u8]) -> Result<Recorded, FormatError> {
 pub fn read_together(
     files: impl IntoIterator<Item = (String, Vec<u8>)>,
 ) -> Result<Recorded, FormatError> {
-    let mut all = Chunk { times_only: true, ..Chunk::default() };
+    read_together_with(files, &Mapping::default()).map(|parsed| parsed.recorded)
+}
+
+/// As [`read_together`], with a mapping.
+///
+/// # Errors
+/// As [`read_together`].
+pub fn read_together_with(
+    files: impl IntoIterator<Item = (String, Vec<u8>)>,
+    mapping: &Mapping,
+) -> Result<Parsed, FormatError> {
+    let mapping = Arc::new(mapping.clone());
+    let mut all = Chunk { times_only: true, ..Chunk::new(&mapping, false) };
     let (mut histories, mut others) = (Vec::new(), Vec::new());
-    let (mut format, mut refusal) = (Format::JsonLines, None);
+    let (mut format, mut refusal) = (Form::Lines, None);
     for (name, bytes) in files {
         let text = text::decode(&bytes);
-        let parsed =
-            form(&text).map(|form| (form.format(), form.parse(&text::without_comments(text))));
+        // A client's file must not be skipped because all of its events are malformed.
+        let has_events = text.windows(6).any(|word| word == b"invoke" || word == b"\"Input");
+        let parsed = form(&text, &mapping)
+            .map(|form| (form.parse(&text::without_comments(text), &mapping), form));
         match parsed {
-            Ok((its_format, mut chunk)) if !chunk.entries.is_empty() => {
+            Ok((mut chunk, its_format))
+                if !chunk.entries.is_empty() || !chunk.doubts.is_empty() || has_events =>
+            {
                 format = its_format;
-                for problem in &mut chunk.problems {
+                for problem in chunk.problems.iter_mut().chain(&mut chunk.doubts) {
                     problem.message = format!("{name}: {}", problem.message);
                 }
                 all.append(chunk);
                 histories.push(name);
             }
-            Ok((_, chunk)) => {
+            Ok((chunk, _)) => {
                 let first = chunk.problems.into_iter().next();
                 let error =
                     first.map_or(FormatError::Empty, |first| FormatError::NoEvent { first });
@@ -162,14 +205,15 @@ pub fn read_together(
     if histories.is_empty() {
         return Err(refusal.unwrap_or(FormatError::Empty));
     }
-    let mut recorded = join(format, all, histories.len())?;
+    let mut parsed = join(&format, all, histories.len())?;
+    let recorded = &mut parsed.recorded;
     recorded.notes.insert(0, format!("merged {} into one history", few(&histories, "and")));
     if !others.is_empty() {
         recorded
             .notes
             .push(format!("skipped files that are not histories: {}", few(&others, "and")));
     }
-    Ok(recorded)
+    Ok(parsed)
 }
 
 impl Chunk {
@@ -207,6 +251,8 @@ impl Chunk {
             self.entries.push(entry);
         }
         self.problems.extend(other.problems);
+        self.doubts.extend(other.doubts);
+        self.annotations.merge(other.annotations, 0);
         self.lines = self.lines.max(other.lines);
         self.passed_over += other.passed_over;
         self.times_only &= other.times_only;
@@ -217,9 +263,20 @@ pub(super) fn skipped_note(lines: usize) -> Option<String> {
     (lines > 0).then(|| format!("skipped {} without a client operation", count(lines, "line")))
 }
 
-fn join(format: Format, mut chunk: Chunk, files: usize) -> Result<Recorded, FormatError> {
+fn join(form: &Form, mut chunk: Chunk, files: usize) -> Result<Parsed, FormatError> {
     separate_keys(&mut chunk);
-    let Arranged { basis, clock, second_run, is_told, only_ends } = arrange(&mut chunk);
+    let arranged = arrange(&mut chunk);
+    let Arranged { basis, clock, second_run, is_told, only_ends, .. } = arranged;
+    if files > 1
+        || chunk.times_only
+        || only_ends
+        || (basis != Basis::File && chunk.mapping.order.is_none())
+    {
+        for cut in chunk.problems.iter_mut().filter(|it| it.kind == ProblemKind::CutOff) {
+            cut.kind = ProblemKind::Unreadable;
+            cut.message += ", but the missing operations may have begun before them";
+        }
+    }
     if files > 1 && !is_told {
         let message = "cannot merge the files: neither `index` nor `time` orders their events";
         chunk.problem(1, ProblemKind::Inconsistent, message.to_owned());
@@ -242,10 +299,12 @@ fn join(format: Format, mut chunk: Chunk, files: usize) -> Result<Recorded, Form
         let (line, message) = (run.line, run.to_string());
         chunk.problems.push(Problem { line, kind: ProblemKind::Inconsistent, message });
     }
-    let mut joiner = Joiner::arranged(format);
+    let (mut joiner, mapping) = (Joiner::arranged(form.format(), &arranged), chunk.mapping.clone());
     joiner.push(chunk);
+    let interpretation = joiner.interpretation(form.name(), clock, &mapping);
+    let lines = joiner.operation_lines.take().unwrap_or_default();
     let reading = Reading { clock, ..joiner.finish()? };
-    Ok(Recorded { reading, notes, second_run })
+    Ok(Parsed { recorded: Recorded { reading, notes, second_run }, interpretation, lines })
 }
 
 #[cfg(test)]

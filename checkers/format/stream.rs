@@ -4,11 +4,13 @@
 //! ends within an event. Such a problem makes the file [irregular](Rejection::Irregular), so a file
 //! is either read as [`read_recorded`](super::read_recorded) reads it, or not at all.
 
+use std::sync::Arc;
+
 use super::chunk::Chunk;
 use super::join::Joiner;
 use super::recorded::{self, Form, Recorded};
 use super::table::{self, Layout};
-use super::{Format, FormatError, Problem, ProblemKind};
+use super::{Format, FormatError, Interpretation, Mapping, Order, Parsed, Problem, ProblemKind};
 use super::{jepsen, jepsen_log, json_array, jsonl, keyed, plume, text};
 use crate::checker::Checker;
 use crate::clock::Clock;
@@ -30,6 +32,9 @@ use crate::packed::{PackedHistory, Packer};
 pub struct Stream {
     syntax: Syntax,
     format: Format,
+    /// The format, for people.
+    name: &'static str,
+    mapping: Arc<Mapping>,
     /// The bracket that closes the list of all events, if there is one.
     close: Option<u8>,
     /// The functions of the checker that the history is packed for.
@@ -65,17 +70,28 @@ pub struct PackedReading {
     pub problems: Vec<Problem>,
     pub clock: Clock,
     pub notes: Vec<String>,
+    pub interpretation: Interpretation,
+    /// The number of failed compare-and-sets that found another value.
+    pub mismatches: usize,
 }
 
 impl Stream {
     /// The parser of the file that begins with these bytes. `None` if it has to be read whole: it is
     /// UTF-16, no history, or in the format of Porcupine or [`plume`].
     pub fn detect(start: &[u8]) -> Option<Stream> {
-        if text::utf16(start).is_some() || plume::is_plume(start) {
+        Stream::detect_with(start, &Mapping::default())
+    }
+
+    /// As [`Stream::detect`], with a mapping. Ordering by time also needs the whole file.
+    pub fn detect_with(start: &[u8], mapping: &Mapping) -> Option<Stream> {
+        if mapping.order == Some(Order::Time)
+            || text::utf16(start).is_some()
+            || plume::is_plume(start)
+        {
             return None;
         }
         let start = text::without_mark(start);
-        let form = recorded::form(start).ok()?;
+        let form = recorded::form(start, mapping).ok()?;
         let solid = text::without_comments(start.into());
         // Tables and logs are recognised by their first lines.
         let has_head = text::count_lines(start) >= table::HEAD;
@@ -84,7 +100,7 @@ impl Stream {
             Form::Array => Syntax::Array,
             Form::Edn => Syntax::Edn,
             Form::Log if has_head && jepsen_log::delimiter(&solid).is_none() => Syntax::Log,
-            Form::Table(header) if has_head => Syntax::Table(Layout::new(&solid, header)?),
+            Form::Table(header) if has_head => Syntax::Table(Layout::new(&solid, header, mapping)?),
             Form::Calls | Form::Log | Form::Table(_) => return None,
         };
         let close = match (&syntax, solid.trim_ascii_start().first()) {
@@ -92,7 +108,14 @@ impl Stream {
             (Syntax::Edn, Some(b'(')) => Some(b')'),
             _ => None,
         };
-        Some(Stream { syntax, format: form.format(), close, packed_for: None })
+        Some(Stream {
+            syntax,
+            format: form.format(),
+            name: form.name(),
+            mapping: Arc::new(mapping.clone()),
+            close,
+            packed_for: None,
+        })
     }
 
     /// Packs the history for a checker. End with [`Assembler::finish_packed`].
@@ -124,11 +147,12 @@ impl Stream {
     /// file. The last block may be empty.
     pub fn parse(&self, block: &[u8], is_first: bool, is_last: bool) -> Chunk {
         let block = if is_first { text::without_mark(block) } else { block };
-        let mut chunk = Chunk::new(self.packed_for.is_some());
+        let mut chunk = Chunk::new(&self.mapping, self.packed_for.is_some());
         match &self.syntax {
             Syntax::Lines => jsonl::parse_into(block, &mut chunk),
             _ => self.parse_text(block, (is_first, is_last), &mut chunk),
         }
+        chunk.apply_mapping();
         keyed::separate_block_keys(&mut chunk);
         chunk.encode_steps();
         chunk
@@ -158,7 +182,13 @@ impl Stream {
     /// What joins the parsed blocks.
     pub fn assembler(&self) -> Assembler {
         let joiner = Joiner::with_packer(self.format, self.packed_for.map(Packer::new));
-        Assembler { joiner, has_exact_lines: !matches!(self.syntax, Syntax::Table(_)), skipped: 0 }
+        Assembler {
+            joiner,
+            has_exact_lines: !matches!(self.syntax, Syntax::Table(_)),
+            skipped: 0,
+            name: self.name,
+            mapping: self.mapping.clone(),
+        }
     }
 }
 
@@ -170,6 +200,8 @@ pub struct Assembler {
     has_exact_lines: bool,
     /// Lines without an event.
     skipped: usize,
+    name: &'static str,
+    mapping: Arc<Mapping>,
 }
 
 impl Assembler {
@@ -194,15 +226,34 @@ impl Assembler {
     /// # Errors
     /// As [`Joiner::finish`].
     pub fn finish(self) -> Result<Recorded, FormatError> {
+        self.finish_parsed().map(|parsed| parsed.recorded)
+    }
+
+    /// As [`Assembler::finish`], with the result of [`read_with`](super::read_with).
+    ///
+    /// # Errors
+    /// As [`Joiner::finish`].
+    pub fn finish_parsed(mut self) -> Result<Parsed, FormatError> {
+        let interpretation = self.interpretation();
+        let lines = self.joiner.operation_lines.take().unwrap_or_default();
         let reading = self.joiner.finish()?;
         let notes = Vec::from_iter(recorded::skipped_note(self.skipped));
-        Ok(Recorded { reading, notes, second_run: None })
+        Ok(Parsed {
+            recorded: Recorded { reading, notes, second_run: None },
+            interpretation,
+            lines,
+        })
+    }
+
+    fn interpretation(&self) -> Interpretation {
+        self.joiner.interpretation(self.name, self.joiner.clock(), &self.mapping)
     }
 
     /// The history of a stream that packs. `None` means [`Rejection::NotPlain`], and is also the
     /// result without any operation.
     pub fn finish_packed(self) -> Option<PackedReading> {
         let notes = Vec::from_iter(recorded::skipped_note(self.skipped));
-        Some(PackedReading { notes, ..self.joiner.finish_packed()? })
+        let interpretation = self.interpretation();
+        Some(PackedReading { notes, ..self.joiner.finish_packed(interpretation)? })
     }
 }

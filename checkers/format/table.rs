@@ -6,16 +6,16 @@
 //! 0,invoke,write,x,1,1203344
 //! ```
 //!
-//! The columns are the fields of an event (`fields.rs`), in any order; others are passed over, and so
-//! is what stands above the header. A cell says its value as EDN or JSON does; an empty one is nil.
+//! The columns are the fields of an event (`fields.rs`), in any order; others are annotations. Lines
+//! above the header are skipped. A cell says its value as EDN or JSON does; an empty one is nil.
 
 use std::borrow::Cow;
 use std::ops::Range;
 
 use super::chunk::{Chunk, Entry};
-use super::fields::{Draft, Field, Named, field, whole_number};
+use super::fields::{Draft, Field, Named, whole_number};
 use super::names::Names;
-use super::{Problem, ProblemKind, fast_line, parse_value};
+use super::{Mapping, Problem, ProblemKind, fast_line, parse_value};
 use crate::history::Value;
 
 /// Among so many lines the header, or the first event of a table without one, is looked for.
@@ -30,15 +30,15 @@ pub(super) struct Header {
 }
 
 /// Looks for a line that names at least the type and the function of events.
-pub(super) fn header(bytes: &[u8]) -> Option<Header> {
+pub(super) fn header(bytes: &[u8], mapping: &Mapping) -> Option<Header> {
     let mut end = 0;
     for (line, text) in bytes.split_inclusive(|byte| *byte == b'\n').take(HEAD).enumerate() {
         let Range { start, .. } = end..end + text.len();
         end += text.len();
         for delimiter in *b",;\t|" {
             let names = text.split(|byte| *byte == delimiter);
-            let columns: Vec<Option<Named>> = names.map(column).collect();
-            let has = |wanted| columns.iter().flatten().any(|(field, _)| *field == wanted);
+            let fields: Vec<Field> = names.filter_map(|it| column(it, mapping).field()).collect();
+            let has = |wanted| fields.contains(&wanted);
             if has(Field::Type) && has(Field::F) {
                 return Some(Header { line, start, delimiter });
             }
@@ -48,34 +48,41 @@ pub(super) fn header(bytes: &[u8]) -> Option<Header> {
 }
 
 /// Names the required column that the first line lacks, if it is otherwise a header.
-pub(super) fn missing_column(bytes: &[u8]) -> Option<Problem> {
+pub(super) fn missing_column(bytes: &[u8], mapping: &Mapping) -> Option<Problem> {
     let first = bytes.split(|byte| *byte == b'\n').next()?;
     let names = first.split(|byte| b",;\t|".contains(byte));
-    let fields: Vec<Field> = names.filter_map(column).map(|(field, _)| field).collect();
+    let fields: Vec<Field> = names.filter_map(|it| column(it, mapping).field()).collect();
     let required = [(Field::Type, "type"), (Field::F, "f")];
     let (_, name) = required.iter().find(|(field, _)| !fields.contains(field))?;
     let message = format!("the header has no `{name}` column");
     (fields.len() > 2).then_some(Problem { line: 1, kind: ProblemKind::Unreadable, message })
 }
 
-fn column(name: &[u8]) -> Option<Named> {
-    let name = std::str::from_utf8(name).ok()?.trim().trim_matches('"');
-    // A column of a header has a short name; a line of JSON has more.
-    (!name.is_empty() && !name.contains(['{', '}', '"'])).then(|| field(name)).flatten()
+fn column(name: &[u8], mapping: &Mapping) -> Named {
+    let name = String::from_utf8_lossy(name);
+    let name = name.trim().trim_matches('"');
+    // pandas leaves its row numbers unnamed, and a line of JSON is no header.
+    if name.is_empty() || name.contains(['{', '}', '"']) {
+        return Named::Ignored;
+    }
+    Named::new(name, mapping, &mut Names::default())
 }
 
 /// A header with its columns.
 #[derive(Debug, Clone)]
 pub(super) struct Layout {
     header: Header,
-    columns: Vec<Option<Named>>,
+    columns: Vec<Named>,
 }
 
 impl Layout {
-    pub fn new(bytes: &[u8], header: &Header) -> Option<Layout> {
+    pub fn new(bytes: &[u8], header: &Header, mapping: &Mapping) -> Option<Layout> {
         let mut names = reader(&bytes[header.start..], header).into_byte_records().next()?.ok()?;
         names.trim();
-        Some(Layout { header: header.clone(), columns: names.iter().map(column).collect() })
+        Some(Layout {
+            header: header.clone(),
+            columns: names.iter().map(|it| column(it, mapping)).collect(),
+        })
     }
 }
 
@@ -85,13 +92,11 @@ fn reader<'b>(bytes: &'b [u8], header: &Header) -> csv::Reader<&'b [u8]> {
 }
 
 /// Parses the table.
-pub(super) fn parse(bytes: &[u8], header: &Header) -> Chunk {
-    let mut chunk = Chunk::default();
-    if let Some(layout) = Layout::new(bytes, header) {
-        parse_block(bytes, &layout, true, &mut chunk);
+pub(super) fn parse(bytes: &[u8], header: &Header, chunk: &mut Chunk) {
+    if let Some(layout) = Layout::new(bytes, header, &chunk.mapping) {
+        parse_block(bytes, &layout, true, chunk);
     }
     chunk.lines = bytes.split(|byte| *byte == b'\n').count();
-    chunk
 }
 
 /// Parses whole lines. The first block of a file has the header.
@@ -110,7 +115,7 @@ pub(super) fn parse_block(bytes: &[u8], layout: &Layout, is_first: bool, chunk: 
             continue;
         }
         let line = above + row.position().map_or(0, |position| position.line() as usize);
-        match event(columns, &row, line as u32, &mut chunk.names) {
+        match event(columns, &row, line as u32, chunk) {
             Ok(entry) => chunk.entries.push(entry),
             Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
         }
@@ -118,19 +123,43 @@ pub(super) fn parse_block(bytes: &[u8], layout: &Layout, is_first: bool, chunk: 
 }
 
 fn event(
-    columns: &[Option<Named>],
+    columns: &[Named],
     row: &csv::ByteRecord,
     line: u32,
-    names: &mut Names,
+    chunk: &mut Chunk,
 ) -> Result<Entry, String> {
-    let mut draft = Draft::default();
+    if row.iter().skip(columns.len()).any(|cell| !cell.trim_ascii().is_empty()) {
+        return Err(
+            "the row has more cells than the header; quote values that contain the delimiter"
+                .into(),
+        );
+    }
+    let (mut draft, names) = (Draft::default(), &mut chunk.names);
     for (column, cell) in columns.iter().zip(row) {
-        if let Some(named) = column {
-            let cell = String::from_utf8_lossy(cell.trim_ascii());
-            draft.put(*named, cell_value(&cell, names), names)?;
+        match (column, cell.trim_ascii()) {
+            (Named::Ignored, _) | (Named::Unknown(_), []) => {}
+            (Named::Unknown(name), _) => draft.annotate(name.clone()),
+            (_, cell) => {
+                let value = match chunk.mapping.is_verbatim && column.field() == Some(Field::Value)
+                {
+                    true => verbatim_cell(cell, names)?,
+                    false => cell_value(&String::from_utf8_lossy(cell), names),
+                };
+                draft.put(column.clone(), value, names)?;
+            }
         }
     }
-    draft.entry(line, names)
+    draft.entry(line, chunk)
+}
+
+fn verbatim_cell(cell: &[u8], names: &mut Names) -> Result<Value, String> {
+    match serde_json::from_slice::<serde_json::Value>(cell) {
+        Ok(json) => Ok(crate::verbatim::wrap(json.to_string())),
+        Err(_) => match cell_value(&String::from_utf8_lossy(cell), names) {
+            Value::List(_) => Err("a model program requires lists and maps in JSON".to_owned()),
+            scalar => Ok(scalar),
+        },
+    }
 }
 
 fn cell_value(text: &str, names: &mut Names) -> Value {
@@ -140,7 +169,7 @@ fn cell_value(text: &str, names: &mut Names) -> Value {
     if let Some(number) = whole_number(text).and_then(|number| i64::try_from(number).ok()) {
         return Value::Int(number);
     }
-    let edn = from_python(text);
+    let edn = to_edn(text);
     let whole = fast_line::edn_value(edn.as_bytes(), names).filter(|it| it.1 == edn.len());
     match whole.map_or_else(|| parse_value(&edn), |it| Ok(it.0)) {
         Ok(value @ (Value::List(_) | Value::Bool(_))) => value,
@@ -148,17 +177,40 @@ fn cell_value(text: &str, names: &mut Names) -> Value {
     }
 }
 
-/// Lists as Python writes them, `['append', 'x', None]`, as EDN.
-fn from_python(text: &str) -> Cow<'_, str> {
-    let is_list = text.starts_with(['[', '(']) && !text.contains('"');
-    if !is_list || !text.contains(['\'', 'N', 'T', 'F']) {
+/// A list or map in JSON or Python, such as `['append', "x", None]`, as EDN.
+fn to_edn(text: &str) -> Cow<'_, str> {
+    if !text.starts_with(['[', '(', '{']) || !text.contains(['\'', '{', 'N', 'T', 'F', 'u']) {
         return Cow::Borrowed(text);
     }
-    let parts = text.split('\'').enumerate().map(|(number, part)| match number % 2 {
-        0 => part.replace("None", "nil").replace("True", "true").replace("False", "false"),
-        _ => format!("{part:?}"),
-    });
-    Cow::Owned(parts.collect())
+    let is_delimiter = |c: char| c.is_whitespace() || ",[](){}\"".contains(c);
+    let (mut edn, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some(first) = rest.chars().next() {
+        let is_quote = matches!(first, '"' | '\'');
+        let length = match first {
+            _ if is_quote => quoted_length(rest.as_bytes()),
+            _ if is_delimiter(first) => first.len_utf8(),
+            _ => rest.find(is_delimiter).unwrap_or(rest.len()),
+        };
+        let (token, after) = rest.split_at(length);
+        match token {
+            "None" | "null" | "NULL" => edn.push_str("nil"),
+            "True" | "False" => edn.push_str(&token.to_lowercase()),
+            _ if first == '\'' => edn.push_str(&format!("{:?}", token.trim_matches('\''))),
+            _ => edn.push_str(token.strip_suffix(':').unwrap_or(token)),
+        }
+        // The colon after a map's key.
+        rest = after.strip_prefix(':').filter(|_| is_quote).unwrap_or(after);
+    }
+    Cow::Owned(edn)
+}
+
+/// The length of the string that the text begins with, including its quotes.
+fn quoted_length(text: &[u8]) -> usize {
+    let mut end = 1;
+    while let Some(byte) = text.get(end).filter(|byte| **byte != text[0]) {
+        end += 1 + usize::from(*byte == b'\\');
+    }
+    text.len().min(end + 1)
 }
 
 #[cfg(test)]
@@ -195,5 +247,11 @@ nemesis,info,start,,,35
         let said = |text| super::cell_value(text, &mut super::Names::default()).to_string();
         assert_eq!(said("[['append', 'x', 1], ('r', 'N y', None)]"), "[[append x 1] [r N y nil]]");
         assert_eq!(said("[\"True\" 2]"), "[True 2]");
+        assert_eq!(
+            said(r#"[["r", 1, null], "null", "a\"None", :null]"#),
+            "[[r 1 nil] null a\"None null]"
+        );
+        assert_eq!(said(r#"{"b":null,"a": [True]}"#), "[[a [true]] [b nil]]");
+        assert_eq!(said("{0: 5, 1: None}"), "[[0 5] [1 nil]]");
     }
 }

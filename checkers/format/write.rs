@@ -107,6 +107,9 @@ pub fn write_content(event: &Event, out: &mut Vec<u8>) {
 }
 
 fn write_value(value: &Value, out: &mut Vec<u8>) {
+    if let Some(json) = crate::verbatim::text(value) {
+        return out.extend_from_slice(json.as_bytes());
+    }
     match value {
         Value::Nil => out.extend_from_slice(b"null"),
         Value::Bool(value) => json(out, value),

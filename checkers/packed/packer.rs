@@ -10,7 +10,8 @@ use rustc_hash::FxHashMap;
 
 use super::codec::{Encoder, is_flat, is_scalar};
 use super::{Base, HAS_INTENDED, IMPLIED_INPUT, Label, PAGE, PackedHistory, outcome_bits};
-use crate::history::{Completion, Function, HistoryError, Name, Operation, Value};
+use crate::format::is_acknowledgement;
+use crate::history::{Completion, Function, HistoryError, Name, Operation, Outcome, Value};
 
 /// The counterpart of [`HistoryBuilder`](crate::history::HistoryBuilder).
 ///
@@ -157,6 +158,9 @@ impl Packer {
             Function::ReplicaRead => is_scalar(input),
             _ => is_scalar(input) && is_scalar(output),
         };
+        let is_update =
+            matches!(f, Function::Write | Function::Cas) && operation.outcome == Outcome::Ok;
+        let is_plain = is_plain && (!is_update || is_acknowledgement(output, input));
         (is_plain && (!has_steps || f.as_str() == "txn")).then_some(())?;
         let function = match f {
             Function::ReplicaRead => usize::MAX,

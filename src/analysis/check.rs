@@ -33,7 +33,7 @@ pub(crate) use isolation::isolation_notes;
 pub(crate) use packed::run_packed;
 pub(crate) use promises::undecided;
 pub use promises::{Promises, promises};
-pub(crate) use read::{Input, read_for};
+pub(crate) use read::{Input, Source};
 pub use read::{ReadError, read, read_bytes, read_recorded};
 
 /// What an object held before its first operation.
@@ -101,7 +101,7 @@ fn from_any(
 /// the operation that explains the rest may be among them.
 /// After `time` the check gives up.
 pub fn run(checker: &Checker, reading: &Reading, options: &Options<'_>, time: Duration) -> Finding {
-    let mut finding = match checker.scope {
+    let mut finding = match checker.for_history(&reading.history).scope {
         Scope::Whole(check) => within(time, options.limits, |limits| {
             let options = Options { clock: reading.clock, limits, ..options.clone() };
             check(&reading.history, &options)

@@ -10,6 +10,8 @@ use splitbrain_checkers::format::parse_value;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
 
+use super::commands::check::ModelProgram;
+use super::mapping::MappingFlags;
 use super::{CheckArguments, duration};
 use crate::analysis::check::Beginning;
 use crate::analysis::{Role, checks};
@@ -21,15 +23,22 @@ use crate::support::bytes;
 pub(crate) struct CheckArgs {
     #[command(flatten)]
     pub check: CheckArguments,
+    /// Check linearizability against your own model, a program that speaks JSON lines, such as
+    /// 'python3 model.py'
+    #[arg(long, value_name = "COMMAND")]
+    #[arg(conflicts_with_all = ["model", "initial", "isolation", "observe_failed_cas", "negative_balances"])]
+    pub model_program: Option<ModelProgram>,
     /// Write an HTML report with the timeline, the history browser and the counterexample
     /// [default: check.html]
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "check.html")]
     pub html: Option<PathBuf>,
+    #[command(flatten)]
+    pub mapping: MappingFlags,
 }
 
 impl From<CheckArguments> for CheckArgs {
     fn from(check: CheckArguments) -> CheckArgs {
-        CheckArgs { check, html: None }
+        CheckArgs { check, model_program: None, html: None, mapping: MappingFlags::default() }
     }
 }
 

@@ -42,9 +42,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Hunt(WithTarget { target, arguments }) => {
             commands::hunt::execute(&target, &arguments.hunt, &arguments.options)
         }
-        CommandArgs::Check(arguments) => {
-            commands::check::execute(&arguments.check, arguments.html.as_deref())
-        }
+        CommandArgs::Check(arguments) => commands::check::command(&arguments),
         CommandArgs::Report(arguments) => commands::report::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
         CommandArgs::Plan(WithTarget { target, arguments }) => {

@@ -5,6 +5,7 @@ pub mod commands;
 mod dispatch;
 mod help;
 mod line;
+mod mapping;
 mod options;
 mod target;
 mod tips;

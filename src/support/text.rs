@@ -7,6 +7,7 @@ use std::time::Duration;
 use unicode_width::UnicodeWidthChar;
 
 pub mod direction;
+pub(crate) mod seconds;
 
 use crate::support::screen::wrap;
 
@@ -113,11 +114,16 @@ pub fn escape(text: &str) -> String {
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '\'' => out.push_str("&#39;"),
-            c if c.is_control() => out.push(' '),
+            c if c.is_control() || !is_xml(c) => out.push(' '),
             c => out.push(c),
         }
     }
     out
+}
+
+/// Whether XML 1.0 allows the character.
+pub(crate) fn is_xml(c: char) -> bool {
+    matches!(c, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..)
 }
 
 /// A file's path as the path of a URL.

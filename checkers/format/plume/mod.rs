@@ -190,7 +190,14 @@ impl Table {
         }
         let history = packer.finish().filter(|history| !history.is_empty())?;
         let (problems, notes) = (self.problems.clone(), vec![NOTE.to_owned()]);
-        Some(PackedReading { history, problems, clock: Clock::Events, notes })
+        Some(PackedReading {
+            history,
+            problems,
+            clock: Clock::Events,
+            notes,
+            interpretation: Default::default(),
+            mismatches: 0,
+        })
     }
 
     fn without_steps(&self, transaction: &Transaction, f: &Function) -> Operation {

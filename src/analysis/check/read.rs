@@ -8,7 +8,8 @@ use std::path::Path;
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::format::plume::{self, Lines, Table, TableBuilder};
 use splitbrain_checkers::format::{
-    self, Assembler, FormatError, PackedReading, Reading, Recorded, Rejection, Stream,
+    self, Assembler, FormatError, Mapping, PackedReading, Parsed, Reading, Recorded, Rejection,
+    Stream,
 };
 use splitbrain_checkers::packed;
 use splitbrain_checkers::transactions::Workload;
@@ -45,30 +46,16 @@ pub fn read_recorded(path: &Path) -> Result<Recorded, ReadError> {
 
 fn read_within(path: &Path, headroom: Headroom) -> Result<Recorded, ReadError> {
     let source = Source::open(path, headroom)?;
-    let mut recorded = source.operations()?;
+    let mut recorded = source.operations(&Mapping::default())?.recorded;
     recorded.notes.extend(source.notes());
     Ok(recorded)
 }
 
 /// A history in the most compact form that its checker supports.
 pub(crate) enum Input {
-    Operations(Recorded),
+    Operations(Parsed),
     Packed(PackedReading),
     Plume(Table),
-}
-
-/// As [`read_recorded`], but packs a long history if the checker supports that. Also returns notes that
-/// follow those of the history.
-pub(crate) fn read_for(
-    path: &Path,
-    checker: Option<&Checker>,
-) -> Result<(Input, Vec<String>), ReadError> {
-    let source = Source::open(path, headroom())?;
-    let input = match checker.filter(|checker| packed::supports(checker)) {
-        Some(checker) => source.packed(checker)?,
-        None => Input::Operations(source.operations()?),
-    };
-    Ok((input, source.notes()))
 }
 
 /// The bytes of a file, decompressed. The memory limit is that of [`read_recorded`].
@@ -77,7 +64,7 @@ pub fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
 }
 
 /// A file that may have to be read twice.
-struct Source<'p> {
+pub(crate) struct Source<'p> {
     path: &'p Path,
     /// What comes from a pipe comes only once.
     kept: Option<Vec<u8>>,
@@ -87,6 +74,25 @@ struct Source<'p> {
 }
 
 impl<'p> Source<'p> {
+    /// Opens a file, with the memory limit of [`read_recorded`].
+    pub fn new(path: &'p Path) -> io::Result<Source<'p>> {
+        Source::open(path, headroom())
+    }
+
+    /// As [`read_recorded`], but packs a long history if the checker supports that. Also returns notes
+    /// that follow those of the history.
+    pub fn read_for(
+        &self,
+        checker: Option<&Checker>,
+        mapping: &Mapping,
+    ) -> Result<(Input, Vec<String>), ReadError> {
+        let input = match checker.filter(|checker| packed::supports(checker)) {
+            Some(checker) => self.packed(checker, mapping)?,
+            None => Input::Operations(self.operations(mapping)?),
+        };
+        Ok((input, self.notes()))
+    }
+
     fn open(path: &'p Path, mut headroom: Headroom) -> io::Result<Source<'p>> {
         let file = File::open(path)?;
         let metadata = file.metadata()?;
@@ -117,20 +123,22 @@ impl<'p> Source<'p> {
         Vec::from_iter(self.is_cut.get().then(|| note.to_owned()))
     }
 
-    fn whole(&self) -> Result<Recorded, ReadError> {
-        Ok(format::read_recorded(&self.read_all()?)?)
+    fn whole(&self, mapping: &Mapping) -> Result<Parsed, ReadError> {
+        Ok(format::read_with(&self.read_all()?, mapping)?)
     }
 
-    fn operations(&self) -> Result<Recorded, ReadError> {
+    fn operations(&self, mapping: &Mapping) -> Result<Parsed, ReadError> {
         let mut blocks = self.blocks()?;
-        let Some(stream) = blocks.peek()?.and_then(Stream::detect) else { return self.whole() };
+        let Some(stream) = blocks.peek()?.and_then(|it| Stream::detect_with(it, mapping)) else {
+            return self.whole(mapping);
+        };
         match assemble(blocks, &stream)? {
-            Ok(assembler) => Ok(assembler.finish()?),
-            Err(_) => self.whole(),
+            Ok(assembler) => Ok(assembler.finish_parsed()?),
+            Err(_) => self.whole(mapping),
         }
     }
 
-    fn packed(&self, checker: &Checker) -> Result<Input, ReadError> {
+    fn packed(&self, checker: &Checker, mapping: &Mapping) -> Result<Input, ReadError> {
         let mut blocks = self.blocks()?;
         let start = blocks.peek()?;
         // Lines that end in a carriage return alone are found only in the whole file.
@@ -139,14 +147,14 @@ impl<'p> Source<'p> {
         {
             return Ok(Input::Plume(plume_table(blocks)?));
         }
-        let packed = match start.and_then(Stream::detect) {
+        let packed = match start.and_then(|it| Stream::detect_with(it, mapping)) {
             Some(stream) => assemble(blocks, &stream.packed_for(checker))?,
             None => Err(Rejection::Irregular),
         };
         Ok(match packed.map(Assembler::finish_packed) {
             Ok(Some(reading)) => Input::Packed(reading),
-            Ok(None) | Err(Rejection::NotPlain) => Input::Operations(self.operations()?),
-            Err(_) => Input::Operations(self.whole()?),
+            Ok(None) | Err(Rejection::NotPlain) => Input::Operations(self.operations(mapping)?),
+            Err(_) => Input::Operations(self.whole(mapping)?),
         })
     }
 }

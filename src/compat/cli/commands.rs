@@ -28,7 +28,7 @@ pub fn played(arguments: &RunArguments, verbose: u8) -> Result<Conclusion, Exit>
 }
 
 pub fn check(arguments: &CheckArguments) -> Exit {
-    commands::check::execute(arguments, None)
+    commands::check::execute(&arguments.into())
 }
 
 pub fn list(arguments: &ListArguments) -> Exit {

@@ -8,12 +8,15 @@ use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::plume::{self, Table};
-use splitbrain_checkers::format::{PackedReading, Problem, Recorded};
+use splitbrain_checkers::format::{Alternative, PackedReading, Parsed, Problem, ProblemKind};
 use splitbrain_checkers::history::{Outcome, Value};
 use splitbrain_checkers::transactions::{Level, prove_plume};
 
-use super::{Answer, Completions, Examined, Refusal, beginning, examine, remarks, session_note};
-use crate::analysis::check::{Beginning, Input, read_for, run_packed, within};
+use super::{
+    Answer, Completions, Examined, Refusal, Request, alternatives, beginning, examine,
+    mismatch_note, remarks, session_note, undecided,
+};
+use crate::analysis::check::{Beginning, Input, Source, run_packed, within};
 use crate::cli::CheckArguments;
 
 /// The result for a file.
@@ -30,13 +33,40 @@ pub(super) struct Summary {
     problems: Vec<Problem>,
     clock: Clock,
     notes: Vec<String>,
+    alternatives: Vec<Alternative>,
 }
 
 impl Checked {
+    pub fn alternatives(&self) -> &[Alternative] {
+        match self {
+            Checked::General(it) => &it.alternatives,
+            Checked::Compact(it) => &it.alternatives,
+        }
+    }
+
+    pub fn with_note(mut self, note: String) -> Checked {
+        match &mut self {
+            Checked::General(it) => it.notes.push(note),
+            Checked::Compact(it) => it.notes.push(note),
+        }
+        self
+    }
+
+    /// Replaces the verdict with unknown.
+    pub fn withheld(mut self, problem: Problem) -> Checked {
+        let (finding, problems) = match &mut self {
+            Checked::General(it) => (&mut it.finding, &mut it.reading.problems),
+            Checked::Compact(it) => (&mut it.finding, &mut it.problems),
+        };
+        problems.push(problem);
+        *finding = undecided(&finding.check, finding.operations, problems);
+        self
+    }
+
     pub fn answer(&self) -> Answer<'_> {
         match self {
             Checked::General(examined) => examined.answer(),
-            Checked::Compact(Summary { finding, completions, problems, clock, notes }) => {
+            Checked::Compact(Summary { finding, completions, problems, clock, notes, .. }) => {
                 Answer::new(finding, *completions, problems, *clock, notes)
             }
         }
@@ -47,24 +77,38 @@ impl Checked {
 pub(super) fn check(
     file: &Path,
     checker: &Checker,
-    arguments: &CheckArguments,
+    arguments: &Request<'_>,
     wants_notes: bool,
 ) -> Result<Checked, Refusal> {
-    // An unknown initial value is inferred from the operations.
-    let packed_for = Some(checker).filter(|_| arguments.initial != Beginning::Unknown);
-    let (input, more_notes) = read_for(file, packed_for)?;
+    let source = Source::new(file).map_err(Refusal::File)?;
+    // The page, the shrinker and the inference of initial values need the operations.
+    let can_pack = arguments.html.is_none()
+        && arguments.shrink.is_none()
+        && arguments.initial != Beginning::Unknown;
+    alternatives::settle(arguments, &|request, needs_operations| {
+        let packed_for = Some(checker).filter(|_| can_pack && !needs_operations);
+        check_input(source.read_for(packed_for, &request.mapping)?, checker, request, wants_notes)
+    })
+}
+
+fn check_input(
+    (input, more_notes): (Input, Vec<String>),
+    checker: &Checker,
+    arguments: &Request<'_>,
+    wants_notes: bool,
+) -> Result<Checked, Refusal> {
     let begun = Instant::now();
     let left = || arguments.time_limit.saturating_sub(begun.elapsed());
-    let general = |mut recorded: Recorded| {
-        recorded.notes.extend_from_slice(&more_notes);
-        examine(recorded, checker, arguments, wants_notes).map(Checked::General)
+    let general = |mut parsed: Parsed| {
+        parsed.recorded.notes.extend_from_slice(&more_notes);
+        examine(parsed, checker, arguments, wants_notes).map(Checked::General)
     };
     let packed = |mut reading: PackedReading| {
         reading.notes.extend_from_slice(&more_notes);
         check_packed(reading, checker, arguments, left(), wants_notes)
     };
     let mut summary = match input {
-        Input::Operations(recorded) => return general(recorded),
+        Input::Operations(parsed) => return general(parsed),
         Input::Packed(reading) => packed(reading),
         Input::Plume(table) => match prove(&table, checker, arguments, &more_notes) {
             Some(summary) => summary,
@@ -73,7 +117,7 @@ pub(super) fn check(
                     drop(table);
                     packed(reading)
                 }
-                None => return general(table.into_recorded().map_err(Refusal::NoHistory)?),
+                None => return general(table.into_recorded().map_err(Refusal::NoHistory)?.into()),
             },
         },
     };
@@ -98,6 +142,7 @@ fn prove(
         problems: Vec::new(),
         clock: Clock::Events,
         notes: [&[plume::NOTE.to_owned()][..], more_notes].concat(),
+        alternatives: Vec::new(),
     })
 }
 
@@ -114,6 +159,10 @@ fn check_packed(
         options.initial = Value::Nil;
     }
     let (mut finding, notes) = run_packed(checker, &reading, &options, time, wants_notes);
+    if reading.problems.iter().any(|problem| problem.kind != ProblemKind::CutOff) {
+        finding = undecided(&finding.check, reading.history.len(), &reading.problems);
+    }
+    let mismatches = Vec::from_iter(mismatch_note(reading.mismatches, checker, arguments));
     // A history with values that call for a remark is not packed.
     remarks::remark(&mut finding, &[], (checker, beginning, &options));
     let outcomes = [Some(Outcome::Ok), Some(Outcome::Fail), Some(Outcome::Info), None];
@@ -123,16 +172,17 @@ fn check_packed(
         completions: Completions { ok, fail, info, open },
         problems: reading.problems,
         clock: reading.clock,
-        notes: [reading.notes, notes].concat(),
+        notes: [reading.interpretation.notes, reading.notes, mismatches, notes].concat(),
+        alternatives: reading.interpretation.alternatives,
     }
 }
 
 #[cfg(test)]
 mod tests {
     use clap::Parser;
+    use splitbrain_checkers::format::read_with;
 
     use super::*;
-    use crate::cli::commands::check::read_file;
     use crate::cli::{Cli, Command};
 
     /// Several blocks of transactions or register operations, in which each read returns the last write.
@@ -175,13 +225,18 @@ mod tests {
             let files = [(valid, 0), (invalid, 2), (truncated, 2), (unreadable, 1)];
             for (number, (text, rank)) in files.into_iter().enumerate() {
                 let file = tempfile::NamedTempFile::new().unwrap();
-                std::fs::write(file.path(), text).unwrap();
+                std::fs::write(file.path(), &text).unwrap();
                 let line =
                     [&["splitbrain", "check", file.path().to_str().unwrap()][..], flags].concat();
                 let Command::Check(arguments) = Cli::parse_from(line).command else { panic!() };
-                let checker = arguments.model.unwrap();
+                let (checker, arguments) = (arguments.model.unwrap(), Request::from(&arguments));
                 let checked = check(file.path(), checker, &arguments, true).unwrap();
-                let general = examine(read_file(file.path()).unwrap(), checker, &arguments, true);
+                let general = examine(
+                    read_with(text.as_bytes(), &arguments.mapping).unwrap(),
+                    checker,
+                    &arguments,
+                    true,
+                );
                 let json = |answer: Answer<'_>| serde_json::to_value(answer).unwrap();
                 assert_eq!(json(checked.answer()), json(general.unwrap().answer()), "{format}");
                 assert_eq!(checked.answer().finding.validity.rank(), rank, "{format} {number}");

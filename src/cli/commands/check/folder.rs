@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::finding::Validity;
+use splitbrain_checkers::format::ProblemKind;
 
-use super::{Answer, Refusal, compact, runs};
-use crate::cli::CheckArguments;
+use super::{Answer, Refusal, Request, compact, runs};
 use crate::cli::commands::{fault, refuse};
 use crate::support::exit::Exit;
 use crate::support::progress;
@@ -24,7 +24,7 @@ const WIDTH: usize = 80;
 const NAME_MAX: usize = 34;
 const RUN_NAME_MAX: usize = 48;
 
-pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
+pub(super) fn check(checker: &Checker, arguments: &Request<'_>) -> Exit {
     let files = match runs::files(&arguments.history) {
         Ok(files) => files,
         Err(error) => return refuse(format!("{}: {error}", arguments.history.display())),
@@ -43,7 +43,13 @@ pub(super) fn check(checker: &Checker, arguments: &CheckArguments) -> Exit {
         let run = file.parent().filter(|_| runs::form(file).is_some());
         let (row, json) = match run.is_some_and(|run| told.contains_key(run)) {
             true => same_run(&name),
-            false => row(file, &name, checker, arguments),
+            false => match row(file, &name, checker, arguments) {
+                Ok(row) => row,
+                Err(error) => {
+                    bar.finish_and_clear();
+                    return refuse(format!("{}: {error}", file.display()));
+                }
+            },
         };
         let is_shown = table.shows(file, row.answer, &told);
         if row.operations.is_some() {
@@ -130,13 +136,13 @@ fn same_run(name: &str) -> (Row, serde_json::Value) {
     (row, json)
 }
 
-/// Checks a file; what is said of it in the table, and as JSON.
+/// Checks a file; what is said of it in the table, and as JSON. Only a failed model program is an error.
 fn row(
     file: &Path,
     name: &str,
     checker: &Checker,
-    arguments: &CheckArguments,
-) -> (Row, serde_json::Value) {
+    arguments: &Request<'_>,
+) -> Result<(Row, serde_json::Value), Refusal> {
     let examined = match file.is_file() {
         true => compact::check(file, checker, arguments, false),
         // A link to a folder may lead back to this one; a pipe may never end.
@@ -151,11 +157,15 @@ fn row(
             row.operations = Some(answer.invocations);
             (row.answer, row.why) = match &finding.validity {
                 Validity::Valid => (Word::Valid, finding.check.clone()),
-                Validity::Unknown { reason } => (Word::Unknown, reason.clone()),
+                Validity::Unknown { reason } => {
+                    let gap = answer.problems.iter().find(|it| it.kind != ProblemKind::CutOff);
+                    (Word::Unknown, gap.map_or_else(|| reason.clone(), ToString::to_string))
+                }
                 Validity::Invalid { .. } => (Word::Invalid, finding.summary.clone()),
             };
             serde_json::to_value(Checked { file: name, answer })
         }
+        Err(error @ Refusal::Model(_)) => return Err(error),
         Err(refusal) => {
             row.why = refusal.to_string();
             if matches!(refusal, Refusal::NoHistory(_)) {
@@ -164,7 +174,7 @@ fn row(
             serde_json::to_value(Unchecked { file: name, result: row.answer, reason: &row.why })
         }
     };
-    (row, json.unwrap_or_default())
+    Ok((row, json.unwrap_or_default()))
 }
 
 impl Word {
@@ -370,7 +380,7 @@ mod tests {
         let arguments =
             ["splitbrain", "check", "--model", "register", store.path().to_str().unwrap()];
         let Command::Check(arguments) = Cli::parse_from(arguments).command else { panic!() };
-        assert_eq!(check(arguments.model.unwrap(), &arguments), Exit::Valid);
+        assert_eq!(check(arguments.model.unwrap(), &Request::from(&arguments)), Exit::Valid);
     }
 
     #[test]

@@ -1,41 +1,90 @@
 //! `splitbrain check HISTORY --model M`: any recorded history, or every one in a folder.
 
+mod alternatives;
 mod compact;
 mod folder;
 mod likely;
 mod page;
 mod plume;
 mod print;
+mod program;
 mod remarks;
 mod runs;
 mod shrink;
+#[cfg(test)]
+mod tests;
 
+use std::ops::Deref;
 use std::path::Path;
 use std::time::Instant;
 
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::clock::Clock;
-use splitbrain_checkers::finding::Finding;
-use splitbrain_checkers::format::{self, FormatError, Problem, Reading, Recorded, SecondRun};
+use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::format::{
+    Alternative, FormatError, Mapping, Parsed, Problem, Reading, Recorded, SecondRun,
+};
 use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
 use splitbrain_checkers::limits::Limits;
+use splitbrain_checkers::register::CAS_REGISTER;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
+use splitbrain_checkers::versioned::VERSIONED_KV;
 
 use super::{fault, refuse};
 use crate::analysis::check::{
     Beginning, ReadError, clue, isolation_notes, read_recorded, run_from,
 };
 use crate::cli::CheckArguments;
+use crate::cli::check::CheckArgs;
 pub use crate::compat::cli::commands::check;
 use crate::support::exit::Exit;
 use crate::support::memory;
+use crate::support::text::count;
 use compact::Checked;
+pub(crate) use program::ModelProgram;
 
-/// `html` is the file of `--html`.
-pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
+/// The released arguments, and those that they cannot hold.
+#[derive(Clone)]
+pub(crate) struct Request<'a> {
+    arguments: &'a CheckArguments,
+    mapping: Mapping,
+    /// The file of `--html`.
+    html: Option<&'a Path>,
+    program: Option<&'a ModelProgram>,
+}
+
+impl<'a> From<&'a CheckArguments> for Request<'a> {
+    fn from(arguments: &'a CheckArguments) -> Request<'a> {
+        Request { arguments, mapping: Mapping::default(), html: None, program: None }
+    }
+}
+
+impl Deref for Request<'_> {
+    type Target = CheckArguments;
+
+    fn deref(&self) -> &CheckArguments {
+        self.arguments
+    }
+}
+
+pub(in crate::cli) fn command(flags: &CheckArgs) -> Exit {
+    match flags.mapping.load() {
+        Ok(mapping) => {
+            let (html, program) = (flags.html.as_deref(), flags.model_program.as_ref());
+            let mapping = if program.is_some() { mapping.verbatim() } else { mapping };
+            execute(&Request { arguments: &flags.check, mapping, html, program })
+        }
+        Err(error) => refuse(error),
+    }
+}
+
+pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
+    let html = arguments.html;
     memory::exit_when_exhausted();
-    let Some(checker) = arguments.model else { return refuse(which_model(&arguments.history)) };
+    let Some(checker) = arguments.model.or(arguments.program.map(|_| &program::LABEL)) else {
+        return refuse(which_model(&arguments.history));
+    };
     if arguments.initial == Beginning::Unknown
         && let Err(why) = clue(checker)
     {
@@ -51,12 +100,12 @@ pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
     if is_folder && !arguments.together {
         return folder::check(checker, arguments);
     }
-    let general = |recorded| examine(recorded, checker, arguments, true).map(Checked::General);
-    let checked = match &arguments.history {
-        folder if is_folder => runs::read_together(folder).and_then(general),
-        // The page and the shrinker need the operations.
-        file if html.is_some() || arguments.shrink.is_some() => read_file(file).and_then(general),
-        file => compact::check(file, checker, arguments, true),
+    let checked = match is_folder {
+        true => alternatives::settle(arguments, &|request, _| {
+            let parsed = runs::read_together(&request.history, &request.mapping)?;
+            examine(parsed, checker, request, true).map(Checked::General)
+        }),
+        false => compact::check(&arguments.history, checker, arguments, true),
     };
     let checked = match checked {
         Ok(checked) => checked,
@@ -99,7 +148,7 @@ pub(crate) fn execute(arguments: &CheckArguments, html: Option<&Path>) -> Exit {
 
 /// What to say to one who gave no model: those that suit the history, and all.
 fn which_model(history: &Path) -> String {
-    let recorded = if history.is_file() { read_file(history).ok() } else { None };
+    let recorded = if history.is_file() { read_recorded(history).ok() } else { None };
     let likely = recorded
         .map(|recorded| likely::models(&recorded.reading.history.operations))
         .filter(|likely| !likely.is_empty())
@@ -110,7 +159,9 @@ fn which_model(history: &Path) -> String {
         .iter()
         .map(|checker| format!("\n  {:width$}  {}", checker.name, checker.about))
         .collect();
-    format!("--model is missing{likely}. Available models:{lines}")
+    format!(
+        "--model is missing{likely}. Available models:{lines}\nFor a model of your own, pass --model-program."
+    )
 }
 
 /// Why there is no finding about a file.
@@ -125,6 +176,9 @@ enum Refusal {
     /// It is a history of something else.
     #[error("{0}")]
     Misfit(String),
+    /// The model program crashed, hung or broke the protocol.
+    #[error("{0}")]
+    Model(String),
 }
 
 impl From<ReadError> for Refusal {
@@ -136,21 +190,18 @@ impl From<ReadError> for Refusal {
     }
 }
 
-fn read_file(path: &Path) -> Result<Recorded, Refusal> {
-    Ok(read_recorded(path)?)
-}
-
 /// What came of a history.
 struct Examined {
     reading: Reading,
     finding: Finding,
     /// How it was read.
     notes: Vec<String>,
+    alternatives: Vec<Alternative>,
 }
 
 impl Examined {
     fn answer(&self) -> Answer<'_> {
-        let Examined { reading, finding, notes } = self;
+        let Examined { reading, finding, notes, .. } = self;
         let completions = Completions::of(&reading.history.operations);
         Answer::new(finding, completions, &reading.problems, reading.clock, notes)
     }
@@ -159,21 +210,50 @@ impl Examined {
 /// Checks what was read, within its limits. With `wants_notes`, a violation of an isolation level gets
 /// notes on the other levels, within the same time limit.
 fn examine(
-    recorded: Recorded,
+    mut parsed: Parsed,
     checker: &Checker,
-    arguments: &CheckArguments,
+    arguments: &Request<'_>,
     wants_notes: bool,
 ) -> Result<Examined, Refusal> {
-    let Recorded { mut reading, mut notes, second_run } = recorded;
+    let (requested, checker) =
+        (checker.name, checker.for_history(&parsed.recorded.reading.history));
+    if checker.name != requested {
+        let note = format!("the operations have versions, so the model is {}", checker.name);
+        parsed.recorded.notes.push(note);
+    }
+    parsed.fit(checker, &arguments.mapping);
+    let Recorded { reading, notes, second_run } = parsed.recorded;
     if let Some(run) = second_run {
         return Err(Refusal::TwoRuns(run));
     }
-    notes.extend(format::fit(&mut reading.history, checker));
-    let ambiguity = || format::ambiguous_reads(&reading.history, checker);
-    if let Some(what) = misfit(checker, &reading.history.operations).or_else(ambiguity) {
+    if arguments.program.is_none()
+        && let Some(what) = misfit(checker, &reading.history.operations)
+    {
         return Err(Refusal::Misfit(what));
     }
+    let mut notes = [parsed.interpretation.notes, notes].concat();
+    let alternatives = parsed.interpretation.alternatives;
+    let operations = &reading.history.operations;
+    let is_mismatch = |o: &&Operation| {
+        (o.f == Function::Cas || checker.name == VERSIONED_KV.name)
+            && o.outcome == Outcome::Fail
+            && o.answered()
+    };
+    notes.extend(mismatch_note(operations.iter().filter(is_mismatch).count(), checker, arguments));
+    if reading.has_gaps() {
+        let check =
+            Level::selected(checker, arguments.isolation).map_or(checker.check, Level::name);
+        let finding = undecided(check, operations.len(), &reading.problems);
+        return Ok(Examined { reading, finding, notes, alternatives });
+    }
     let options = options(arguments, reading.clock);
+    if let Some(program) = arguments.program {
+        let finding = program.check(&reading.history, &options, arguments.time_limit)?;
+        if operations.iter().any(|operation| operation.outcome == Outcome::Fail) {
+            notes.push("failed operations were not sent to the model; to check a rejection, record it as ok".to_owned());
+        }
+        return Ok(Examined { reading, finding, notes, alternatives });
+    }
     let beginning = beginning(arguments, &notes);
     let begun = Instant::now();
     let mut finding = run_from(checker, &reading, beginning, &options, arguments.time_limit)
@@ -184,7 +264,27 @@ fn examine(
         let time = arguments.time_limit.saturating_sub(begun.elapsed());
         notes.extend(isolation_notes(checker, &reading.history, (beginning, &options), time));
     }
-    Ok(Examined { reading, finding, notes })
+    Ok(Examined { reading, finding, notes, alternatives })
+}
+
+/// The result for a history that was not fully understood.
+fn undecided(check: &str, operations: usize, problems: &[Problem]) -> Finding {
+    let problems = count(problems.len(), "problem", "problems");
+    let reason = format!("the history could not be read with certainty ({problems})");
+    let (check, summary) = (check.to_owned(), reason.clone());
+    let validity = Validity::Unknown { reason };
+    Finding { check, validity, summary, operations, violations: 0, keys: Vec::new() }
+}
+
+fn mismatch_note(
+    mismatches: usize,
+    checker: &Checker,
+    arguments: &CheckArguments,
+) -> Option<String> {
+    (mismatches > 0 && [CAS_REGISTER.name, VERSIONED_KV.name].contains(&checker.name) && !arguments.observe_failed_cas).then(|| {
+        let mismatches = count(mismatches, "cas mismatch", "cas mismatches");
+        format!("ignored {mismatches}; pass --observe-failed-cas if a mismatch proves that the value differed")
+    })
 }
 
 /// Plume's format defines the initial value itself.
@@ -235,7 +335,7 @@ fn misfit(checker: &Checker, operations: &[Operation]) -> Option<String> {
     };
     let stranger = operations.iter().find(|operation| !is_known(operation))?;
     let hint = match likely::models(operations) {
-        others if others.is_empty() => String::new(),
+        others if others.is_empty() => "; rename it with --map-op".to_owned(),
         others => format!("; try --model {}", others.join(" or ")),
     };
     Some(format!(

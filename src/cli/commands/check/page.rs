@@ -35,10 +35,11 @@ pub(super) fn rejection(file: &Path, arguments: &CheckArguments) -> Option<Strin
 
 pub(super) fn write(
     file: &Path,
-    Examined { reading, finding, notes }: Examined,
+    Examined { reading, finding, notes, .. }: Examined,
     checker: &Checker,
     arguments: &CheckArguments,
 ) -> anyhow::Result<()> {
+    let checker = checker.for_history(&reading.history);
     // Other violations can be located only if the initial value is known.
     let is_known = *beginning(arguments, &notes) != Beginning::Unknown;
     let model = is_known.then(|| Model { checker, options: options(arguments, reading.clock) });

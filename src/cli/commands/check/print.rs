@@ -10,7 +10,7 @@ use splitbrain_checkers::history::{Operation, Outcome};
 
 use super::{Answer, Completions, plume};
 use crate::support::screen::{Screen, wrap};
-use crate::support::text::{columns, count, left, plain, right, thousands};
+use crate::support::text::{columns, count, left, plain, right, seconds, thousands};
 
 /// Parse problems and counterexample operations that are printed; `--json` has all of them.
 pub(super) const PROBLEMS_SHOWN: usize = 10;
@@ -101,14 +101,20 @@ fn table(witness: &Witness, clock: Clock, by_line: bool) -> Vec<String> {
         operation.key.as_deref().map(|key| abbreviate::name(key).into_owned())
     };
     let one_key = all.first().and_then(key).filter(|_| all.iter().all(|o| o.key == all[0].key));
+    let times = all.iter().take(OPERATIONS_SHOWN).flat_map(|it| [Some(it.invoke), it.complete]);
+    let decimals = seconds::decimals(times.flatten());
+    let instant = |time| match clock {
+        Clock::Nanoseconds => seconds::format(time, decimals) + " s",
+        Clock::Events => clock.instant(time),
+    };
     let rows: Vec<[String; 8]> = (1..=OPERATIONS_SHOWN)
         .zip(all)
         .map(|(number, operation)| {
             let is_transaction = operation.f.as_str() == "txn";
-            let end = operation.complete.map_or("never".into(), |end| clock.instant(end));
+            let end = operation.complete.map_or("never".into(), instant);
             [
                 if is_transaction { format!("T{number}") } else { String::new() },
-                if by_line { operation.index.to_string() } else { clock.instant(operation.invoke) },
+                if by_line { operation.index.to_string() } else { instant(operation.invoke) },
                 if by_line { String::new() } else { end },
                 operation.process.to_string(),
                 operation.node.as_deref().map(abbreviate::name).unwrap_or_default().into_owned(),
@@ -165,8 +171,12 @@ mod tests {
         let (history, clock) = (notation::history(history), Clock::Events);
         let finding = checker.run(&history, &Options { clock, ..Options::default() });
         let reading = Reading { history, problems: Vec::new(), format: Format::Edn, clock };
-        lines(&Examined { reading, finding, notes: Vec::new() }.answer(), checker, Some(80))
-            .join("\n")
+        lines(
+            &Examined { reading, finding, notes: Vec::new(), alternatives: Vec::new() }.answer(),
+            checker,
+            Some(80),
+        )
+        .join("\n")
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use splitbrain_checkers::format::{self, Recorded};
+use splitbrain_checkers::format::{self, Mapping, Parsed};
 
 use super::Refusal;
 use crate::analysis::check::read_bytes;
@@ -53,14 +53,14 @@ pub(super) fn are_of_clients(files: &[PathBuf]) -> bool {
 }
 
 /// Reads every history under a folder as one run. What is no history is named.
-pub(super) fn read_together(folder: &Path) -> Result<Recorded, Refusal> {
+pub(super) fn read_together(folder: &Path, mapping: &Mapping) -> Result<Parsed, Refusal> {
     let mut failure = None;
     let files = files(folder).map_err(Refusal::File)?;
     let read = files.iter().map_while(|file| {
         let name = file.strip_prefix(folder).unwrap_or(file).to_string_lossy().into_owned();
         read_bytes(file).map(|bytes| (name, bytes)).map_err(|error| failure = Some(error)).ok()
     });
-    let recorded = format::read_together(read);
+    let recorded = format::read_together_with(read, mapping);
     match failure {
         Some(error) => Err(Refusal::File(error)),
         None => recorded.map_err(Refusal::NoHistory),

@@ -18,12 +18,12 @@ use std::time::Instant;
 use serde::Serialize;
 use splitbrain_checkers::checker::{Checker, Scope};
 use splitbrain_checkers::finding::{Validity, Witness};
-use splitbrain_checkers::format::{self, write_history};
+use splitbrain_checkers::format::{self, Mapping, write_history};
 use splitbrain_checkers::history::{History, Operation, Time};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::shrink::{Shrunk, shrink_from};
 
-use super::{Examined, examine, plume};
+use super::{Examined, Request, examine, plume};
 use crate::cli::CheckArguments;
 use crate::compat::cli::messages::explanation_without_details;
 use crate::support::text::{count, thousands};
@@ -69,7 +69,7 @@ pub(super) fn write(
     file: &Path,
     examined: &Examined,
     checker: &Checker,
-    arguments: &CheckArguments,
+    arguments: &Request<'_>,
 ) -> io::Result<Option<Part>> {
     if let Some(witness) = examined.finding.validity.witness()
         && plume::is_source(&examined.notes)
@@ -99,22 +99,26 @@ pub(super) fn write(
     }))
 }
 
-fn smallest(examined: &Examined, checker: &Checker, arguments: &CheckArguments) -> Option<Shrunk> {
+fn smallest(examined: &Examined, checker: &Checker, arguments: &Request<'_>) -> Option<Shrunk> {
     let Examined { reading, finding, .. } = examined;
     let witness = finding.validity.witness()?;
     let named: Vec<u64> = witness.operations.iter().map(|operation| operation.index).collect();
     let mut history = reading.history.clone();
-    if let (Scope::Key(_), Some(first)) = (checker.scope, witness.operations.first()) {
+    if let (Scope::Key(_), Some(first)) =
+        (checker.for_history(&history).scope, witness.operations.first())
+    {
         // Each key is refuted by itself.
         history.operations.retain(|operation| operation.key == first.key);
     }
     let begun = Instant::now();
     let is_over = || begun.elapsed() >= arguments.time_limit;
     let limits = Limits { is_over: Some(&is_over), ..Limits::default() };
+    let mapping =
+        arguments.program.map_or_else(Mapping::default, |_| Mapping::default().verbatim());
     let is_refuted = |part: &History| {
         let written = write_history(part, reading.clock);
-        let read = format::read_recorded(&written).ok();
-        let examined = read.and_then(|recorded| examine(recorded, checker, arguments, false).ok());
+        let read = format::read_with(&written, &mapping).ok();
+        let examined = read.and_then(|parsed| examine(parsed, checker, arguments, false).ok());
         let refuted = examined.as_ref().and_then(|examined| examined.finding.validity.witness());
         refuted.is_some_and(|refuted| reason(refuted) == reason(witness))
     };

@@ -1,0 +1,81 @@
+//! The flags of `splitbrain check` that say how to read a history.
+
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde::de::{DeserializeOwned, IntoDeserializer, value};
+use splitbrain_checkers::format::{Mapping, Order, Status};
+
+const FILE_BYTES_MAX: u64 = 1 << 20;
+const HEADING: &str = "Reading the history";
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct MappingFlags {
+    /// Read a field under a standard name, as in Data=value or cas.Arg1=old (repeatable)
+    #[arg(long, value_name = "NAME=FIELD", value_parser = entry::<String>, help_heading = HEADING)]
+    map_field: Vec<(String, String)>,
+    /// Ignore a field that does not affect the verdict (repeatable)
+    #[arg(long, value_name = "NAME", help_heading = HEADING)]
+    ignore_field: Vec<String>,
+    /// Rename an operation, as in store=write or 2=cas (repeatable)
+    #[arg(long, value_name = "NAME=OPERATION", value_parser = entry::<String>, help_heading = HEADING)]
+    map_op: Vec<(String, String)>,
+    /// Define an error or status as ok, fail, info, mismatch or missing, as in 412=mismatch or
+    /// '5*=info' (repeatable)
+    #[arg(long, value_name = "ERROR=STATUS", value_parser = entry::<Status>, help_heading = HEADING)]
+    #[arg(allow_hyphen_values = true)]
+    map_error: Vec<(String, Status)>,
+    /// Order events by `time`, or by `index` (without one, by position) [default: unknown if the two
+    /// verdicts differ]
+    #[arg(long, value_name = "BY", value_parser = word::<Order>, help_heading = HEADING)]
+    order: Option<Order>,
+    /// YAML file with these settings as fields, ignore, operations, errors and order. Flags override it
+    #[arg(long, value_name = "FILE", help_heading = HEADING)]
+    mapping: Option<PathBuf>,
+}
+
+impl MappingFlags {
+    /// # Errors
+    /// The file is unreadable or invalid, or a field is both mapped and ignored.
+    pub fn load(&self) -> Result<Mapping, String> {
+        let mut mapping = match &self.mapping {
+            Some(file) => read(file).map_err(|it| format!("--mapping {}: {it}", file.display()))?,
+            None => Mapping::default(),
+        };
+        mapping.ignore.retain(|name| self.map_field.iter().all(|(from, _)| from != name));
+        mapping.fields.retain(|name, _| !self.ignore_field.contains(name));
+        mapping.fields.extend(self.map_field.iter().cloned());
+        mapping.ignore.extend(self.ignore_field.iter().cloned());
+        mapping.operations.extend(self.map_op.iter().cloned());
+        mapping.errors.extend(self.map_error.iter().cloned());
+        mapping.order = self.order.or(mapping.order);
+        let is_mapped =
+            |name: &&String| mapping.fields.keys().any(|it| it.eq_ignore_ascii_case(name));
+        match mapping.ignore.iter().find(is_mapped) {
+            Some(name) => {
+                Err(format!("the field `{name}` is both mapped and ignored; remove one entry"))
+            }
+            None => Ok(mapping),
+        }
+    }
+}
+
+fn read(file: &Path) -> anyhow::Result<Mapping> {
+    let mut text = String::new();
+    let length = File::open(file)?.take(FILE_BYTES_MAX + 1).read_to_string(&mut text)?;
+    anyhow::ensure!(length as u64 <= FILE_BYTES_MAX, "the file is larger than 1 MiB");
+    Ok(serde_yaml::from_str(&text)?)
+}
+
+fn word<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    T::deserialize(text.into_deserializer()).map_err(|error: value::Error| error.to_string())
+}
+
+/// Splits at the last `=`, because an error's text may contain one.
+fn entry<T: DeserializeOwned>(text: &str) -> Result<(String, T), String> {
+    let parts = text.rsplit_once('=').filter(|(from, to)| !from.is_empty() && !to.is_empty());
+    let (from, to) = parts.ok_or("expected two names joined by `=`")?;
+    Ok((from.to_owned(), word(to)?))
+}
