@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use super::Workload;
-use super::anomaly::Anomaly;
+use super::anomaly::{Anomaly, Order};
 use super::parse::{INITIAL, NONE, Parsed, Step};
 use super::tally::{Proof, Tally};
 use super::versions::Versions;
@@ -19,11 +19,13 @@ struct Touched {
     read: u32,
     /// What it wrote last.
     written: u32,
+    /// The length of the longest list that it read.
+    longest: u32,
 }
 
 /// Finds committed transactions that contradict themselves, and lost updates.
 pub(super) fn find(parsed: &Parsed, versions: &Versions, tally: &mut Tally) {
-    let nothing = Touched { transaction: NONE, last: 0, read: NONE, written: NONE };
+    let nothing = Touched { transaction: NONE, last: 0, read: NONE, written: NONE, longest: 0 };
     let mut touched = vec![nothing; parsed.keys.len()];
     // By micro-operation of the present transaction: the one before it on the same key.
     let mut before: Vec<Option<usize>> = Vec::new();
@@ -48,7 +50,29 @@ pub(super) fn find(parsed: &Parsed, versions: &Versions, tally: &mut Tally) {
             }
             state.last = position;
             let at = (parsed.range(transaction).start + position) as u32;
-            if !is_consistent(parsed, versions, transaction, steps, position, &before) {
+            let is_future_read = match (parsed.workload, step.is_write) {
+                (Workload::ListAppend, true) => {
+                    state.longest > versions.places[step.value as usize].depth
+                }
+                (Workload::ListAppend, false) => {
+                    state.longest = state.longest.max(length(versions, step.value));
+                    false
+                }
+                (Workload::RwRegister, true) => false,
+                // Writes are numbered in the order of their micro-operations.
+                (Workload::RwRegister, false) => {
+                    (state.written == NONE || state.written < step.value)
+                        && parsed
+                            .writes
+                            .get(step.value as usize)
+                            .is_some_and(|it| it.transaction == transaction)
+                }
+            };
+            if is_future_read {
+                // A read dependency of the transaction on itself.
+                let anomaly = Anomaly::CircularInformation(Order::Keys);
+                tally.add(anomaly, Proof::Internal { transaction, step: at });
+            } else if !is_consistent(parsed, versions, steps, position, &before) {
                 tally.add(Anomaly::Internal, Proof::Internal { transaction, step: at });
             }
             if !step.is_write {
@@ -79,26 +103,16 @@ fn is_reordered(parsed: &Parsed, versions: &Versions, earlier: u32, later: u32) 
 fn is_consistent(
     parsed: &Parsed,
     versions: &Versions,
-    transaction: u32,
     steps: &[Step],
     position: usize,
     before: &[Option<usize>],
 ) -> bool {
     let step = steps[position];
     match (parsed.workload, step.is_write) {
-        (Workload::RwRegister, true) => true,
-        (Workload::RwRegister, false) => match before[position].map(|last| steps[last].value) {
-            Some(known) => known == step.value,
-            None => {
-                let write = parsed.writes.get(step.value as usize);
-                write.is_none_or(|write| write.transaction != transaction)
-            }
-        },
-        // What was read before must not have it already.
-        (Workload::ListAppend, true) => before[position].is_none_or(|last| {
-            let depth = versions.places[step.value as usize].depth;
-            steps[last].is_write || length(versions, steps[last].value) <= depth
-        }),
+        (_, true) => true,
+        (Workload::RwRegister, false) => {
+            before[position].is_none_or(|last| steps[last].value == step.value)
+        }
         (Workload::ListAppend, false) => {
             let mut expected = length(versions, step.value);
             let mut last = before[position];

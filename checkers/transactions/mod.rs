@@ -58,6 +58,7 @@
 //! | G0: a cycle of ww | read uncommitted | Adya's PL-1 is its absence; of acknowledged transactions only |
 //! | G1a aborted, G1b intermediate read | read committed | Adya's PL-2 is the absence of G1 |
 //! | G1c: a cycle of ww and wr | read committed | the same |
+//! | future read, reported as G1c | read committed | a read of its own later write is a wr cycle of one transaction |
 //! | dirty update | read committed | what did not commit became a part of what did |
 //! | incompatible order | read committed | committed versions have one order, so one read was of another kind |
 //! | cyclic versions | read committed | each edge is also a wr, so it is G1c |

@@ -221,6 +221,13 @@ impl Oracle {
                     Workload::ListAppend => &written[..length],
                     Workload::RwRegister => &written[length.saturating_sub(1)..length],
                 };
+                let is_shown = |value| shown.iter().any(|it| it.0 == i && it.1 == value);
+                let mut later = self.all[i].micros[position..].iter();
+                if later
+                    .any(|it| matches!(it, Micro::Write(to, value) if to == key && is_shown(value)))
+                {
+                    return false;
+                }
                 let from = shown.iter().rfind(|(writer, ..)| *writer != i).copied();
                 if let Some((writer, _, is_final)) = from {
                     if !is_final || place[&writer] > place[&i] {

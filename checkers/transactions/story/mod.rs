@@ -167,7 +167,13 @@ impl Teller<'_, '_> {
                     self.name(reader),
                 )
             }
-            Proof::Internal { transaction, step } => self.internal(transaction, step),
+            Proof::Internal { transaction, step } => {
+                let told = self.internal(transaction, step);
+                match violation {
+                    Violation::Anomaly(Anomaly::Internal) => told,
+                    _ => format!("{told} It observed its own later write (a future read)."),
+                }
+            }
             Proof::Missed { reader, missed, ref links } => {
                 let told: Vec<String> = links.iter().map(|link| self.link(*link)).collect();
                 let [writer, reader] = [parsed.writer(missed), reader].map(|t| self.name(t));
