@@ -10,6 +10,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use crate::analysis::{CheckResult, LimitView, Reason, Role, RunData, Source, Status};
 pub use crate::compat::junit::without_verdict;
 use crate::spec::RunSpec;
+use crate::support::text::is_xml;
 
 /// The file.
 pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
@@ -56,9 +57,14 @@ fn write(
         case.set_classname(name.clone());
         case
     }));
+    document(suite)
+}
+
+/// The XML of one suite. Characters that XML forbids become U+FFFD.
+pub(crate) fn document(suite: TestSuite) -> Result<String, quick_junit::SerializeError> {
     let mut report = Report::new("splitbrain");
     report.add_test_suite(suite);
-    report.to_string()
+    Ok(report.to_string()?.replace(|c| !is_xml(c), "\u{fffd}"))
 }
 
 fn check(data: &RunData, finding: &CheckResult) -> TestCase {
@@ -154,6 +160,12 @@ mod tests {
             report.test_suites[0].test_cases.iter().filter(failed).collect();
         assert_eq!(failed.len(), 1, "{failed:?}");
         assert_eq!(failed[0].name.as_str(), "stale<1%");
+    }
+
+    #[test]
+    fn characters_that_xml_forbids_are_replaced() {
+        let written = document(TestSuite::new("a\u{fffe}\u{ffff}\u{10000}")).unwrap();
+        assert!(written.contains("a\u{fffd}\u{fffd}\u{10000}"), "{written}");
     }
 
     #[test]

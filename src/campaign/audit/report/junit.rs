@@ -5,14 +5,14 @@
 
 use std::time::Duration;
 
-use quick_junit::{Report, SerializeError, TestCase, TestCaseStatus, TestSuite};
+use quick_junit::{SerializeError, TestCase, TestCaseStatus, TestSuite};
 
 use super::{details, effort, in_words, verdict};
 use crate::analysis::Source;
 use crate::campaign::audit::outcome::VERDICT;
 use crate::campaign::audit::result::{Finding, ScheduleResult};
 use crate::campaign::audit::scorecard::Scorecard;
-use crate::report::junit::status;
+use crate::report::junit::{document, status};
 
 pub fn junit(card: &Scorecard) -> Result<String, SerializeError> {
     let name = format!("audit of {}", card.subject.name());
@@ -32,9 +32,7 @@ pub fn junit(card: &Scorecard) -> Result<String, SerializeError> {
         case.set_classname(name.as_str());
         suite.add_test_case(case);
     }
-    let mut report = Report::new("splitbrain");
-    report.add_test_suite(suite);
-    report.to_string()
+    document(suite)
 }
 
 fn case(card: &Scorecard, result: &ScheduleResult) -> TestCase {
