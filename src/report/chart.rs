@@ -138,7 +138,7 @@ struct Marks {
     kind: ViolationKind,
     node: Option<Name>,
     /// A time in milliseconds, and the number of violations from then to the next.
-    counts: Vec<(u64, u32)>,
+    counts: Vec<(f64, u32)>,
 }
 
 /// Bins, dots and strips of a run.
@@ -208,11 +208,11 @@ fn clock(zero: &str) -> Option<i64> {
 fn marks(data: &Recording<'_>, bin: Duration) -> Vec<Marks> {
     let resolution = match data.violations.len() {
         ..=EXACT_MARKS => 1,
-        _ => 2 * bin.as_millis() as u64,
+        _ => 2 * bin.as_nanos() as u64,
     };
     let mut all: BTreeMap<_, Vec<(u64, u32)>> = BTreeMap::new();
     for violation in data.violations {
-        let time = violation.time.0 / 1_000_000;
+        let time = violation.time.0;
         let counts = all.entry((violation.kind, &violation.node)).or_default();
         match counts.last_mut().filter(|(first, _)| first / resolution == time / resolution) {
             Some((_, count)) => *count += 1,
@@ -220,7 +220,11 @@ fn marks(data: &Recording<'_>, bin: Duration) -> Vec<Marks> {
         }
     }
     all.into_iter()
-        .map(|((kind, node), counts)| Marks { kind, node: node.clone(), counts })
+        .map(|((kind, node), counts)| {
+            let counts =
+                counts.into_iter().map(|(time, count)| (time as f64 / 1e6, count)).collect();
+            Marks { kind, node: node.clone(), counts }
+        })
         .collect()
 }
 

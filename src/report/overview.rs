@@ -293,7 +293,9 @@ pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRo
 pub(super) fn interval(operation: &Operation, clock: Clock) -> String {
     let (start, end) = (operation.invoke, operation.complete);
     match (clock, end.filter(|_| operation.outcome != Outcome::Info)) {
-        (Clock::Nanoseconds, Some(end)) => format!("{:.3}–{end}", start.as_secs_f64()),
+        (Clock::Nanoseconds, Some(end)) => {
+            crate::support::text::seconds::ends(start, end).join("–") + " s"
+        }
         (Clock::Nanoseconds, None) => start.to_string(),
         (Clock::Events, Some(end)) => format!("events {}–{}", start.0, end.0),
         (Clock::Events, None) => clock.instant(start),

@@ -43,7 +43,7 @@ function timeAxis(show) {
     grid: { stroke: () => colours.rule, width: 1 },
     ticks: { stroke: () => colours.rule, width: 1, size: 5 },
     font: "11.5px system-ui, sans-serif",
-    values: (u, splits) => splits.map((time) => +time.toFixed(6) + " s"),
+    values: (u, splits) => splits.map((time) => time.toFixed(9).replace(/\.?0+$/, "") + " s"),
   };
 }
 

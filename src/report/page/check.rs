@@ -87,7 +87,7 @@ fn shift(history: &mut History, finding: &mut Finding, start: Time, clock: Clock
         let Witness { sentence, instead, operations, .. } = &mut **witness;
         for time in operations.iter().flat_map(|it| [Some(it.invoke), it.complete]).flatten() {
             for text in instead.iter_mut().chain([&mut *sentence]) {
-                *text = text.replace(&clock.instant(time), &clock.instant(back(time)));
+                *text = text.replace(&clock.instant(time), &back(time).to_string());
             }
         }
         of_witness = operations;

@@ -54,9 +54,7 @@ pub fn width(operation: &Operation, label: &[String], clock: Clock) -> f64 {
 pub fn times(operation: &Operation, clock: Clock) -> String {
     match end(operation) {
         _ if clock == Clock::Events => interval(operation, clock),
-        Some(end) => {
-            format!("{:.3} – {:.3} s", operation.invoke.as_secs_f64(), end.as_secs_f64())
-        }
+        Some(end) => text::seconds::ends(operation.invoke, end).join(" – ") + " s",
         None => format!("from {}", operation.invoke),
     }
 }

@@ -20,12 +20,15 @@ export function nounsOf(kind) {
   return recorded.kinds.find(([name]) => name === kind)?.[1] ?? ["violation", "violations"];
 }
 
+/** Decimals of a second: more for a history that is shorter than a second or a millisecond. */
+const DECIMALS = [3, 6].find((decimals) => recorded.end >= 10 ** (12 - decimals)) ?? 9;
+
 /**
  * "3.102 s", or "event 17".
  * @param {number} time
  */
 export function instant(time) {
-  return recorded.untimed ? `event ${time}` : `${(time / 1e9).toFixed(3)} s`;
+  return recorded.untimed ? `event ${time}` : `${(time / 1e9).toFixed(DECIMALS)} s`;
 }
 
 /**
@@ -46,7 +49,9 @@ export function duration(length) {
  */
 export function interval({ start, end, outcome }) {
   if (end === null || outcome === "info") return `from ${instant(start)}`;
-  return recorded.untimed ? `events ${start}–${end}` : `${(start / 1e9).toFixed(3)}–${instant(end)}`;
+  if (recorded.untimed) return `events ${start}–${end}`;
+  const ends = [DECIMALS, 6, 9].map((decimals) => [start, end].map((time) => (time / 1e9).toFixed(decimals)));
+  return `${(ends.find(([from, to]) => from !== to) ?? ends[0]).join("–")} s`;
 }
 
 /**
