@@ -82,9 +82,9 @@ impl Annotations {
         }
         let (usage, line) = (self.unknown.entry(name).or_default(), entry.line as usize);
         if needs_value(entry) {
-            match (&entry.value, has_value) {
-                (Value::Nil, false) => usage.without_value.get_or_insert(line),
-                (Value::Nil, true) => usage.with_nil.get_or_insert(line),
+            match (entry.value == Value::Nil && entry.steps.is_empty(), has_value) {
+                (true, false) => usage.without_value.get_or_insert(line),
+                (true, true) => usage.with_nil.get_or_insert(line),
                 _ => usage.with_value.get_or_insert(line),
             };
         } else if matches!(entry.f.as_str(), "release" | "unlock") {

@@ -1,12 +1,13 @@
 //! The fast path for events in JSON and EDN as most programs write them: within one line, with the
-//! standard field names in any order, and ASCII without escapes. JSON may have one space after a colon
-//! or a comma.
+//! standard field names and annotations in any order, and ASCII without escapes. JSON may have one space
+//! after a colon or a comma.
 //!
 //! Anything else is left to the general readers (`jsonl.rs`, `edn.rs`), down to numbers that might
 //! not fit and leading zeros. For each event that this path accepts, they give the same result; tests
 //! compare them, and so does a fuzz target for JSON.
 
 use super::chunk::{Chunk, Entry};
+use super::fields;
 use super::names::{NameId, Names};
 use crate::history::{Function, Kind, List, Process, Time, Value};
 use crate::packed::Encoder;
@@ -75,7 +76,8 @@ pub(super) fn edn_value(bytes: &[u8], names: &mut Names) -> Option<(Value, usize
 struct Scanner<'b, const IS_EDN: bool> {
     bytes: &'b [u8],
     position: usize,
-    /// The items of the open lists, so that each list is allocated once, at its final size.
+    /// The items of the open lists, so that each list is allocated once, at its final size. Below them
+    /// are the names of the event's annotations.
     items: &'b mut Vec<Value>,
 }
 
@@ -87,7 +89,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
 
     #[inline]
     fn event(&mut self, line: u32, chunk: &mut Chunk) -> Option<usize> {
-        let Chunk { entries, names, steps, mapping, .. } = chunk;
+        let Chunk { entries, names, steps, mapping, annotations, .. } = chunk;
         if mapping.changes_fields() {
             return None;
         }
@@ -106,7 +108,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
             intended: None,
             error: None,
         };
-        let (mut has_kind, mut has_function) = (false, false);
+        let (mut has_kind, mut has_function, mut has_value) = (false, false, false);
         self.expect(b"{")?;
         loop {
             match self.bytes.get(self.position + 1)? {
@@ -118,6 +120,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
                 b'f' if self.field(b"f") => (entry.f, has_function) = (self.function(names)?, true),
                 b'k' if self.field(b"key") => entry.key = self.name(names)?,
                 b'v' if self.field(b"value") => {
+                    has_value = true;
                     (entry.value, entry.steps) = match steps {
                         Some(steps) if self.bytes[self.position..].starts_with(b"[[") => {
                             let start = steps.bytes.len() as u32;
@@ -129,7 +132,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
                 }
                 b'i' if self.field(b"intended") => entry.intended = Some(self.time()?),
                 b'e' if self.field(b"error") => entry.error = self.name(names)?,
-                _ => return None,
+                _ => self.annotation(names)?,
             }
             if self.takes(b"}") {
                 break;
@@ -138,9 +141,24 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
         }
         let is_complete = has_kind && has_function && entry.process.is_some();
         (is_complete && (entry.steps.is_empty() || entry.f.as_str() == "txn")).then(|| {
+            while let Some(Value::Text(name)) = self.items.pop() {
+                annotations.add_beside(name, &entry, has_value);
+            }
             entries.push(entry);
             self.position
         })
+    }
+
+    /// Skips an unknown field, and keeps its name unless it is nil.
+    #[cold]
+    fn annotation(&mut self, names: &mut Names) -> Option<()> {
+        let id = names.id_of_ascii(self.string()?);
+        let has_value = if IS_EDN { self.takes(b" ") } else { self.token(b":") };
+        (has_value && fields::field(names.get(id)).is_none()).then_some(())?;
+        if self.string().is_some() || self.value(names, 0)? != Value::Nil {
+            self.items.push(Value::Text(names.get(id).clone()));
+        }
+        Some(())
     }
 
     /// Takes the name of a field, up to its value, if it is there.

@@ -106,7 +106,7 @@ const NAMES: [(Field, &[&str]); 13] = [
 ];
 
 /// The field of that name, and whether the name is its standard one.
-fn field(name: &str) -> Option<(Field, bool)> {
+pub(super) fn field(name: &str) -> Option<(Field, bool)> {
     let first = match name {
         "index" => Field::Index,
         "time" => Field::Time,

@@ -158,6 +158,19 @@ fn what_needs_fitting_or_a_remark_is_not_packed() {
 }
 
 #[test]
+fn the_fast_path_records_annotations_as_the_general_reader_does() {
+    for rest in
+        [r#""a":1"#, r#""a":null,"b":"x","value":[1,[2]]"#, r#""value":null,"a":["x"],"key":1"#]
+    {
+        let line = format!(r#"{{"process":0,"type":"invoke","f":"write",{rest}}}"#).into_bytes();
+        let (mut fast, general) = (Chunk::default(), jsonl::parse_chunk_generally(&line));
+        assert_eq!(fast_line::json_line(&line, 1, &mut fast, &mut Vec::new()), Some(line.len()));
+        assert!(fast.events().eq(general.events()));
+        assert_eq!(format!("{:?}", fast.annotations), format!("{:?}", general.annotations));
+    }
+}
+
+#[test]
 fn the_fast_path_for_edn_agrees_with_the_general_reader() {
     let mut random = ChaCha8Rng::seed_from_u64(56);
     let mut taken = 0;
