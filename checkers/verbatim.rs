@@ -65,42 +65,9 @@ pub(crate) fn describe(operation: &Operation) -> Option<String> {
     Some(shown)
 }
 
-/// The items of a JSON array, or the names and values of an object in turn, as they were written.
-/// `json` must be valid.
-pub(crate) fn items(json: &str) -> Vec<&str> {
-    let mut items = Vec::new();
-    let (mut depth, mut start, mut in_string) = (0, 0, false);
-    let mut bytes = json.bytes().enumerate();
-    while let Some((position, byte)) = bytes.next() {
-        match byte {
-            b'\\' => drop(bytes.next()),
-            b'"' => in_string = !in_string,
-            _ if in_string => {}
-            b'[' | b'{' if depth == 0 => (depth, start) = (1, position + 1),
-            b'[' | b'{' => depth += 1,
-            b']' | b'}' | b',' | b':' if depth == 1 => {
-                items.extend(Some(json[start..position].trim()).filter(|item| !item.is_empty()));
-                start = position + 1;
-            }
-            b']' | b'}' => depth -= 1,
-            _ => {}
-        }
-    }
-    items
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn items_keep_their_text() {
-        let all =
-            [r#""a\\\",]""#, r#"{"b": [1, {}]}"#, "1.10", "[]", "123456789012345678901234567890"];
-        assert_eq!(items(&format!(" [ {} ]\n", all.join(" , "))), all);
-        assert_eq!(items(all[1]), ["\"b\"", "[1, {}]"]);
-        assert!(items("[ ]").is_empty());
-    }
 
     #[test]
     fn a_recorded_value_is_never_verbatim() {

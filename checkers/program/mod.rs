@@ -21,12 +21,12 @@ mod transitions;
 use std::cell::RefCell;
 
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
 
 use crate::checker::Options;
 use crate::finding::Finding;
 use crate::history::History;
-use crate::{abbreviate, keys, search, verbatim};
+use crate::{abbreviate, keys, search};
 use model::Program;
 use transitions::{Interruption, Transitions};
 
@@ -34,17 +34,10 @@ use transitions::{Interruption, Transitions};
 pub type Transport<'t> = dyn FnMut(&str) -> Result<String, String> + 't;
 
 /// The program's first line: `{"initial": STATE, "by-key": false, "read-only": [F, ...]}`.
-#[derive(Debug, Clone)]
-pub struct Header {
-    initial: String,
-    settings: Settings,
-}
-
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-struct Settings {
-    #[serde(rename = "initial")]
-    _initial: IgnoredAny,
+pub struct Header {
+    initial: Box<RawValue>,
     /// Each key is an object of its own.
     #[serde(default)]
     by_key: bool,
@@ -61,11 +54,11 @@ impl Header {
             let line = abbreviate::message(line.trim_end());
             format!("its first line is `{line}`; expected {{\"initial\": STATE}} ({error})")
         };
-        let settings = serde_json::from_str(line).map_err(|it| error(it.to_string()))?;
-        let items = verbatim::items(line);
-        let field = items.chunks_exact(2).find(|field| field[0] == "\"initial\"");
-        let initial = field.ok_or_else(|| error("not an object".to_owned()))?[1].to_owned();
-        Ok(Header { initial, settings })
+        // Serde would also take a list for a struct.
+        if !line.trim_start().starts_with('{') {
+            return Err(error("not an object".to_owned()));
+        }
+        serde_json::from_str(line).map_err(|it| error(it.to_string()))
     }
 }
 
@@ -81,7 +74,7 @@ pub fn check(
     transport: &mut Transport<'_>,
     options: &Options<'_>,
 ) -> Result<Finding, String> {
-    let objects = if header.settings.by_key {
+    let objects = if header.by_key {
         if let Some(operation) = history.operations.iter().find(|it| it.key.is_none()) {
             return Err(format!(
                 "it sets `by-key`, but operation {} has no `key`; name the field with --map-field",

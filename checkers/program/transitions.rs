@@ -4,12 +4,12 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
-use serde::de::IgnoredAny;
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 use super::{Header, Transport};
+use crate::abbreviate;
 use crate::words::count;
-use crate::{abbreviate, verbatim};
 
 /// The most operations in one request.
 const BATCH: usize = 64;
@@ -74,7 +74,7 @@ pub(super) struct Transitions<'t> {
 impl<'t> Transitions<'t> {
     pub fn new(header: &'t Header, transport: &'t mut Transport<'t>) -> Self {
         let mut states = Texts::default();
-        states.number(&header.initial);
+        states.number(header.initial.get());
         Transitions {
             header,
             transport,
@@ -83,7 +83,7 @@ impl<'t> Transitions<'t> {
             is_read_only: Vec::new(),
             functions: Texts::default(),
             function_numbers: Vec::new(),
-            writers: header.settings.read_only.is_empty().then(FxHashSet::default),
+            writers: header.read_only.is_empty().then(FxHashSet::default),
             is_nondeterministic: false,
             known: FxHashMap::default(),
             successors: Vec::new(),
@@ -95,7 +95,7 @@ impl<'t> Transitions<'t> {
     /// Numbers an operation.
     pub fn operation(&mut self, f: &str, json: &str) -> u32 {
         let number = self.operations.number(json);
-        let is_read_only = self.header.settings.read_only.iter().any(|name| name == f);
+        let is_read_only = self.header.read_only.iter().any(|name| name == f);
         self.is_read_only.resize(self.operations.texts.len(), is_read_only);
         self.function_numbers.resize(self.operations.texts.len(), self.functions.number(f));
         number
@@ -151,17 +151,17 @@ impl<'t> Transitions<'t> {
     }
 
     fn record(&mut self, state: u32, batch: &[u32], response: &str) -> Result<(), String> {
-        let lists = serde_json::from_str::<Vec<Vec<IgnoredAny>>>(response).ok();
-        lists.filter(|lists| lists.len() == batch.len()).ok_or_else(|| {
+        let lists = serde_json::from_str::<Vec<Vec<&RawValue>>>(response).ok();
+        let lists = lists.filter(|lists| lists.len() == batch.len()).ok_or_else(|| {
             format!(
                 "it responded `{}`; expected a JSON list with {} of next states",
                 abbreviate::message(response.trim_end()),
                 count(batch.len(), "list")
             )
         })?;
-        for (operation, list) in batch.iter().copied().zip(verbatim::items(response)) {
+        for (operation, list) in batch.iter().copied().zip(lists) {
             let start = self.successors.len();
-            let next = verbatim::items(list);
+            let next = Vec::from_iter(list.into_iter().map(RawValue::get));
             if !self.is_read_only[operation as usize] {
                 self.successors.extend(next.iter().map(|it| self.states.number(it)));
             } else if next.iter().all(|it| are_equal(it, self.state(state))) {
