@@ -1,12 +1,13 @@
 //! The fields of events that have no standard name.
 //!
 //! An unknown field beside an operation is an annotation, unless it only occurs where the operation's
-//! `value` or `key` is missing.
+//! `value` or `key` is missing, or has the name of a condition or a result.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::chunk::Entry;
 use super::doubts::{shell_word, unknown_field};
+use super::fields::is_among;
 use super::mapping::{has_result, returns_value};
 use super::{Alternative, Mapping, Problem, ProblemKind, Question};
 use crate::abbreviate;
@@ -26,6 +27,7 @@ pub(super) struct Annotations {
 /// The first line on which a field occurs in each situation.
 #[derive(Debug, Clone, Copy, Default)]
 struct Usage {
+    in_client_event: Option<usize>,
     without_value: Option<usize>,
     with_nil: Option<usize>,
     with_value: Option<usize>,
@@ -81,6 +83,7 @@ impl Annotations {
             return;
         }
         let (usage, line) = (self.unknown.entry(name).or_default(), entry.line as usize);
+        usage.in_client_event.get_or_insert(line);
         if needs_value(entry) {
             match (entry.value == Value::Nil && entry.steps.is_empty(), has_value) {
                 (true, false) => usage.without_value.get_or_insert(line),
@@ -105,6 +108,7 @@ impl Annotations {
         for (name, later) in other.unknown {
             let usage = self.unknown.entry(name).or_default();
             for (first, later) in [
+                (&mut usage.in_client_event, later.in_client_event),
                 (&mut usage.without_value, later.without_value),
                 (&mut usage.with_nil, later.with_nil),
                 (&mut usage.with_value, later.with_value),
@@ -116,11 +120,10 @@ impl Annotations {
         }
     }
 
-    /// The fields that stand in place of a missing value or key.
+    /// The fields that are not annotations.
     pub fn problems(&self, keys: Keys) -> impl Iterator<Item = Problem> {
         self.unknown.iter().filter_map(move |(name, usage)| {
-            let (line, missing) = usage.replaces(keys)?;
-            let message = unknown_field(name, &format!("an event without `{missing}`"));
+            let (line, message) = usage.problem(name, keys)?;
             Some(Problem { line, kind: ProblemKind::Unreadable, message })
         })
     }
@@ -150,7 +153,8 @@ impl Annotations {
     pub fn notes(&self, keys: Keys) -> impl Iterator<Item = String> {
         let quoted = |name: &Name| format!("`{}`", abbreviate::name(name));
         let synonyms = self.synonyms.iter().map(|(from, to)| format!("{} as `{to}`", quoted(from)));
-        let ignored = self.unknown.iter().filter(|(_, usage)| usage.replaces(keys).is_none());
+        let ignored =
+            self.unknown.iter().filter(|(name, usage)| usage.problem(name, keys).is_none());
         let ignored = Vec::from_iter(ignored.map(|(name, _)| quoted(name)));
         [("read", synonyms.collect()), ("ignored annotations:", ignored)]
             .into_iter()
@@ -160,6 +164,28 @@ impl Annotations {
 }
 
 impl Usage {
+    fn problem(&self, name: &str, keys: Keys) -> Option<(usize, String)> {
+        if let Some((line, missing)) = self.replaces(keys) {
+            return Some((line, unknown_field(name, &format!("an event without `{missing}`"))));
+        }
+        let is_result = is_among(name, &["result", "status", "succeeded", "success", "swapped"]);
+        let line = self
+            .in_client_event
+            .filter(|_| is_result || is_among(name, &["ifversion", "ifmodrevision"]))?;
+        let name = abbreviate::name(name);
+        let word = shell_word(&name);
+        let remedy = match is_result {
+            true => format!("pass --map-field {word}=error (or value)"),
+            false => "move it into `value`".to_owned(),
+        };
+        Some((
+            line,
+            format!(
+                "`{name}` is not checked beside `value`; {remedy}, or pass --ignore-field {word}"
+            ),
+        ))
+    }
+
     fn replaces(&self, keys: Keys) -> Option<(usize, &'static str)> {
         let value = self.without_value.filter(|_| self.with_value.or(self.with_nil).is_none());
         let key =

@@ -198,6 +198,7 @@ fn steps_of(
         let is_key = is_among(&name, KEY) && get(&input, KEY).is_none();
         let side = if is_result { &mut output } else { &mut input };
         match missing {
+            _ if chunk.mapping.is_verbatim && is_result && value == "" => {}
             _ if is_result || is_key => attach(side, name, value),
             Some(missing) if !is_among(&name, &["metadata"]) => {
                 return Err(unknown_field(&name, &format!("an operation without `{missing}`")));
@@ -275,7 +276,7 @@ fn translate(
     mapping: &Mapping,
 ) -> Result<Vec<Step>, String> {
     if etcd::is_request(input) {
-        return etcd::steps(input, output, has_returned);
+        return etcd::steps(input, output, has_returned, mapping);
     }
     request::step(input, output, has_returned, mapping).map(|step| vec![step])
 }

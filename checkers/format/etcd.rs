@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 
 use super::calls::{Step, get, only};
 use super::fields::plain;
+use super::{Mapping, Status};
 use crate::abbreviate;
 use crate::history::{Kind, Value};
 use crate::versioned::record;
@@ -39,7 +40,12 @@ pub(super) fn is_request(input: &Json) -> bool {
 ///
 /// # Errors
 /// It uses a lease, or a field is unknown or has the wrong type.
-pub(super) fn steps(input: &Json, output: &Json, has_returned: bool) -> Result<Vec<Step>, String> {
+pub(super) fn steps(
+    input: &Json,
+    output: &Json,
+    has_returned: bool,
+    mapping: &Mapping,
+) -> Result<Vec<Step>, String> {
     let input = Object::new(input, "Input".into(), &[&TYPES[..], &["type"]].concat())?;
     let output = Object::new(output, "Output".into(), &[&TYPES[..], &STATUS].concat())?;
     let (f, (request, response)) = match input.text("Type")? {
@@ -54,9 +60,15 @@ pub(super) fn steps(input: &Json, output: &Json, has_returned: bool) -> Result<V
         _ => return Err(LEASES.to_owned()),
     };
     let error = Some(output.text("Error")?).filter(|error| !error.is_empty()).map(str::to_owned);
-    let (kind, output) = match has_returned && error.is_none() {
-        true => (Kind::Ok, record(completion(&output, input.text("Type")?, response)?)),
-        false => (Kind::Info, Value::Nil),
+    let name = input.text("Type")?;
+    let status = error.as_ref().map(|it| mapping.status(it, name).unwrap_or(Status::Info));
+    let (kind, output) = match status {
+        None if has_returned => (Kind::Ok, record(completion(&output, name, response)?)),
+        None | Some(Status::Info) => (Kind::Info, Value::Nil),
+        Some(Status::Fail) => (Kind::Fail, Value::Nil),
+        Some(other) => {
+            return Err(format!("an `Error` of etcd cannot be {other}; map it to fail or info"));
+        }
     };
     Ok(vec![Step { f, key: None, input: record(request), kind, output, error }])
 }

@@ -6,7 +6,7 @@ use super::keyed::{entry_of, fields, fields_besides};
 use super::mapping::Mapping;
 use super::maps::{has_registers, report_unmatched, take_comparisons, take_values};
 use super::parsed::Side;
-use super::results::{take_echoes, take_statuses};
+use super::results::{report_errors, take_echoes, take_statuses};
 use super::steps::{name_transactions, take_steps};
 use crate::checker::Checker;
 use crate::history::{Function, History, MISMATCH, Operation, Outcome, Value};
@@ -87,6 +87,9 @@ pub(super) fn adapt(
     let mut found = Unchecked::default();
     let (mut notes, unchecked) = (rename(operations, checker), &mut found);
     let knows = |name: &str| checker.functions.contains(&name);
+    if !mapping.is_verbatim {
+        report_errors(operations, mapping, unchecked);
+    }
     if checker.functions == ["txn"] {
         notes.extend(name_transactions(operations));
     }

@@ -34,6 +34,8 @@ pub struct Mapping {
     pub order: Option<Order>,
     #[serde(skip)]
     pub(super) is_verbatim: bool,
+    #[serde(skip)]
+    pub(super) forbids_late_effects: bool,
 }
 
 /// The meaning of an error or status.

@@ -34,6 +34,7 @@ mod json_array;
 pub mod jsonl;
 mod keyed;
 mod lab;
+mod late_effects;
 mod mapping;
 mod maps;
 mod names;
@@ -135,7 +136,7 @@ pub enum FormatError {
          ({{\"index\":0,\"time\":...), a JSON array of such events, Jepsen's EDN ({{:type :invoke, \
          ...), history.txt and log (0 :invoke :read nil), CSV with a header \
          (process,type,f,value), Plume text (w(key,value,session,transaction)) and \
-         Porcupine operations ({{\"ClientId\":0,\"Input\":...)"
+         Porcupine operations ({{\"ClientId\":0,\"Input\":...). Other column names need --map-field"
     )]
     Unknown { beginning: String },
     #[error("not a history: no event could be parsed; {first}")]

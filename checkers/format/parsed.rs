@@ -47,6 +47,8 @@ pub enum Question {
     Key,
     /// Whether an annotation is the value.
     Value,
+    /// Whether a request with an unknown error can take effect after its return. It cannot overturn a violation.
+    LateEffect,
 }
 
 /// The input or the output of an operation.
@@ -80,7 +82,7 @@ impl Lines {
         self.0[side as usize].push((index as u32, line as u32));
     }
 
-    fn get(&self, index: u64, side: Side) -> usize {
+    pub fn get(&self, index: u64, side: Side) -> usize {
         let mut lines = self.0[side as usize].iter().chain(&self.0[Side::Input as usize]);
         lines.find(|it| it.0 == index as u32).map_or(1, |it| it.1 as usize)
     }

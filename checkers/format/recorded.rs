@@ -8,7 +8,7 @@ use super::order::{Arranged, Basis, arrange};
 use super::table::Header;
 use super::{
     Format, FormatError, Joiner, Mapping, Parsed, Problem, ProblemKind, Reading, calls, jepsen,
-    jepsen_log, json_array, jsonl, plume, table, text,
+    jepsen_log, json_array, jsonl, late_effects, plume, table, text,
 };
 use crate::history::Process;
 use crate::words::{count, few};
@@ -301,9 +301,15 @@ fn join(form: &Form, mut chunk: Chunk, files: usize) -> Result<Parsed, FormatErr
     }
     let (mut joiner, mapping) = (Joiner::arranged(form.format(), &arranged), chunk.mapping.clone());
     joiner.push(chunk);
-    let interpretation = joiner.interpretation(form.name(), clock, &mapping);
+    let mut interpretation = joiner.interpretation(form.name(), clock, &mapping);
     let lines = joiner.operation_lines.take().unwrap_or_default();
-    let reading = Reading { clock, ..joiner.finish()? };
+    let mut reading = Reading { clock, ..joiner.finish()? };
+    let operations = &mut reading.history.operations;
+    if mapping.forbids_late_effects {
+        late_effects::forbid(operations, &mapping);
+    } else if *form == Form::Calls {
+        interpretation.alternatives.extend(late_effects::alternative(operations, &mapping, &lines));
+    }
     Ok(Parsed { recorded: Recorded { reading, notes, second_run }, interpretation, lines })
 }
 

@@ -74,9 +74,9 @@ pub(super) fn function(op: &Json) -> Option<&'static str> {
 }
 
 /// The meaning of well-known errors.
-fn known_status(error: &str) -> Option<Status> {
+pub(super) fn known_status(error: &str) -> Option<Status> {
     const INDETERMINATE: [&str; 6] =
-        ["timeout", "timedout", "deadline", "connection", "unavailable", "cancel"];
+        ["timeout", "timedout", "deadline", "connection", "unavailable", "contextcancel"];
     match plain(error).as_str() {
         // Go writes most `error` values as `{}`.
         _ if error == "{}" => Some(Status::Info),
@@ -162,6 +162,13 @@ fn outcome(output: &Json, f: &str, new: &Value, mapping: &Mapping) -> Result<Sta
     }
     let found = flag(output, FOUND)?.filter(|_| returns_value(f));
     match (flag(output, SUCCESS)?, found) {
+        (_, Some(true)) if one(output, RESULT)?.is_none_or(|it| *it == "") => {
+            let name = abbreviate::name(named(output, FOUND).next().map_or("", |(name, _)| name));
+            Err(format!(
+                "`{name}` is true, but an empty value counts as a missing key; pass --ignore-field {}",
+                shell_word(&name)
+            ))
+        }
         (_, Some(true)) => Ok(Status::Ok),
         (Some(false), _) => {
             let name = named(output, SUCCESS).next().map_or("", |(name, _)| name);

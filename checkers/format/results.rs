@@ -4,9 +4,9 @@ use super::doubts::unknown_result;
 use super::fields::is_among;
 use super::fit::Unchecked;
 use super::keyed::{entry_of, fields};
-use super::mapping::Mapping;
+use super::mapping::{Mapping, Status, returns_value};
 use super::parsed::Side;
-use super::request::{ERROR, SUCCESS};
+use super::request::{ERROR, SUCCESS, known_status};
 use crate::history::{Kind, MISMATCH, Operation, Outcome, Value};
 
 /// Whether the output of an acknowledged update adds nothing to its input.
@@ -61,6 +61,29 @@ pub(super) fn take_statuses(
         if kind != Kind::Ok {
             update.outcome = if kind == Kind::Fail { Outcome::Fail } else { Outcome::Info };
             update.error = Some(if is_mismatch { MISMATCH.into() } else { text.into() });
+        }
+    }
+}
+
+/// Reports the errors that contradict the type `ok`, unless the mapping explains them.
+pub(super) fn report_errors(
+    operations: &[Operation],
+    mapping: &Mapping,
+    unchecked: &mut Unchecked,
+) {
+    for operation @ Operation { f, output, .. } in
+        operations.iter().filter(|o| o.outcome == Outcome::Ok)
+    {
+        let Some(error) = &operation.error else { continue };
+        let agrees = match known_status(error) {
+            Some(Status::Missing) => {
+                operation.is_delete() || returns_value(f.as_str()) && *output == Value::Nil
+            }
+            known => known == Some(Status::Ok),
+        };
+        if !agrees && mapping.status(error, f.as_str()).is_none() {
+            let message = unknown_result(&format!("the `error` of an ok {f}"), error, error);
+            unchecked.add((operation.index, Side::Output), message);
         }
     }
 }

@@ -166,6 +166,10 @@ fn cell_value(text: &str, names: &mut Names) -> Value {
     if matches!(text, "" | "NaN" | "nan" | "None" | "NULL" | "null" | "nil") {
         return Value::Nil;
     }
+    // `007` is a name.
+    if matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..]) {
+        return Value::Text(names.name(text));
+    }
     if let Some(number) = whole_number(text).and_then(|number| i64::try_from(number).ok()) {
         return Value::Int(number);
     }

@@ -160,7 +160,9 @@ impl Packer {
         };
         let is_update =
             matches!(f, Function::Write | Function::Cas) && operation.outcome == Outcome::Ok;
-        let is_plain = is_plain && (!is_update || is_acknowledgement(output, input));
+        let is_plain = is_plain
+            && (!is_update || is_acknowledgement(output, input))
+            && (error.is_none() || operation.outcome != Outcome::Ok);
         (is_plain && (!has_steps || f.as_str() == "txn")).then_some(())?;
         let function = match f {
             Function::ReplicaRead => usize::MAX,

@@ -18,6 +18,8 @@ pub(super) struct Request {
     pub snapshot: Option<u64>,
     /// Discards the snapshots before this revision.
     pub compact: Option<u64>,
+    /// It cannot run once the store has this revision.
+    pub before_revision: Option<u64>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -137,7 +139,7 @@ impl Call {
 
     pub fn uses_revisions(&self) -> bool {
         let Request { conditions, snapshot, compact, .. } = &self.request;
-        snapshot.or(*compact).or(self.revision()).is_some()
+        snapshot.or(*compact).or(self.request.before_revision).or(self.revision()).is_some()
             || conditions.iter().any(|(_, it)| matches!(it, Condition::ModRevision(_)))
             || self.entries().any(|entry| entry.mod_revision.is_some())
     }

@@ -15,7 +15,7 @@
 //! | `kv-create` | `value` | `succeeded`, `version` |
 //! | `kv-delete` | `if-version`, `if-mod-revision` | `succeeded`, `version`, `deleted` |
 //! | `kv-range` | `start`, `end`, `limit`, `revision` | `entries`, `count` |
-//! | `kv-txn` | `if`, `then`, `else` | `succeeded`, `results` |
+//! | `kv-txn` | `if`, `then`, `else`, `before-revision` | `succeeded`, `results` |
 //! | `kv-compact` | `revision` | |
 //!
 //! The first four use the operation's key. `succeeded` is true by default, and `"unknown"` if the

@@ -59,6 +59,7 @@ pub(super) fn request(operation: &Operation) -> Result<Request, String> {
                 request.conditions = input.maps("if", condition)?.unwrap_or_default().concat();
                 request.then = input.maps("then", step)?.unwrap_or_default();
                 request.otherwise = input.maps("else", step)?.unwrap_or_default();
+                request.before_revision = input.get("before-revision", number)?;
             }
         }
         Ok(request)

@@ -59,6 +59,7 @@ impl Store {
         let steps = request.branch(succeeded);
         let next = if self.revision == 0 { 0 } else { self.revision + 1 };
         if !agrees(response.succeeded, succeeded)
+            || request.before_revision.is_some_and(|limit| self.revision >= limit)
             || !agrees(response.results.as_ref().map(Vec::len), steps.len())
             || !(agrees(response.revision, self.revision) || agrees(response.revision, next))
         {

@@ -1,14 +1,13 @@
 //! The flags of `splitbrain check` that say how to read a history.
 
-use std::fs::File;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::de::{DeserializeOwned, IntoDeserializer, value};
 use splitbrain_checkers::format::{Mapping, Order, Status};
 
-const FILE_BYTES_MAX: u64 = 1 << 20;
+use crate::variables::read_text;
+
 const HEADING: &str = "Reading the history";
 
 #[derive(Debug, Default, Args)]
@@ -63,10 +62,7 @@ impl MappingFlags {
 }
 
 fn read(file: &Path) -> anyhow::Result<Mapping> {
-    let mut text = String::new();
-    let length = File::open(file)?.take(FILE_BYTES_MAX + 1).read_to_string(&mut text)?;
-    anyhow::ensure!(length as u64 <= FILE_BYTES_MAX, "the file is larger than 1 MiB");
-    Ok(serde_yaml::from_str(&text)?)
+    Ok(serde_yaml::from_str(&read_text(file)?)?)
 }
 
 fn word<T: DeserializeOwned>(text: &str) -> Result<T, String> {

@@ -15,7 +15,9 @@ pub(super) fn settle(request: &Request<'_>, check: &Check<'_>) -> Result<Checked
     let (rank, is_valid, is_invalid) =
         (validity.rank(), validity.is_valid(), validity.is_invalid());
     let mut alternatives = checked.alternatives().to_vec();
-    alternatives.retain(|it| is_invalid || (is_valid && it.affects_valid));
+    alternatives.retain(|it| {
+        (is_invalid && it.question != Question::LateEffect) || (is_valid && it.affects_valid)
+    });
     for alternative in alternatives {
         let other = check(&Request { mapping: alternative.mapping, ..request.clone() }, true).ok();
         if alternative.question == Question::Order {
@@ -27,6 +29,10 @@ pub(super) fn settle(request: &Request<'_>, check: &Check<'_>) -> Result<Checked
                 "`time` and the order of the events differ from line {}; both give this verdict",
                 alternative.problem.line
             ));
+        } else if alternative.question == Question::LateEffect {
+            if !other.is_some_and(|it| it.answer().finding.validity.is_valid()) {
+                return Ok(checked.withheld(alternative.problem));
+            }
         } else if other.is_some_and(|it| explains_violation(&it, alternative.question)) {
             return Ok(checked.withheld(alternative.problem));
         }

@@ -233,3 +233,54 @@ fn transactions_may_have_any_name_and_cannot_read_their_future() {
         assert!(expect(&events(&[("txn", steps, steps)]), &flags, INVALID).contains("future read"));
     }
 }
+
+#[test]
+fn a_result_beside_the_value_is_no_annotation() {
+    for (read, result) in [("nil", VALID), ("1", INVALID)] {
+        let history = |field: &str| {
+            events(&[("write", "1", &format!("1 :{field} 500")), ("read", "nil", read)])
+        };
+        expect_doubt(&history("error"), "register", 2, "--map-error 500=");
+        expect_doubt(&history("status"), "register", 2, "--map-field status=error");
+        expect_doubt(&history("if-version"), "register", 2, "move it into `value`");
+        expect(
+            &history("status"),
+            "register --map-field status=error --map-error 500=fail",
+            result,
+        );
+    }
+    let history = events(&[("read", "nil", "nil :error :not-found"), ("write", "1", "1")]);
+    expect(&history, "register", VALID);
+}
+
+#[test]
+fn values_that_look_alike_are_not_merged() {
+    for (read, result) in [("007", VALID), ("7", INVALID)] {
+        let rows =
+            "process,type,f,value\n0,invoke,write,007\n0,ok,write,007\n0,invoke,read,\n0,ok,read";
+        expect(&format!("{rows},{read}\n"), "register", result);
+    }
+    let history = calls(&[(json!({"Op": "get"}), json!({"Found": true, "Value": ""}))]);
+    expect_doubt(&history, "register", 1, "--ignore-field Found");
+    expect_doubt(&overwrite(json!({"Err": "TxnCanceled"}), "new"), "register", 2, "--map-error");
+}
+
+#[test]
+fn only_a_known_error_of_etcd_allows_a_late_effect() {
+    let history = |error: &str, revisions: [u64; 2]| {
+        let put = json!({"Type": "put-operation", "Put": {"Key": "a", "Value": "1"}});
+        let put = json!({"Type": "txn", "Txn": {"OperationsOnSuccess": [put]}});
+        let get = json!({"Type": "range", "Range": {"Start": "b"}});
+        let [first, second] =
+            revisions.map(|it| (get.clone(), json!({"Range": {}, "Revision": it})));
+        calls(&[(put, json!({"Error": error})), first, second])
+    };
+    for revisions in [[1, 1], [2, 2]] {
+        expect(&history("denied", revisions), "versioned-kv", VALID);
+    }
+    expect(&history("denied", [2, 1]), "versioned-kv", INVALID);
+    expect(&history("denied", [2, 2]), "versioned-kv --map-error denied=fail", INVALID);
+    expect_doubt(&history("denied", [1, 2]), "versioned-kv", 1, "--map-error denied=");
+    expect(&history("denied", [1, 2]), "versioned-kv --map-error denied=info", VALID);
+    expect(&history("context deadline exceeded", [1, 2]), "versioned-kv", VALID);
+}
