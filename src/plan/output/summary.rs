@@ -288,6 +288,9 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
         let differences = "unlike in Docker, there is no internet, addresses never change, and the \
                            default host name is the service's";
         line(page, "network", differences);
+        let differences = "unlike in Docker, there are no extended attributes, `MKNOD` or seccomp, an \
+             image's hard links may be separate files, and health checks run only after starts and heals";
+        line(page, "containers", differences);
     }
     for need in &target.needs {
         line(page, "needs", &format!("{}: {}", need.program, need.from));
