@@ -104,7 +104,7 @@ pub struct CommandExit {
     pub executions: usize,
     reached_node: Option<bool>,
     /// The path of its output.
-    log: String,
+    log: Box<str>,
 }
 
 impl CommandExit {
@@ -127,7 +127,7 @@ impl CommandExit {
             quote: assertion::quote(record.own_output(&run.command_output()?)),
             executions: earlier.len() + 1,
             reached_node: ended.reached_node,
-            log: run.path().join(LOG).to_string_lossy().into_owned(),
+            log: run.path().join(LOG).to_string_lossy().into(),
         }))
     }
 
