@@ -46,8 +46,8 @@ fn nats_gets_its_streams_and_keeps_those_of_others() {
         Vec::from_iter(entries.map(|entry| entry.unwrap().file_name()))
     };
     // The unknown command makes the server close the connection.
-    let create = "CONNECT {}\r\nPUB $JS.API.STREAM.CREATE.logs reply 37\r\n\
-                  {\"name\":\"logs\",\"subjects\":[\"logs.>\"]}\r\nQUIT\r\n";
+    let create = "CONNECT {}\r\nPUB $JS.API.STREAM.CREATE.logs reply 57\r\n\
+                  {\"name\":\"logs\",\"subjects\":[\"logs.>\"],\"allow_direct\":true}\r\nQUIT\r\n";
     server.wait_until(|| ask(&namespace, "127.0.0.1:4222", "QUIT\r\n").is_some());
     let target = "{ driver: nats, access: local, nodes: { n1: '127.0.0.1:4222' } }";
     let run = |workload: &str| {
