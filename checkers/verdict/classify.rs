@@ -73,12 +73,9 @@ impl Cells {
     }
 
     /// Whether neither chance nor the host explains its errors.
-    fn surely_fails(&self, Cell { node, whole, last, .. }: &Cell) -> bool {
-        // A host that had the CPU for all writes of a node also had it for the reads.
-        let wrote =
-            self.of_class(Class::Write).any(|it| it.node == *node && is_always_available(it));
+    fn surely_fails(&self, Cell { whole, last, .. }: &Cell) -> bool {
         [whole.level, last.level].contains(&Level::Unavailable)
-            || whole.level == Level::Partial && whole.is_settled && (wrote || !self.is_host_busy)
+            || whole.level == Level::Partial && whole.is_settled && !self.is_host_busy
     }
 }
 

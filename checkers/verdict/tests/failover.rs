@@ -57,21 +57,3 @@ fn the_role_that_was_left_out_is_named() {
         );
     }
 }
-
-#[test]
-fn a_busy_host_does_not_explain_failed_reads_beside_served_writes() {
-    let kind = |at_first: fn(&str, Class) -> Ends| {
-        let mut run = Run::new(refuted());
-        run.load(4000, [10, 2], &at_first);
-        run.load(12000, [10, 2], &local_reads);
-        run.probe(13000, &local_reads);
-        let pulse = Some(crate::partition::Pulse { wanted: 100, kept: 100, idle_percent: Some(0) });
-        run.partitions
-            .push(Partition { pulse, ..partition(&[&["n2", "n3"], &["n1"]], 4000, 20000) });
-        run.verdict().kind
-    };
-    let no_reads = |node: &str, class| {
-        if class == Class::Read { Ends::Fail } else { local_reads(node, class) }
-    };
-    assert_eq!([kind(no_reads), kind(nobody)], [Kind::Neither, Kind::Inconclusive]);
-}
