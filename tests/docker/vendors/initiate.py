@@ -2,7 +2,7 @@
 
 import sys
 
-from pymongo import MongoClient
+from pymongo import MongoClient  # type: ignore[import-not-found]  # Only the image has it.
 
 
 def command(host: str, name: str, argument: object) -> None:
