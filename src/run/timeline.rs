@@ -28,6 +28,7 @@ use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
 use crate::store::{Ending, MESSAGES};
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
+use crate::support::screen::say;
 use status::Status;
 
 /// How much longer the healthy beginning may take until the cluster is well.
@@ -245,7 +246,9 @@ impl<'a> Timeline<'a> {
         let (nodes, began) = (&topology.long_running()[with_clients..], Instant::now());
         self.report(RECOVERY, progress);
         let is_ready = tokio::select! {
-            waited = self.session.until_ready(nodes, self.recovery) => waited.is_ok(),
+            waited = self.session.until_ready(nodes, self.recovery) => {
+                waited.inspect_err(|why| say(format!("splitbrain: {why}. The schedule continues"))).is_ok()
+            }
             () = stopped(stop) => true,
         };
         self.total += began.elapsed();

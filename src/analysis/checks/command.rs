@@ -141,6 +141,11 @@ impl CommandRun {
         let summary = format!("{status} {}", position(*time, windows));
         let advice = match status {
             CommandStatus::Stopped | CommandStatus::Error(_) => return unknown(status.to_string()),
+            CommandStatus::Code(0)
+                if self.command.after_recovery && begun(*time, windows).is_empty() =>
+            {
+                return unknown("no execution followed a fault, so it tested nothing".into());
+            }
             CommandStatus::Code(0) if begun(*time, windows).is_empty() => {
                 return unknown(format!("{summary}, so it tested nothing"));
             }

@@ -42,7 +42,8 @@ pub async fn run(
             Err(_) => format!("did not finish within {WITHIN:?}"),
         };
         pipe.drained().await;
-        let message = format!("`post_start` hook {number} {problem}\n{}", log_tail(&log));
+        let (command, tail) = (hook.command.join(" "), log_tail(&log));
+        let message = format!("`post_start` hook {number} {problem}: {command}\n{tail}");
         return Err(secrets.mask_text(message.trim_end()).to_string());
     }
     Ok(())
