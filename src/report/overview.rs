@@ -281,7 +281,7 @@ pub(super) fn counterexample(recording: &Recording<'_>) -> Option<Counterexample
 
 pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRow> {
     let row = |(operation, description): (&Operation, Description)| OperationRow {
-        time: interval(operation, clock),
+        time: interval(operation, &witness.operations, clock),
         node: operation.node.as_deref().unwrap_or("-").into(),
         request: description.request,
         response: description.response,
@@ -289,12 +289,15 @@ pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRo
     witness.operations.iter().zip(Description::of_witness(witness)).map(row).collect()
 }
 
-/// From invocation to response: `14.990–14.996 s`, `events 4–7`.
-pub(super) fn interval(operation: &Operation, clock: Clock) -> String {
+/// From invocation to response: `14.990–14.996 s`, `events 4–7`. Operations that are shown together get
+/// the same decimals.
+pub(super) fn interval(operation: &Operation, together: &[Operation], clock: Clock) -> String {
     let (start, end) = (operation.invoke, operation.complete);
     match (clock, end.filter(|_| operation.outcome != Outcome::Info)) {
         (Clock::Nanoseconds, Some(end)) => {
-            crate::support::text::seconds::ends(start, end).join("–") + " s"
+            let times = together.iter().flat_map(|it| [Some(it.invoke), it.complete]).flatten();
+            let decimals = text::seconds::decimals_of_span(times);
+            [start, end].map(|time| text::seconds::format(time, decimals)).join("–") + " s"
         }
         (Clock::Nanoseconds, None) => start.to_string(),
         (Clock::Events, Some(end)) => format!("events {}–{}", start.0, end.0),

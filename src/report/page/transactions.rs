@@ -82,7 +82,7 @@ fn write(
             escape(&text::fit(&node.unwrap_or_default(), 16)),
             operation.process,
             top + 31,
-            escape(&interval(operation, recording.clock)),
+            escape(&interval(operation, &witness.operations, recording.clock)),
         )?;
         for (step, (top, lines)) in card.steps.iter().enumerate() {
             let is_end = edges.iter().any(|it| [it.from, it.to].contains(&(position, Some(step))));

@@ -53,7 +53,7 @@ pub fn width(operation: &Operation, label: &[String], clock: Clock) -> f64 {
 
 pub fn times(operation: &Operation, clock: Clock) -> String {
     match end(operation) {
-        _ if clock == Clock::Events => interval(operation, clock),
+        _ if clock == Clock::Events => interval(operation, &[], clock),
         Some(end) => text::seconds::ends(operation.invoke, end).join(" – ") + " s",
         None => format!("from {}", operation.invoke),
     }

@@ -12,6 +12,12 @@ pub(crate) fn decimals(times: impl IntoIterator<Item = Time>) -> u32 {
     [3, 6].into_iter().find(is_enough).unwrap_or(9)
 }
 
+/// The fewest that resolve a tenth of the span from the first time to the last.
+pub(crate) fn decimals_of_span(times: impl Iterator<Item = Time> + Clone) -> u32 {
+    let span = times.clone().max().zip(times.min()).map_or(0, |(last, first)| last.0 - first.0);
+    decimals([Time(0), Time(span.div_ceil(10))])
+}
+
 /// `3.102`. It avoids `f64`, which cannot hold a wall-clock time in nanoseconds.
 pub(crate) fn format(time: Time, decimals: u32) -> String {
     let (units, per_second) = (rounded(time, decimals), 10_u64.pow(decimals));
@@ -31,6 +37,12 @@ fn rounded(time: Time, decimals: u32) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn one_short_gap_adds_no_decimals_to_a_long_span() {
+        let of = |last| decimals_of_span([0, 500, last].map(Time).into_iter());
+        assert_eq!([2_500, 90_000, 10_000_000].map(of), [9, 6, 3]);
+    }
 
     #[test]
     fn different_times_look_different() {
