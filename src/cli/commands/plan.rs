@@ -25,7 +25,9 @@ pub(crate) fn execute(
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
     match planned.and_then(|it| it.with_fail_fast(options)) {
         Ok(Planned { mut plan, .. }) => {
-            let pinned = command::console(&mut plan).and_then(|_| images::pin(&mut plan.target));
+            let has_allowed = plan.command.as_ref().is_some_and(|it| !it.allow.is_empty());
+            let validated = if has_allowed { command::console(&mut plan) } else { Ok(None) };
+            let pinned = validated.and_then(|_| images::pin(&mut plan.target));
             let missing = match pinned {
                 Ok(missing) => missing,
                 Err(exit) => return exit,
