@@ -87,7 +87,7 @@ impl Service {
 }
 
 /// Whether faults give this word a meaning of their own.
-fn is_keyword(word: &str) -> bool {
+pub(crate) fn is_keyword(word: &str) -> bool {
     Choice::WORDS.iter().any(|(keyword, _)| *keyword == word)
         || [CLIENTS, "replicas"].contains(&word)
 }
@@ -130,6 +130,8 @@ pub(crate) struct Topology {
     /// Sorted.
     roles: Vec<NodeRole>,
     services: Vec<Option<Service>>,
+    /// Nodes with another name that only labels show.
+    aliases: Vec<(Name, Name)>,
 }
 
 impl Topology {
@@ -137,7 +139,11 @@ impl Topology {
         let mut nodes: Vec<_> = nodes.into_iter().collect();
         nodes.sort_by_key(|(_, role, _)| *role);
         let (names, roles, services) = nodes.into_iter().collect();
-        Topology { names, roles, services }
+        Topology { names, roles, services, aliases: Vec::new() }
+    }
+
+    pub fn with_aliases(self, aliases: Vec<(Name, Name)>) -> Topology {
+        Topology { aliases, ..self }
     }
 
     /// Database nodes without services.
@@ -263,8 +269,11 @@ impl Topology {
         }
     }
 
-    /// The service or replica, unless the node is named after it.
+    /// Its other name, or its service or replica, unless the node is named after it.
     pub fn alias(&self, node: &str) -> Option<String> {
+        if let Some((_, alias)) = self.aliases.iter().find(|(name, _)| name == node) {
+            return (alias != node).then(|| alias.to_string());
+        }
         let service = self.service(node)?;
         let alias = match self.matching(|other| other.name == service.name).len() {
             1 => service.name.to_string(),

@@ -55,12 +55,17 @@ impl Shared {
 
     /// Programs expect integer keys.
     fn number(&self, key: &Name) -> i64 {
-        key.strip_prefix('k').and_then(|digits| digits.parse().ok()).unwrap_or_else(|| {
+        key_number(key).unwrap_or_else(|| {
             let mut others = lock(&self.other_keys);
             let next = OTHER_KEYS + others.len() as i64;
             *others.entry(key.clone()).or_insert(next)
         })
     }
+}
+
+/// 17 for the key `k17`.
+pub fn key_number(key: &str) -> Option<i64> {
+    key.strip_prefix('k')?.parse().ok()
 }
 
 pub struct NodeClient {

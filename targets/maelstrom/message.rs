@@ -16,7 +16,7 @@ pub enum Address {
         node: usize,
         serial: u64,
     },
-    Service,
+    Service(&'static str),
 }
 
 /// The IDs by which the programs know the nodes, in the order of the cluster.
@@ -26,6 +26,7 @@ pub struct NodeIds(Vec<String>);
 /// A valid message.
 #[derive(Debug, PartialEq)]
 pub struct Message {
+    pub src: Address,
     pub dest: Address,
     /// Present if `dest` is a client.
     pub in_reply_to: Option<u64>,
@@ -54,8 +55,8 @@ impl NodeIds {
         if let Some(node) = self.0.iter().position(|known| known == id) {
             return Some(Address::Node(node));
         }
-        if services::NAMES.contains(&id) {
-            return Some(Address::Service);
+        if let Some(name) = services::NAMES.into_iter().find(|name| *name == id) {
+            return Some(Address::Service(name));
         }
         let number: u64 = id.strip_prefix('c')?.parse().ok()?;
         let node = (number % NODES) as usize;
@@ -73,14 +74,14 @@ impl NodeIds {
                 _ => format!("`{field}` is not a node, a client or a service"),
             })
         };
-        address("src")?;
+        let src = address("src")?;
         let dest = address("dest")?;
         let body = message["body"].as_object().ok_or("`body` must be an object")?;
         let in_reply_to = body.get("in_reply_to").and_then(Json::as_u64);
         if matches!(dest, Address::Client { .. }) && in_reply_to.is_none() {
             return Err("a response to a client needs the integer `in_reply_to`".into());
         }
-        Ok(Message { dest, in_reply_to, has_id: message.get("id").is_some() })
+        Ok(Message { src, dest, in_reply_to, has_id: message.get("id").is_some() })
     }
 }
 
@@ -100,7 +101,7 @@ mod tests {
     #[test]
     fn messages_go_to_nodes_services_and_the_clients_of_any_node() {
         assert_eq!(dest("n1", "n3", "{}"), Ok(Address::Node(2)));
-        assert_eq!(dest("n1", "seq-kv", "{}"), Ok(Address::Service));
+        assert_eq!(dest("n1", "seq-kv", "{}"), Ok(Address::Service("seq-kv")));
         let client = client_id(2, 41);
         assert_eq!(dest(&client, "n2", "{}"), Ok(Address::Node(1)));
         let response = dest("n1", &client, r#"{"in_reply_to":1}"#);

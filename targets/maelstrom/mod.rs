@@ -10,6 +10,7 @@ mod client;
 mod message;
 mod rpc;
 mod services;
+pub mod trace;
 mod wire;
 
 use std::collections::BTreeMap;
@@ -19,11 +20,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use clap::Parser;
 use serde_json::Value as Json;
-use splitbrain_checkers::history::{Function, Name};
+use splitbrain_checkers::history::{Function, Name, Operation};
 
-use crate::driver::{Client, Cluster, Driver, MessageCounts, Node};
+use crate::driver::{Client, Cluster, Driver, MessageCounts, Node, Request};
 use crate::{Mistake, Settings, choices};
 use client::{NodeClient, Shared};
+use message::NodeIds;
 use rpc::Workload;
 use wire::Call;
 
@@ -38,6 +40,27 @@ const SOCKETS: &str = "/run/splitbrain-maelstrom";
 /// The name of each supported Maelstrom workload, with the data types that its RPCs can serve.
 pub fn workloads() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     Workload::ALL.into_iter().map(|workload| (workload.name(), workload.types()))
+}
+
+/// The IDs by which a program knows the nodes `n1` to `nN`, given the setting `first-id`.
+pub fn node_ids(count: usize, first_id: &str) -> Vec<Name> {
+    let ids = NodeIds::new(count, first_id == "n0");
+    (0..count).map(|node| ids.of(node).into()).collect()
+}
+
+/// A recorded operation with the name and the key of its RPC, such as `broadcast` without a key for an
+/// `add`. `None` if `workload` is not one of the [`workloads`].
+pub fn as_sent(workload: &str, operation: &Operation) -> Option<Operation> {
+    let workload = Workload::ALL.into_iter().find(|it| it.name() == workload)?;
+    let Operation { f, key, input, .. } = operation.clone();
+    let request = Request { f, key: key.clone().unwrap_or_default(), value: input };
+    let body = workload.body(&request, |_| 0).unwrap_or_default();
+    let number = |key: Name| client::key_number(&key).map_or(key, |it| it.to_string().into());
+    Some(Operation {
+        f: body["type"].as_str().map_or(request.f, Function::from_name),
+        key: key.filter(|_| workload.has_keys()).map(number),
+        ..operation.clone()
+    })
 }
 
 /// The arguments of the hidden command `splitbrain maelstrom`, which the recipe runs.

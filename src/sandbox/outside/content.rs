@@ -7,14 +7,16 @@ use std::os::unix::fs::{FileExt, FileTypeExt};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_targets::maelstrom::trace;
 
 /// The bytes that are read from each end of a file, and the largest pid file.
 const SAMPLE: u64 = 1024;
 /// Larger files always count as changed.
 const LARGEST_DIGESTED: u64 = 256 << 20;
 const LOG_WORDS: [&str; 8] = ["log", "logs", "logfile", "out", "err", "stdout", "stderr", "trace"];
-/// Parts of the paths of files that runtimes rebuild.
-const RUNTIME_PATHS: [&str; 4] = ["/__pycache__/", "/hsperfdata_", "/shm/PostgreSQL.", "/shm/sem."];
+/// Parts of the paths of files that runtimes rebuild, and splitbrain's own.
+const RUNTIME_PATHS: [&str; 5] =
+    ["/__pycache__/", "/hsperfdata_", "/shm/PostgreSQL.", "/shm/sem.", trace::PATH];
 const CODE_EXTENSIONS: [&str; 4] = ["pyc", "class", "jar", "so"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -91,6 +93,7 @@ mod tests {
             ("/tmp/.s.PGSQL.5432.lock", "7", Some(Kind::Marker)),
             ("/tmp/started", "", Some(Kind::Marker)),
             ("/tmp/jna123.tmp", "\x7fELF", None),
+            ("/run/splitbrain-maelstrom/trace", "{}", None),
             ("/tmp/hsperfdata_root/7", "x", None),
             ("/dev/shm/PostgreSQL.123", "x", None),
             ("/src/__pycache__/a.pyc.123", "x", None),

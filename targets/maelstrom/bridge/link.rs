@@ -57,19 +57,26 @@ impl Link {
         self.peer.gate.exists()
     }
 
-    /// Sends the outgoing messages, and passes each complete incoming one to `deliver`.
-    pub async fn run(self, outgoing: Receiver, deliver: impl FnMut(String)) -> io::Result<()> {
+    /// Sends the outgoing messages, and passes each complete incoming one to `deliver`. Both ends see the same
+    /// unique number of a message, and `sending` sees it first.
+    pub async fn run(
+        self,
+        outgoing: Receiver,
+        sending: impl FnMut(u64, &str),
+        deliver: impl FnMut((u64, String)),
+    ) -> io::Result<()> {
         tokio::select! {
-            () = self.send(outgoing) => Ok(()),
+            () = self.send(outgoing, sending) => Ok(()),
             result = self.receive(deliver) => result,
         }
     }
 
-    async fn send(&self, mut outgoing: Receiver) {
+    async fn send(&self, mut outgoing: Receiver, mut sending: impl FnMut(u64, &str)) {
         // Random, so that chunks from before a restart complete no new message.
         let (mut number, mut filled) = (rand::random::<u64>() >> 1, 0);
         while let Some(message) = outgoing.recv().await {
             number += 1;
+            sending(number, &message);
             for datagram in datagrams(number, message.as_bytes()) {
                 // An error is a lost message.
                 let _ = self.socket.send_to(&datagram, self.peer.address).await;
@@ -86,7 +93,7 @@ impl Link {
         }
     }
 
-    async fn receive(&self, mut deliver: impl FnMut(String)) -> io::Result<()> {
+    async fn receive(&self, mut deliver: impl FnMut((u64, String))) -> io::Result<()> {
         let (mut buffer, mut assembly) = (vec![0; HEADER + CHUNK], Assembly::default());
         loop {
             let waiting = tokio::select! {
@@ -113,8 +120,8 @@ fn datagrams(number: u64, message: &[u8]) -> impl Iterator<Item = Vec<u8>> {
 struct Assembly(BTreeMap<u64, BTreeMap<u64, Vec<u8>>>);
 
 impl Assembly {
-    /// Returns the message that this datagram completes.
-    fn add(&mut self, datagram: &[u8]) -> Option<String> {
+    /// Returns the message that this datagram completes, with its number.
+    fn add(&mut self, datagram: &[u8]) -> Option<(u64, String)> {
         let (header, chunk) = datagram.split_at_checked(HEADER)?;
         let &[number, position, count] = header.as_chunks::<8>().0 else { return None };
         let [number, position, count] = [number, position, count].map(u64::from_be_bytes);
@@ -127,7 +134,7 @@ impl Assembly {
             return None;
         }
         let chunks: Vec<Vec<u8>> = self.0.remove(&number)?.into_values().collect();
-        String::from_utf8(chunks.concat()).ok()
+        Some((number, String::from_utf8(chunks.concat()).ok()?))
     }
 }
 
@@ -152,7 +159,7 @@ mod tests {
         assert_eq!(assembly.0.len(), MOST_INCOMPLETE);
         let chunks: Vec<Vec<u8>> = datagrams(1000, message.as_bytes()).collect();
         let results = [2, 0, 0, 1].map(|position| assembly.add(&chunks[position]));
-        assert_eq!(results, [None, None, None, Some(message)]);
+        assert_eq!(results, [None, None, None, Some((1000, message))]);
         assert_eq!(assembly.add(b"short"), None);
     }
 
@@ -171,9 +178,9 @@ mod tests {
         let message = |number: usize| format!("{number}{}", "x".repeat(large(number)));
         let ((send, outgoing), (deliver, mut delivered)) = (queue::channel(), unbounded_channel());
         (0..3000).for_each(|number| send.send(message(number)));
-        tokio::spawn(sender.run(outgoing, drop));
+        tokio::spawn(sender.run(outgoing, |_, _| {}, drop));
         tokio::time::sleep(Duration::from_millis(200)).await;
-        tokio::spawn(async move { receiver.receive(|it| deliver.send(it).unwrap()).await });
+        tokio::spawn(async move { receiver.receive(|(_, it)| deliver.send(it).unwrap()).await });
         for number in 0..3000 {
             let next = tokio::time::timeout(Duration::from_secs(30), delivered.recv()).await;
             assert!(next.unwrap() == Some(message(number)), "{number}");

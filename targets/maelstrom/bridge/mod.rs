@@ -23,6 +23,7 @@ use tokio::time::{sleep, timeout};
 
 use super::message::NodeIds;
 use super::rpc::{self, Workload};
+use super::trace::{self, Recorder};
 use super::wire::{self, Call, Response};
 use super::{CLIENT_PORT, SOCKETS, services};
 use link::{Endpoint, Link};
@@ -86,7 +87,8 @@ pub async fn run(options: Options) -> io::Result<i32> {
     let ids = NodeIds::new(count, options.first_id == "n0");
     let (queues, mut outgoing): (Vec<_>, Vec<_>) = (0..count).map(|_| queue::channel()).unzip();
     let (services_queue, to_services) = queue::channel();
-    let router = Arc::new(Router::new(ids.clone(), own, queues, services_queue));
+    let trace = Recorder::open(Path::new(trace::PATH), trace::LIMIT)?;
+    let router = Arc::new(Router::new(ids.clone(), own, queues, services_queue, trace));
     let to_program = outgoing.remove(own);
     let (links, services) = connect(&options, own).await?;
 
@@ -108,11 +110,18 @@ pub async fn run(options: Options) -> io::Result<i32> {
     let responses = read_lines(responses, Arc::clone(&router), Source::Services);
     tasks.spawn(async { responses.await.and(Err(io::Error::other("the services have exited"))) });
     let (initialised, is_initialised) = watch::channel(false);
-    for (link, outgoing) in links.into_iter().zip(outgoing) {
+    let peers = (0..count).filter(|peer| *peer != own);
+    for ((link, outgoing), peer) in links.into_iter().zip(outgoing).zip(peers) {
+        let [src, dest] = [own, peer].map(|node| ids.of(node).to_string());
         let (router, mut is_initialised) = (Arc::clone(&router), is_initialised.clone());
         tasks.spawn(async move {
             let _ = timeout(HOLD_MESSAGES, is_initialised.changed()).await;
-            link.run(outgoing, |line| router.receive(&line)).await
+            let sending = |number, line: &str| router.trace.sent(Some(number), &src, &dest, line);
+            let deliver = |(number, line): (u64, String)| {
+                router.trace.received(number);
+                router.receive(&line);
+            };
+            link.run(outgoing, sending, deliver).await
         });
     }
     let watched = Arc::clone(&router);

@@ -12,6 +12,7 @@ use super::queue::Queue;
 use crate::driver::MessageCounts;
 use crate::maelstrom::lock;
 use crate::maelstrom::message::{Address, Message, NodeIds, client_id};
+use crate::maelstrom::trace::Recorder;
 
 /// The recipe's `errors` patterns.
 const INVALID: &str = "[splitbrain] invalid output";
@@ -36,6 +37,7 @@ pub struct Router {
     /// The `msg_id` that each client waits for, by serial number.
     waiting: Mutex<BTreeMap<u64, (u64, oneshot::Sender<String>)>>,
     counters: Counters,
+    pub trace: Recorder,
 }
 
 #[derive(Default)]
@@ -47,9 +49,15 @@ struct Counters {
 }
 
 impl Router {
-    pub fn new(ids: NodeIds, own: usize, nodes: Vec<Queue>, services: Queue) -> Router {
+    pub fn new(
+        ids: NodeIds,
+        own: usize,
+        nodes: Vec<Queue>,
+        services: Queue,
+        trace: Recorder,
+    ) -> Router {
         let (waiting, counters) = Default::default();
-        Router { ids, own, nodes, services, waiting, counters }
+        Router { ids, own, nodes, services, waiting, counters, trace }
     }
 
     /// Takes a line that the program wrote.
@@ -59,7 +67,10 @@ impl Router {
             Ok(message) => {
                 match message.dest {
                     Address::Node(_) => _ = self.counters.between_nodes.fetch_add(1, Relaxed),
-                    Address::Service => _ = self.counters.with_services.fetch_add(1, Relaxed),
+                    Address::Service(service) => {
+                        self.counters.with_services.fetch_add(1, Relaxed);
+                        self.trace.sent(None, self.ids.of(self.own), service, line);
+                    }
                     Address::Client { .. } => {}
                 }
                 self.route(&message, line);
@@ -77,7 +88,12 @@ impl Router {
     /// Takes the response of a service.
     pub fn receive_from_service(&self, line: &str) {
         self.counters.with_services.fetch_add(1, Relaxed);
-        self.receive(line);
+        if let Ok(message) = self.ids.parse(line) {
+            if let Address::Service(service) = message.src {
+                self.trace.sent(None, service, self.ids.of(self.own), line);
+            }
+            self.route(&message, line);
+        }
     }
 
     fn route(&self, message: &Message, line: &str) {
@@ -94,7 +110,7 @@ impl Router {
                 return;
             }
             Address::Node(node) | Address::Client { node, .. } => &self.nodes[node],
-            Address::Service => &self.services,
+            Address::Service(_) => &self.services,
         };
         // Maelstrom numbers the messages that it delivers, and some programs require that field.
         let line = match line.strip_prefix('{').filter(|_| !message.has_id) {
@@ -174,7 +190,8 @@ mod tests {
     /// The router of n1 of two nodes, and the queues to the program, to n2 and to the services.
     fn router() -> (Router, [Receiver; 3]) {
         let [(a, stdin), (b, peer), (c, services)] = [(); 3].map(|()| queue::channel());
-        (Router::new(NodeIds::new(2, false), 0, vec![a, b], c), [stdin, peer, services])
+        let trace = Recorder::open("/dev/null".as_ref(), 0).unwrap();
+        (Router::new(NodeIds::new(2, false), 0, vec![a, b], c, trace), [stdin, peer, services])
     }
 
     fn line(dest: &str, in_reply_to: u64) -> String {

@@ -61,8 +61,8 @@ fn an_ordinary_user_runs_the_other_commands_of_the_manual() {
 #[test]
 fn a_partition_loses_the_messages_that_are_sent_once() {
     let scene = Scene::new();
-    let workload = short_broadcast(&scene, "{ partition: { isolate: n2 }, for: 2s }");
-    let run = run(&scene, &workload, "broadcast-broken", &[]);
+    let workload = short_broadcast(&scene, "{ partition: { isolate: n3 }, for: 2s }");
+    let run = run(&scene, &workload, "broadcast-broken", &["--node-count", "3"]);
     assert_eq!((run.exit, &*run.finding("convergent")), (1, "invalid"), "{}", run.story());
     let history = fs::read_to_string(run.folder.join("history.jsonl")).unwrap();
     let events = history.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -70,6 +70,25 @@ fn a_partition_loses_the_messages_that_are_sent_once() {
     assert_eq!(run.verdict["messages"]["between_nodes"], 2 * adds);
     let page = fs::read_to_string(run.folder.join("report.html")).unwrap();
     assert!(page.contains("messages per operation"));
+
+    let trace = fs::read_to_string(run.folder.join("messages.jsonl")).unwrap();
+    let trace: Vec<Value> = trace.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert_eq!(trace.len(), 2 * adds);
+    // The final reads are an independent count of the messages that each node missed.
+    for difference in run.verdict["replicas"]["differences"].as_array().unwrap() {
+        let id = difference["node"].as_str().unwrap().replace("n3", "n0");
+        let missed = trace.iter().filter(|it| it["dest"] == id && it["received"].is_null());
+        assert_eq!(difference["missing"], missed.count(), "{id}");
+    }
+    for part in [
+        "messages containing",
+        "<span>n0</span>",
+        "<code>broadcast(",
+        "dropped in a partition",
+        "n3 (n0)",
+    ] {
+        assert!(page.contains(part), "{part}: {}", run.story());
+    }
 }
 
 #[test]
