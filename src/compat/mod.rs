@@ -5,6 +5,7 @@ pub mod cli;
 pub mod clients;
 pub mod conclusion;
 mod data_type;
+pub(crate) mod demo;
 pub(crate) mod driver_errors;
 pub(crate) mod fault_names;
 pub mod faults;

@@ -1,6 +1,8 @@
 //! The demo's outcome over all modes of the reference cluster: a table for the terminal and a
 //! page that links the report of each mode.
 
+mod observed;
+
 use askama::Template;
 use serde::Serialize;
 
@@ -10,8 +12,10 @@ use splitbrain_checkers::verdict::Kind;
 use super::html::{HtmlError, STYLE};
 use super::labels::State;
 use crate::analysis::Side;
-use crate::support::screen::{Screen, wrap};
+pub use crate::compat::demo::{page, table};
+use crate::support::screen::{Screen, wrap, wrap_beside};
 use crate::support::text;
+pub(crate) use observed::Observed;
 
 /// What one mode did.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -39,100 +43,153 @@ impl DemoRow {
     }
 }
 
-/// `100/0`: percent of reads and of writes that were answered.
-fn in_words(side: &Side) -> String {
-    let share = |share: Option<f64>| share.map_or("-".to_string(), text::whole_percent);
-    format!("{}/{}", share(side.reads), share(side.writes))
+/// A row with its measurements, as `demo --json` prints it.
+#[derive(Serialize)]
+pub(crate) struct Design {
+    #[serde(flatten)]
+    pub row: DemoRow,
+    #[serde(flatten)]
+    pub observed: Observed,
 }
 
-const HEADS: [&str; 7] = ["mode", "expected", "verdict", "violated", "major", "minor", "recov."];
-
-/// The table: a row per mode, and one line that explains the columns. Where there is not enough room
-/// the last columns are left out.
-pub fn table(rows: &[DemoRow], screen: Screen) -> String {
-    let cells: Vec<[String; 7]> = rows.iter().map(cells).collect();
-    let widths = widths(&cells, screen);
-    let line = |cells: &[String; 7]| -> Vec<String> {
-        let padded = cells.iter().zip(&widths).enumerate();
-        padded
-            .map(|(column, (cell, width))| match column {
-                4.. => text::right(cell, *width),
-                _ => text::left(cell, *width),
-            })
-            .collect()
-    };
-    let mut out = screen.bold(line(&HEADS.map(str::to_string)).join(" ").trim_end());
-    out.push('\n');
-    for (row, cells) in rows.iter().zip(&cells) {
-        let mut cells = line(cells);
-        let state = if row.as_expected() { State::Valid } else { State::Refuted };
-        cells[2] = screen.state(state, &cells[2]);
-        out.push_str(cells.join(" ").trim_end());
-        out.push('\n');
+impl Design {
+    /// The cells between the name and the verdict.
+    fn measurements(&self) -> [String; 5] {
+        let Observed { served_reads, served_writes, stale_reads, lost_writes, replicas_agree } =
+            self.observed;
+        let number = |count: usize| text::thousands(count as u64);
+        let cells = [
+            served_reads.map(|it| it.words().into()),
+            served_writes.map(|it| it.words().into()),
+            stale_reads.map(number),
+            lost_writes.map(|lost| format!("{}{}", if lost > 0 { "≥" } else { "" }, number(lost))),
+            replicas_agree.map(|agree| if agree { "agreed" } else { "diverged" }.into()),
+        ];
+        let missing = if self.row.verdict == Kind::SingleCopy { "-" } else { "unknown" };
+        cells.map(|cell| cell.unwrap_or_else(|| missing.into()))
     }
-    out.push('\n');
-    for line in wrap(&summary(rows), screen.columns) {
-        out.push_str(&line);
-        out.push('\n');
+
+    fn cells(&self) -> [String; 7] {
+        let [reads, writes, stale, lost, replicas] = self.measurements();
+        let mark = if self.row.as_expected() { "" } else { "✗" };
+        let verdict = format!("{}{mark}", self.row.verdict.as_str());
+        [text::plain(&self.row.mode), reads, writes, stale, lost, replicas, verdict]
     }
-    out
-}
 
-fn cells(row: &DemoRow) -> [String; 7] {
-    let side = |i: usize| row.sides.get(i).map_or("-".to_string(), in_words);
-    let mark = if row.as_expected() { "" } else { "✗" };
-    [
-        text::plain(&row.mode),
-        row.expected.as_str().to_string(),
-        format!("{}{mark}", row.verdict.as_str()),
-        row.violated.as_deref().map_or("-".to_string(), text::plain),
-        side(0),
-        side(1),
-        back(row.recovery).replace(' ', ""),
-    ]
-}
-
-/// The recovery time after the heal.
-fn back(recovery: FirstSuccess) -> String {
-    match recovery {
-        FirstSuccess::After { time } => text::duration(time),
-        FirstSuccess::Never { .. } => "failed".to_string(),
-        FirstSuccess::NotExercised => "-".to_string(),
-    }
-}
-
-/// As wide as the content; what is too much is taken from the names.
-fn widths(cells: &[[String; 7]], screen: Screen) -> Vec<usize> {
-    let all = |widths: &[usize]| widths.iter().sum::<usize>() + widths.len() - 1;
-    let mut widths = HEADS.map(text::columns);
-    for row in cells {
-        for (width, cell) in widths.iter_mut().zip(row) {
-            *width = text::columns(cell).max(*width);
+    fn recovery(&self) -> String {
+        match self.row.recovery {
+            FirstSuccess::After { time } => text::duration(time),
+            FirstSuccess::Never { .. } => "failed".into(),
+            FirstSuccess::NotExercised => "-".into(),
         }
     }
-    for (column, least) in [(0, 18), (3, 10), (0, 8), (3, 8)] {
-        let excess = all(&widths).saturating_sub(screen.columns);
-        widths[column] -= excess.min(widths[column].saturating_sub(least));
+}
+
+const HEADS: [[&str; 7]; 3] = [
+    ["", "sides", "sides", "", "", "replicas", ""],
+    ["replication", "serving", "serving", "stale", "lost", "after", "CAP"],
+    ["design", "reads", "writes", "reads", "writes", "the heal", "verdict"],
+];
+const NUMBER_COLUMNS: [usize; 2] = [3, 4];
+const VERDICT_COLUMN: usize = 6;
+const SHORTEST_NAME: usize = 11;
+
+pub(crate) struct Demo {
+    pub designs: Vec<Design>,
+    /// How the user started splitbrain, as a shell word.
+    pub program: String,
+}
+
+impl Demo {
+    /// The table, and the meaning of its verdicts.
+    pub fn table(&self, screen: Screen) -> String {
+        let heads = HEADS.map(|line| line.map(String::from));
+        let rows: Vec<[String; 7]> = self.designs.iter().map(Design::cells).collect();
+        let columns = layout(&[&heads[..], &rows].concat(), screen.columns);
+        let measurements = |cells: &[String; 7]| -> String {
+            let cell = |(at, Column { width, gap }): (usize, &Column)| {
+                let align = if NUMBER_COLUMNS.contains(&at) { text::right } else { text::left };
+                align(&cells[at], *width) + &" ".repeat(*gap)
+            };
+            columns.iter().enumerate().map(cell).collect()
+        };
+        let head =
+            |it: &[String; 7]| screen.bold((measurements(it) + &it[VERDICT_COLUMN]).trim_end());
+        let mut lines: Vec<String> = heads.iter().map(head).collect();
+        for (design, cells) in self.designs.iter().zip(&rows) {
+            let state = if design.row.as_expected() { State::Valid } else { State::Refuted };
+            lines.push(measurements(cells) + &screen.state(state, &cells[VERDICT_COLUMN]));
+        }
+        lines.push(String::new());
+        for (verdict, meaning) in self.meanings() {
+            let head = format!("{verdict:13}");
+            lines.extend(wrap_beside(&head, head.len(), meaning, screen.columns));
+        }
+        lines.push(String::new());
+        lines.extend(wrap(&self.result(), screen.columns));
+        text::ended(&lines)
     }
-    let shown = (4..widths.len()).rev().find(|shown| all(&widths[..=*shown]) <= screen.columns);
-    widths[..=shown.unwrap_or(2)].to_vec()
+
+    /// The same table with an explanation per design and a link to its report.
+    pub fn page(&self, date: &str) -> Result<String, HtmlError> {
+        Ok(Page { style: STYLE, date, demo: self }.render()?)
+    }
+
+    /// The commands that test a real database.
+    pub fn next_commands(&self) -> [String; 2] {
+        ["targets install etcd", "run register --target etcd"]
+            .map(|it| format!("{} {it}", self.program))
+    }
+
+    fn result(&self) -> String {
+        let rows = self.designs.iter().map(|design| &design.row);
+        let wrong = rows.filter(|row| !row.as_expected());
+        let wrong: Vec<String> = wrong
+            .map(|row| {
+                format!(" Expected for {}: {}.", text::plain(&row.mode), row.expected.as_str())
+            })
+            .collect();
+        let all = self.designs.len();
+        format!("{} of {all} came out as expected.{}", all - wrong.len(), wrong.concat())
+    }
+
+    /// The verdicts that occur, with their definitions.
+    fn meanings(&self) -> Vec<(&'static str, &'static str)> {
+        let meaning = |kind| match kind {
+            Kind::CP => "linearizable; one side of a partition keeps serving",
+            Kind::CHalts => "linearizable; no side serves both reads and writes",
+            Kind::AP => "not linearizable; both sides keep serving",
+            Kind::Mixed => "both sides serve reads, some stale; one side serves writes",
+            Kind::Neither => "not linearizable, and a side stops serving too",
+            Kind::SingleCopy => "linearizable without replicas, so CAP does not apply",
+            Kind::Inconclusive => "too little evidence; the report says why",
+        };
+        let occurs = |kind: &Kind| self.designs.iter().any(|it| it.row.verdict == *kind);
+        Kind::ALL.into_iter().filter(occurs).map(|kind| (kind.as_str(), meaning(kind))).collect()
+    }
 }
 
-/// How many came out as expected, and what the columns mean.
-fn summary(rows: &[DemoRow]) -> String {
-    let right = rows.iter().filter(|row| row.as_expected()).count();
-    format!(
-        "{right} of {} as expected. Major, minor: percentage of reads/writes served on the majority \
-         and minority side. Recov.: time from the heal until all nodes serve again.",
-        text::count(rows.len(), "mode", "modes")
-    )
+struct Column {
+    width: usize,
+    gap: usize,
 }
 
-/// A row of the page.
-struct PageRow<'a> {
-    row: &'a DemoRow,
-    sides: Vec<(&'a str, String, String)>,
-    recovery: String,
+/// The columns before the verdict. To fit, gaps shrink first, then the names, and then the last columns go.
+fn layout(rows: &[[String; 7]], screen: usize) -> Vec<Column> {
+    let width = |at: usize| rows.iter().map(|row| text::columns(&row[at])).max().unwrap_or(0);
+    let excess = |columns: &[Column]| {
+        let used: usize = columns.iter().map(|it| it.width + it.gap).sum();
+        (used + width(VERDICT_COLUMN)).saturating_sub(screen)
+    };
+    let mut columns =
+        Vec::from_iter((0..VERDICT_COLUMN).map(|at| Column { width: width(at), gap: 2 }));
+    let narrowed = excess(&columns);
+    columns.iter_mut().take(narrowed).for_each(|column| column.gap = 1);
+    columns[0].width = width(0).saturating_sub(excess(&columns)).max(SHORTEST_NAME);
+    while columns.len() > 1 && excess(&columns) > 0 {
+        columns.pop();
+    }
+    columns
 }
 
 #[derive(Template)]
@@ -140,32 +197,14 @@ struct PageRow<'a> {
 struct Page<'a> {
     style: &'a str,
     date: &'a str,
-    right: usize,
-    rows: Vec<PageRow<'a>>,
+    demo: &'a Demo,
 }
 
-/// `index.html`: the same table with an explanation per mode and a link to its report. `date` is
-/// printed as it is.
-pub fn page(rows: &[DemoRow], date: &str) -> Result<String, HtmlError> {
-    let page = Page {
-        style: STYLE,
-        date,
-        right: rows.iter().filter(|row| row.as_expected()).count(),
-        rows: rows.iter().map(page_row).collect(),
-    };
-    Ok(page.render()?)
-}
-
-fn page_row(row: &DemoRow) -> PageRow<'_> {
-    let percent = |share: Option<f64>| match share {
-        Some(share) => format!("{} %", text::percent(share)),
-        None => "no requests".to_string(),
-    };
-    let sides = row
-        .sides
-        .iter()
-        .map(|side| (side.name.as_str(), percent(side.reads), percent(side.writes)));
-    PageRow { sides: sides.collect(), recovery: back(row.recovery).replace('-', "–"), row }
+impl Page<'_> {
+    /// The headings of [`Design::measurements`].
+    fn heads(&self) -> Vec<String> {
+        (1..VERDICT_COLUMN).map(|at| HEADS.map(|line| line[at]).join(" ").trim().into()).collect()
+    }
 }
 
 #[cfg(test)]
@@ -209,21 +248,34 @@ mod tests {
 
     #[test]
     fn the_table_fits_the_terminal_and_marks_what_was_not_expected() {
-        let table = table(&rows(), Screen::PLAIN);
+        let observed = Observed {
+            served_reads: Some(observed::Serving::Majority),
+            served_writes: Some(observed::Serving::OneOrBoth),
+            stale_reads: Some(12_345),
+            lost_writes: Some(60),
+            replicas_agree: Some(false),
+        };
+        let designs = rows().into_iter().map(|row| Design { row, observed: observed.clone() });
+        let demo = Demo { designs: designs.collect(), program: "splitbrain".into() };
+        let table = demo.table(Screen::PLAIN);
         assert!(table.lines().all(|line| text::columns(line) <= 80), "{table}");
-        let lines: Vec<&str> = table.lines().collect();
-        assert!(lines[4].contains("inconclusive✗"), "{table}");
-        assert!(lines[3].contains("99/100") && lines[3].contains("99/0"), "{table}");
-        assert!(lines[4].starts_with("majority-local-reads mixed"), "{table}");
-        assert!(lines[5].contains("linearizable") && lines[5].ends_with("1.24s"), "{table}");
-        assert!(table.contains("4 of 5 modes as expected"), "{table}");
+        let words = Vec::from_iter(table.split_whitespace()).join(" ");
+        for part in [
+            "majority-local-reads majority one or both 12,345 ≥60 diverged inconclusive✗",
+            "AP not linearizable",
+            "4 of 5 came out as expected. Expected for majority-local-reads: mixed.",
+        ] {
+            assert!(words.contains(part), "{part}: {table}");
+        }
+        let narrow = demo.table(Screen { columns: 40, ..Screen::PLAIN });
+        assert!(narrow.lines().all(|line| text::columns(line) <= 40), "{narrow}");
+        assert!(narrow.contains("inconclusive✗"), "{narrow}");
     }
 
     #[test]
     fn long_names_are_cut_to_fit() {
         let mut rows = rows();
         rows[2].mode = "a-mode-with-a-name-that-is-much-longer-than-any-column".to_string();
-        rows[3].violated = Some("strict-serializable-with-session-guarantees".to_string());
         let table = table(&rows, Screen::PLAIN);
         assert!(table.lines().all(|line| text::columns(line) <= 80), "{table}");
         assert!(table.contains('…'));

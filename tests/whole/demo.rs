@@ -32,6 +32,16 @@ fn expect_verdicts(arguments: &[&str], modes: usize) {
     for row in rows {
         assert_eq!(row["verdict"], row["expected"], "{row:#}\n{story}");
     }
+    let of = |mode: &str, field: &str| &rows.iter().find(|row| row["mode"] == mode).unwrap()[field];
+    for (mode, is_stale, has_lost) in
+        [("majority", false, false), ("primary-async", true, false), ("gossip-lww", true, true)]
+    {
+        let found = ["stale_reads", "lost_writes"].map(|it| of(mode, it).as_u64() > Some(0));
+        assert_eq!(found, [is_stale, has_lost], "{mode}: {table:#}");
+    }
+    assert_eq!(of("gossip-lww", "served_writes"), "both", "{table:#}");
+    assert_eq!(of("primary-sync", "served_writes"), "none", "{table:#}");
+    assert_eq!(of("quorum", "replicas_agree"), false, "{table:#}");
     assert_eq!(output.status.code(), Some(0), "{story}");
     assert!(results.path().join("demo.html").is_file());
     assert_eq!(Traces::of(&marker), before);

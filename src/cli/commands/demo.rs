@@ -4,19 +4,22 @@
 //! Each mode is a `splitbrain run` of its own in a sandbox of its own, several at once where the
 //! cores allow.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::slice;
 
 use splitbrain_checkers::verdict::Kind as VerdictKind;
 
+use super::loading::with_registry;
 use super::{fault, now, refuse, unwritable};
 use crate::analysis::Summary;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::DemoArguments;
-use crate::report::demo::{DemoRow, page, table};
-use crate::spec::RunRequest;
-use crate::store::write_atomically;
+use crate::plan::load_spec;
+use crate::report::demo::{Demo, DemoRow, Design, Observed};
+use crate::spec::{RunRequest, quoted};
+use crate::store::{RunFolder, write_atomically};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -147,7 +150,11 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         Ok(results) => results,
         Err(error) => return refuse(unwritable(&arguments.results, &error)),
     };
-    let runs: Vec<ChildRun> = modes.iter().map(|mode| child_run(mode, seed, &results)).collect();
+    let runs: Vec<ChildRun> =
+        match modes.iter().map(|mode| child_run(mode, seed, &results)).collect() {
+            Ok(runs) => runs,
+            Err(exit) => return exit,
+        };
     let interrupt = match Interrupt::listen() {
         Ok(interrupt) => interrupt,
         Err(error) => return fault(error),
@@ -211,26 +218,24 @@ fn chosen(names: &[String], all: bool) -> Result<Vec<&'static Mode>, String> {
 }
 
 /// One mode as a run of its own.
-fn child_run(mode: &Mode, seed: u64, results: &Path) -> ChildRun {
-    ChildRun {
-        command: None,
-        name: mode.name.into(),
-        request: RunRequest {
-            workload: mode.workload.into(),
-            target: "reference".into(),
-            set: vec![format!("mode={}", mode.name)],
-            seed: Some(seed),
-            ..RunRequest::default()
-        },
-        expect: Vec::new(),
-        results: results.join("demo").join(mode.name),
-    }
+fn child_run(mode: &Mode, seed: u64, results: &Path) -> Result<ChildRun, Exit> {
+    let request = RunRequest {
+        workload: mode.workload.into(),
+        target: "reference".into(),
+        set: vec![format!("mode={}", mode.name)],
+        seed: Some(seed),
+        ..RunRequest::default()
+    };
+    let plan = with_registry(|registry| load_spec(&request, registry))?;
+    Ok(ChildRun { name: mode.name.into(), plan, results: results.join("demo").join(mode.name) })
 }
 
-fn row(mode: &Mode, summary: Summary, results: &Path) -> DemoRow {
+fn design(mode: &Mode, summary: Summary, results: &Path) -> io::Result<Design> {
     let report = PathBuf::from(&summary.report);
+    let verdict = RunFolder::open(report.parent().unwrap_or(results))?.read_json("verdict.json")?;
+    let observed = Observed::of(&summary, &verdict);
     let report = report.strip_prefix(results).unwrap_or(&report).to_string_lossy().into_owned();
-    DemoRow {
+    let row = DemoRow {
         mode: mode.name.into(),
         explanation: mode.explanation.into(),
         expected: mode.expected,
@@ -240,12 +245,13 @@ fn row(mode: &Mode, summary: Summary, results: &Path) -> DemoRow {
         sides: summary.sides,
         recovery: summary.recovery,
         report,
-    }
+    };
+    Ok(Design { row, observed })
 }
 
 /// Writes the page, prints the table, and says how it ended.
 fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bool) -> Exit {
-    let mut rows = Vec::new();
+    let mut designs = Vec::new();
     let (mut failed, mut violated) = (false, false);
     for (mode, outcome) in finished {
         match outcome {
@@ -255,38 +261,48 @@ fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bo
                     let failure = crate::support::text::plain(failure);
                     say(format!("{}: FAIL: {failure}, see {}", mode.name, summary.report));
                 }
-                rows.push(row(mode, summary, results));
+                match design(mode, summary, results) {
+                    Ok(design) => designs.push(design),
+                    Err(error) => {
+                        return fault(format!("cannot read the verdict of {}: {error}", mode.name));
+                    }
+                }
             }
-            Err(said) => {
+            Err(error) => {
                 failed = true;
-                eprint!("{said}");
+                say(format!("splitbrain: {}: {error}", mode.name));
             }
         }
     }
+    // After `make demo`, the program is not on the PATH.
+    let program = std::env::args_os().next().unwrap_or_else(|| "splitbrain".into());
+    let demo = Demo { designs, program: quoted(&program.to_string_lossy()) };
     let page_path = results.join(PAGE);
-    let written = page(&rows, &now()).map_err(|error| error.to_string()).and_then(|page| {
+    let written = demo.page(&now()).map_err(|error| error.to_string()).and_then(|page| {
         write_atomically(results, PAGE, page.as_bytes()).map_err(|error| error.to_string())
     });
     if let Err(error) = written {
         return fault(format!("{}: {error}", page_path.display()));
     }
     if json {
-        match serde_json::to_string_pretty(&rows) {
+        match serde_json::to_string_pretty(&demo.designs) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
         }
     } else {
-        print!("{}", table(&rows, Screen::stdout()));
-        println!("{}  (seed {seed})", page_path.display());
+        print!("{}", demo.table(Screen::stdout()));
+        println!("Reports: {}  (seed {seed})", page_path.display());
+        println!("\nNext, test a real database:\n  {}", demo.next_commands().join("\n  "));
     }
+    let rows = || demo.designs.iter().map(|design| &design.row);
     let undecided = |row: &DemoRow| row.verdict == VerdictKind::Inconclusive;
     if violated {
         Exit::Invalid
     } else if failed {
         Exit::HarnessFault
-    } else if rows.iter().all(DemoRow::as_expected) {
+    } else if rows().all(DemoRow::as_expected) {
         Exit::Valid
-    } else if rows.iter().all(|row| row.as_expected() || undecided(row)) {
+    } else if rows().all(|row| row.as_expected() || undecided(row)) {
         Exit::Unknown
     } else {
         Exit::Invalid
