@@ -13,13 +13,16 @@ use crate::analysis::{RunData, Status, Summary};
 use crate::spec::expect::{FIGURES, Figure, Part, Quantity, Side};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text;
-use inputs::{Difference, Source};
+use inputs::{Difference, PHASES, Source};
 
 /// More inputs than this are counted in the sentence.
 const INPUTS_TOLD: usize = 3;
 
 /// Of longer values the sentence says only that they differ.
 const LONGEST_TOLD: usize = 24;
+
+/// Further phases that differ are only counted in the table.
+const PHASES_SHOWN: usize = 8;
 
 /// Values of the JSON output. [`Row::shown`] words them for readers.
 const NOT_KNOWN: &str = "not known";
@@ -212,7 +215,9 @@ fn changed_inputs(inputs: &[Difference]) -> Vec<String> {
     let changes = inputs.iter().filter_map(|input| match (input.name.as_str(), input_row(input)) {
         ("cuts", _) if has_other_seed => None,
         _ if has_other_target && input.source == Source::Recipe => None,
-        (name, row) if name == "seed" || is_long(&row) => Some(row.label().to_string()),
+        (name, row) if ["seed", PHASES].contains(&name) || is_long(&row) => {
+            Some(row.label().to_string())
+        }
         (_, row) => Some(change(&row)),
     });
     let mut changes: Vec<String> = changes.collect();
@@ -238,11 +243,38 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
     };
     lines.push(screen.soft(&line(["", names[0], names[1]])));
     for row in &comparison.rows {
+        if row.name == PHASES {
+            let rows = changed_phases(row.shown(), value - 2);
+            lines.extend(
+                rows.iter().map(|it| screen.bold(&line(it.each_ref().map(String::as_str)))),
+            );
+            continue;
+        }
         let [first, second] = from_difference(row.shown(), value - 2);
         let line = line([row.label(), &first, &second]);
         lines.push(if row.differs { screen.bold(&line) } else { line });
     }
     text::ended(&lines)
+}
+
+/// The cells for the phases that differ, wrapped to `width`.
+fn changed_phases(values: [&str; 2], width: usize) -> Vec<[String; 3]> {
+    let phases = values.map(|value| Vec::from_iter(value.lines()));
+    let all = 0..phases[0].len().max(phases[1].len());
+    let mut changed = all.filter(|at| phases[0].get(*at) != phases[1].get(*at));
+    let mut rows = Vec::new();
+    for at in changed.by_ref().take(PHASES_SHOWN) {
+        let [first, second] = phases.each_ref().map(|it| wrap(it.get(at).unwrap_or(&"-"), width));
+        let height = first.len().max(second.len());
+        let cells = [vec![format!("phase {}", at + 1)], first, second];
+        let row =
+            |line: usize| cells.each_ref().map(|it| it.get(line).cloned().unwrap_or_default());
+        rows.extend((0..height).map(row));
+    }
+    if let more @ 1.. = changed.count() {
+        rows.push([text::count(more, "more phase", "more phases"), "…".into(), "…".into()]);
+    }
+    rows
 }
 
 /// Drops the start of two values if they would otherwise be cut off before they differ.
@@ -257,9 +289,13 @@ fn from_difference(values: [&str; 2], width: usize) -> [String; 2] {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::analysis::synthetic;
     use crate::campaign::matrix::sample;
+    use crate::spec::PhaseSpec;
+    use crate::workload::AUTO_WRITES_PER_KEY;
 
     fn compared(first: &RunData, second: &RunData) -> Comparison {
         let summaries = [first, second].map(|data| sample::run(data.verdict.kind));
@@ -301,6 +337,25 @@ mod tests {
                 [differs; 2],
                 "{value}"
             );
+        }
+    }
+
+    #[test]
+    fn phases_and_automatic_keys_are_shown_as_written() {
+        let healthy = |seconds| PhaseSpec::healthy(Duration::from_secs(seconds));
+        let [mut first, mut second] = [synthetic::consistent(), synthetic::consistent()];
+        first.plan.workload.phases = vec![healthy(1), healthy(2)];
+        second.plan.workload.phases = vec![healthy(1); 11];
+        first.plan.workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
+        second.plan.workload.writes_per_key = Some(50);
+        let table = table(&compared(&first, &second), ["a", "b"], Screen::PLAIN);
+        let words = Vec::from_iter(table.split_whitespace()).join(" ");
+        for part in [
+            "phase 2 healthy: 2s healthy: 1s phase 3 - healthy: 1s",
+            "2 more phases",
+            "writes-per-key auto 50",
+        ] {
+            assert!(words.contains(part) && !words.contains("phase 1 "), "{part}: {table}");
         }
     }
 

@@ -8,10 +8,14 @@ use serde_json::{Value, json};
 
 use crate::analysis::RunData;
 use crate::compat::plan::encode_types;
+use crate::plan::phase_line;
 use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::support::duration;
 use crate::workload::sql::Script;
-use crate::workload::{HOLD, Transaction};
+use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
+
+/// The input whose value has a line for each phase.
+pub const PHASES: &str = "phases";
 
 /// Where an input comes from. Names are unique only within one source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,16 +139,19 @@ impl Inputs {
             "data-type": data_type.name,
             "operations": operations,
             "keys": keys,
-            "writes-per-key": writes_per_key,
+            "writes-per-key": match *writes_per_key {
+                Some(AUTO_WRITES_PER_KEY) => json("auto"),
+                writes => json(writes),
+            },
             "transaction": (*transaction != Transaction::default()).then_some(transaction),
             "hold": (*hold != HOLD).then(|| duration::format(*hold)),
             "clients": clients,
             "rate": rate,
             // The rate has the effect of the policy.
-            "phase-rates": Some(&load.phase_rates).filter(|it| !it.is_empty()),
+            "phase-rates": Some(workload.phase_rates()).filter(|it| !it.is_empty()),
             "routing": load.routing.moves().then_some(load.routing),
             "timeout": duration::format(*timeout),
-            "phases": workload.as_written().phases,
+            PHASES: Vec::from_iter(workload.as_written().phases.iter().map(phase_line)).join("\n"),
             "checks": checks,
         });
         self.add_fields(Source::Workload, fields);
@@ -202,6 +209,7 @@ impl Inputs {
             settings: _,
             sysctl: _,
             version: _,
+            versions: _,
             folder: _,
             needs: _,
         } = target;
