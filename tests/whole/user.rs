@@ -1,6 +1,7 @@
 //! An ordinary user runs all of it: no root, no sudo, no setting beforehand.
 
 use std::fs;
+use std::net::TcpListener;
 use std::os::unix::fs::{MetadataExt, chown};
 use std::path::{Path, PathBuf};
 
@@ -18,6 +19,20 @@ fn all_files(path: &Path) -> Vec<PathBuf> {
         );
     }
     files
+}
+
+#[test]
+fn missing_root_privileges_are_reported_before_the_confirmation() {
+    let scene = Scene::new();
+    let user = Ordinary::in_scene(&scene);
+    let servers = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+    let nodes = servers.each_ref().map(|it| it.local_addr().unwrap().to_string()).join(",");
+    // Without new privileges, sudo fails even for a user who may use it.
+    let run = format!("setpriv --no-new-privs splitbrain run register -t etcd --attach {nodes}");
+    let output = user.shell(&format!("echo n | script -qec '{run}' /dev/null")).output().unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(output.status.code(), Some(254), "{printed}");
+    assert!(printed.contains("no root privileges") && !printed.contains("Continue?"), "{printed}");
 }
 
 #[test]

@@ -38,6 +38,15 @@ async fn machine(node: &NodeSpec) -> Result<Arc<dyn Machine>, AccessError> {
     access::open_site(&node.name, &node.site).await
 }
 
+/// Checks that programs can run as root on every reachable machine. The run reports the others.
+pub(crate) async fn require_root(target: &TargetSpec) -> Result<(), AccessError> {
+    let machines = open_machines(target).await;
+    let results = join_all(machines.iter().flatten().map(|it| it.run(&["true"], b""))).await;
+    let errors = results.into_iter().filter_map(Result::err);
+    let mut errors = errors.chain(machines.into_iter().filter_map(Result::err));
+    errors.find(|error| matches!(error, AccessError::NoRights { .. })).map_or(Ok(()), Err)
+}
+
 /// The program of each node that is not a container, as `etcd, process 4711`, where it can be determined.
 /// Changes nothing.
 pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {

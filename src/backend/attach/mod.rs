@@ -64,7 +64,7 @@ pub use examine::leads;
 pub use filter::CUT_AT_MOST;
 pub(crate) use leftovers::start_containers;
 pub use leftovers::{held_here, mend_host};
-pub(crate) use machines::{open_machines, programs};
+pub(crate) use machines::{open_machines, programs, require_root};
 pub use marks::clear as clear_marks;
 pub(crate) use preflight::preflight;
 pub(crate) use show::{link_commands, planned_rules, root_commands};
