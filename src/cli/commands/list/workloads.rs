@@ -46,6 +46,7 @@ mod tests {
         indexed.sort_unstable();
         listed.sort_unstable();
         assert_eq!(indexed, listed, "update src/cli/commands/list/workloads.yaml");
+        assert_eq!(entries(&groups[0].value).len(), 12, "the first group is a short selection");
         let lines = lines(80);
         assert_eq!(lines.len(), listed.len() + 2 * groups.len() + 1, "{}", lines.join("\n"));
     }

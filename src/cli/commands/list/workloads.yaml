@@ -1,41 +1,50 @@
 # The headings and lines of `splitbrain list workloads`. Each fits 80 columns.
-data types under network partitions (choose a target with `--target NAME`):
-  register: linearizability, convergence and availability of registers
-  deletes: deleted keys stay deleted
+start here (`splitbrain run NAME --target etcd`):
+  register: is it CP or AP? Partitions under reads, writes and `cas`
   set: added elements stay in a set, and removed ones stay out
-  text: concurrent edits merge without losing or reordering characters
   counter: every increment is applied exactly once
   queue: no item is lost, delivered twice or reordered
-  priority-queue: no job is lost, delivered twice or out of priority order
-  log: no message is lost, duplicated, skipped or reordered
-  watch: watchers receive every change once and in order
   lock: two clients never hold the same lock
-  ids: generated IDs are unique
-  names: no name is granted to two clients
-  stock: clients never take more than is in stock
   bank: transfers neither lose nor create money
   list-append: transactions on lists are serializable
-  rw-register: transactions on registers are serializable
-  causal: a client that sees a reply also sees what it replies to
-  sql: SQL transactions with an invariant; finds write skew
-
-other faults and measurements:
   kill: crashes the leader and restarts it
   pause: pauses the leader for longer than an election timeout
   power-cut: cuts the power to all nodes, discarding unsynced data
-  clock-jump: sets the leader's clock back by 30 s
   slow-links: adds latency and packet loss, then a flapping link
+  clock-jump: sets the leader's clock back by 30 s
+
+more data types under network partitions:
+  deletes: deleted keys stay deleted
+  text: concurrent edits merge without losing or reordering characters
+  priority-queue: no job is lost, delivered twice or out of priority order
+  log: no message is lost, duplicated, skipped or reordered
+  messages: isolates a broker's leader; checks message delivery
+  watch: watchers receive every change once and in order
+  ids: generated IDs are unique
+  names: no name is granted to two clients
+  stock: clients never take more than is in stock
+  causal: a client that sees a reply also sees what it replies to
+
+more transactions:
+  rw-register: transactions on registers are serializable
+  isolation: the isolation level of transactions, without faults
+  sql: SQL transactions with an invariant; finds write skew
+
+more fault schedules:
   failover: isolates the leader for 60 s
   failover-three-times: isolates the leader three times
-  messages: isolates a broker's leader; checks message delivery
   hunt: random partitions, crashes, pauses and restarts
+  upgrade: a rolling upgrade with a partition; requires NAME@OLD,NEW
+  upgrade-log: the same for logs
+  upgrade-queue: the same for queues
+  load-spike: recovery from a load spike
   single: registers without faults, also on a single node
   demo: a short version of `register`
+
+latency and regions:
   cost: the latency cost of consistency, without partitions
   regions: client latency with the nodes in three regions
   regions-partition: the CAP verdict of a partition between regions
-  load-spike: recovery from a load spike
-  isolation: the isolation level of transactions, without faults
 
 application scenarios:
   transfer: is money lost or created, or an account overdrawn?
@@ -76,6 +85,7 @@ reproductions of published bugs (`--control` runs the passing configuration):
   findings/etcd-watch-future: progress below the start of a watch
   findings/nats-power-cut: a power cut loses acknowledged messages
   findings/nats-kills: repeated crashes lose a whole stream
+  findings/seaweedfs-conditional-writes: two clients create one object
   findings/galera: serializable transactions miss writes
   findings/galera-crash: a crash of all nodes loses commits
   findings/cassandra-rows: equal timestamps mix two writes in a row
