@@ -15,10 +15,16 @@ pub fn section(page: &'static str, heading: &str) -> &'static str {
 /// The content of the first code block in `language`.
 #[track_caller]
 pub fn block(page: &'static str, language: &str) -> &'static str {
-    let Some((_, rest)) = page.split_once(&format!("```{language}\n")) else {
+    let Some(first) = blocks(page, language).into_iter().next() else {
         panic!("the page has no {language} block")
     };
-    rest.split_once("```").unwrap().0
+    first
+}
+
+/// The content of each code block in `language`.
+pub fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
+    let fence = format!("```{language}\n");
+    page.split(&fence).skip(1).map(|rest| rest.split_once("```").unwrap().0).collect()
 }
 
 /// Each `$ command` of the page, with the first word of the output shown under it.

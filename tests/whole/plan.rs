@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::manual::block;
+use crate::manual::blocks;
 use crate::scene::{Scene, text, workload};
 use crate::support::{run, splitbrain};
 
@@ -27,14 +27,36 @@ pub fn say(arguments: &[&str]) -> Said {
     }
 }
 
-#[test]
-fn the_workload_of_the_readme_can_get_a_cap_verdict() {
+/// Returns the plan.
+fn plan_without_warnings(workload: &str) -> String {
     let scene = Scene::new();
-    let file = scene.file("readme.yaml", block(include_str!("../../README.md"), "yaml"));
+    let file = scene.file("mine.yaml", workload);
     let Said { exit, stdout, stderr } = say(&["plan", &file, "--target", "etcd"]);
     let printed = stdout + &stderr;
     assert_eq!(exit, 0, "{printed}");
     assert!(!printed.contains("note:") && !printed.contains("warning:"), "{printed}");
+    printed
+}
+
+#[test]
+fn the_workloads_of_the_readme_plan_without_warnings() {
+    let [cap, faults] = blocks(include_str!("../../README.md"), "yaml")[..] else {
+        panic!("expected two workloads")
+    };
+    assert!(plan_without_warnings(cap).contains("available"));
+    assert!(plan_without_warnings(faults).contains("n5"));
+}
+
+#[test]
+fn every_step_of_the_workload_guide_plans_without_warnings() {
+    let [first, phases, checks] = blocks(include_str!("../../docs/first-workload.md"), "yaml")[..]
+    else {
+        panic!("expected three steps")
+    };
+    let second = first.split_once("phases:").unwrap().0.to_string() + phases;
+    assert!(plan_without_warnings(first).contains("linearizable"));
+    assert!(plan_without_warnings(&second).contains("kill"));
+    assert!(plan_without_warnings(&(second + checks)).contains("failover<10s"));
 }
 
 #[test]
