@@ -20,6 +20,8 @@
 
 #[doc(hidden)]
 pub mod bounded;
+#[doc(hidden)]
+pub mod braces;
 #[cfg(feature = "cassandra")]
 pub mod cassandra;
 pub mod connecting;
@@ -145,6 +147,7 @@ pub const TARGETS: &[Target] = &[
     target!("dynamodb"),
     target!("cassandra", "cassandra", feature, cassandra::CassandraDriver),
     target!("hbase"),
+    target!("seaweedfs"),
     target!("couchdb"),
     target!("apache-couchdb"),
     Target { name: "crdt", recipe: crdt::RECIPE, driver: None },
@@ -314,7 +317,10 @@ mod tests {
     fn a_missing_section_is_named() {
         for name in ["http", "external", "mysql"].into_iter().filter(|name| !is_left_out(name)) {
             let error = make_driver(name, &Json::Null, &BTreeMap::new()).err().unwrap().to_string();
-            let cause = format!("`driver: {name}` requires the section `{name}:`");
+            let cause = match name {
+                "mysql" => "`driver: mysql` requires a login".into(),
+                _ => format!("`driver: {name}` requires the section `{name}:`"),
+            };
             assert!(error.contains(&cause), "{error}");
         }
     }

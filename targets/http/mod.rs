@@ -16,6 +16,7 @@ mod pool;
 mod primary;
 mod secure;
 mod session;
+mod signature;
 mod table;
 mod template;
 mod token;
@@ -41,12 +42,13 @@ use self::call::Link;
 use self::client::HttpClient;
 use self::first_use::FirstUse;
 use self::leader::{Leader, Way};
-use self::operation::{DELETE, OPERATIONS, Operation, field_name, key_alone};
+use self::operation::{CLEANUP, DELETE, OPERATIONS, Operation, field_name, key_alone};
 #[cfg(feature = "rabbitmq")]
 pub(crate) use self::pool::chain;
 pub(crate) use self::pool::{NoAnswer, Pool};
 use self::primary::Primary;
 use self::session::Session;
+use self::signature::Signer;
 use self::table::Table;
 use self::template::{ALL_SLOTS, Scope, Slot, address_of};
 use self::token::Token;
@@ -70,6 +72,7 @@ pub fn client_builder(tls: Option<&Tls>) -> reqwest::ClientBuilder {
 /// A database that is spoken to as its target YAML says.
 pub struct HttpDriver {
     login: Login,
+    signer: Option<Signer>,
     token: Option<Arc<Token>>,
     described: Arc<Described>,
     version: Option<Version>,
@@ -88,8 +91,8 @@ pub struct Described {
     first_use: Option<FirstUse>,
     primary: Option<Primary>,
     leader: Option<Leader>,
-    /// Takes a key out again.
-    delete: Option<Operation>,
+    /// Deletes a key from an existing cluster.
+    cleanup: Option<Operation>,
     /// The database's usual port, for `{address}`.
     port: Option<u16>,
 }
@@ -159,9 +162,9 @@ impl HttpDriver {
             let scope = Scope { slots, taken: &[], constants: &constants };
             FirstUse::read(inside, &scope, &mut mistakes)
         });
-        let delete = section.take(DELETE).and_then(|json| {
-            let inside = Section::new(json, section.path(DELETE), &mut mistakes)?;
-            let f = Function::DELETE;
+        let deletions = [(DELETE, Function::DELETE), (CLEANUP, key_alone(CLEANUP))];
+        let [delete, cleanup] = deletions.map(|(field, f)| {
+            let inside = Section::new(section.take(field)?, section.path(field), &mut mistakes)?;
             let scope = Scope { slots: operation::slots(&f), taken: &[], constants: &constants };
             Operation::read(&f, inside, &scope, &mut mistakes)
         });
@@ -199,6 +202,10 @@ impl HttpDriver {
             let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Token::read(inside, &scope, &login, &mut mistakes)
         });
+        let signer = section.take(signature::FIELD).and_then(|json| {
+            let inside = Section::new(json, section.path(signature::FIELD), &mut mistakes)?;
+            Signer::read(inside, &login, &mut mistakes)
+        });
         if token.is_some() {
             // Instead of basic authentication.
             login.user = None;
@@ -208,6 +215,7 @@ impl HttpDriver {
             .chain(types.values().flat_map(|of_type| of_type.operations.values()))
             .chain(first_use.iter().map(|first_use| &first_use.operation))
             .chain(&delete)
+            .chain(&cleanup)
             .flat_map(Operation::calls)
             .chain(transaction.iter().flat_map(Transaction::calls))
             .chain(watch.iter().flat_map(|watch| watch.calls()))
@@ -236,6 +244,7 @@ impl HttpDriver {
         let registers = Arc::new(OfType { operations, ..OfType::default() });
         Ok(HttpDriver {
             login,
+            signer,
             token: token.map(Arc::new),
             described: Arc::new(Described {
                 registers,
@@ -245,7 +254,7 @@ impl HttpDriver {
                 first_use,
                 primary,
                 leader,
-                delete,
+                cleanup: cleanup.or(delete),
                 port,
             }),
             version,
@@ -275,7 +284,7 @@ impl HttpDriver {
     /// New connections.
     fn link(&self, cluster: &Cluster) -> Link {
         let pool = Pool::new(cluster.surroundings.connect_limit(), &self.login);
-        Link { pool: Arc::new(pool), token: self.token.clone() }
+        Link { pool: Arc::new(pool.with_signer(self.signer.clone())), token: self.token.clone() }
     }
 }
 
@@ -360,8 +369,12 @@ impl Driver for HttpDriver {
         self.table()?.set_exists(false, &self.link(cluster), node).await
     }
 
+    fn reads_create_keys(&self) -> bool {
+        self.described.first_use.is_some()
+    }
+
     fn deletes(&self) -> bool {
-        self.described.delete.is_some()
+        self.described.cleanup.is_some()
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -21,6 +21,7 @@ use tower_service::Service;
 
 use super::condition::Answer;
 use super::origin::{Origin, basic, split};
+use super::signature::Signer;
 use crate::login::{Login, Secret, Tls};
 
 /// How often the kernel asks whether a silent server is still there, and when it gives it up. So an idle
@@ -36,6 +37,7 @@ pub struct Pool {
     connect_limit: Duration,
     tls: Option<Tls>,
     login: Option<HeaderValue>,
+    signer: Option<Signer>,
     servers: Mutex<Vec<Arc<Server>>>,
 }
 
@@ -63,8 +65,14 @@ impl Pool {
             connect_limit,
             tls: login.tls.clone(),
             login: login.user.as_ref().map(|user| basic(user, password)),
+            signer: None,
             servers: Mutex::default(),
         }
+    }
+
+    /// With a signer, signatures replace basic authentication.
+    pub(super) fn with_signer(self, signer: Option<Signer>) -> Pool {
+        Pool { signer, ..self }
     }
 
     /// Sends a request to that URL once, and waits for the whole answer.
@@ -125,7 +133,10 @@ impl Pool {
         let headers = request.headers_mut();
         headers.entry(ACCEPT).or_insert(const { HeaderValue::from_static("*/*") });
         headers.entry(HOST).or_insert_with(|| server.origin.host.clone());
-        if let Some(login) = server.origin.login.as_ref().or(self.login.as_ref()) {
+        if let Some(signer) = self.signer.as_ref().filter(|_| !headers.contains_key(AUTHORIZATION))
+        {
+            signer.sign(request, chrono::Utc::now());
+        } else if let Some(login) = server.origin.login.as_ref().or(self.login.as_ref()) {
             headers.entry(AUTHORIZATION).or_insert_with(|| login.clone());
         }
         Ok(server)

@@ -76,3 +76,13 @@ async fn a_token_is_asked_for_once_and_again_when_it_has_expired() {
     let mistakes = mistakes.err().unwrap();
     assert!(mistakes[0].message.contains("without `user`"), "{mistakes:?}");
 }
+
+#[tokio::test]
+async fn a_signature_replaces_basic_authentication_and_requires_both_keys() {
+    let login = json!({ "user": "app", "password": "hush", "aws-sigv4": { "region": "auto" } });
+    let sent = sent_by(|port| section(port, login, json!({}))).await;
+    assert!(sent.contains("authorization: aws4-hmac-sha256 credential=app/"), "{sent}");
+    assert!(sent.contains("/auto/s3/") && !sent.contains("basic") && !sent.contains("hush"));
+    let invalid = section(1, json!({ "user": "app", "aws-sigv4": { "region": "a\n" } }), json!({}));
+    assert_eq!(HttpDriver::new(&invalid, &settings()).err().unwrap().len(), 2);
+}

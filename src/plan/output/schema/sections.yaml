@@ -102,6 +102,11 @@ value:
     offset: { type: string, description: "JSON pointer to the offset inside each item, for a log's `poll`." }
     decode: { enum: [base64], description: "The encoding of the value." }
 
+requests:
+  anyOf:
+    - is: request
+    - { type: array, items: { is: request } }
+
 request:
   properties: &request
     method: { enum: [GET, PUT, POST, DELETE, PATCH, HEAD], description: "The HTTP method." }
@@ -153,14 +158,17 @@ http:
     cas: { is: operation, description: "Replaces {expected} with {new}. Requires `mismatch`, or `first` and `outdated`." }
     replica-read: { is: operation, description: "Reads the node's local replica, for `convergent`. Default: `read`." }
     delete: { is: operation, description: "Deletes {key}: the register operation, and the cleanup after a run on an existing cluster." }
+    cleanup: { is: operation, description: "Replaces `delete` for the cleanup. With `first`, it is repeated until {key} is missing." }
     table:
       description: The requests that manage the table, bucket or database `registers`, which holds the keys.
       properties:
         inspect: { is: request, description: "Shows whether the table exists and has rows." }
         missing: { is: condition, description: "The response to `inspect` if the table does not exist." }
-        empty: { is: condition, description: "The response to `inspect` if the table has no rows." }
-        create: { is: request, description: "Creates the table before a run, if it is missing." }
-        drop: { is: request, description: "Drops it from an existing cluster, if the run created it and it is empty." }
+        scan: { is: request, description: "Shows whether the table has rows, if `inspect` does not." }
+        empty: { is: condition, description: "The response to `scan`, or else to `inspect`, if the table has no rows." }
+        fail: { is: condition, description: "Any other response to either that is an error despite its 2xx status." }
+        create: { is: requests, description: "Creates the table before a run, if it is missing." }
+        drop: { is: requests, description: "Drops it from an existing cluster, if the run created it and it is empty." }
     first-use: { is: operation, description: "Initialises {key} before its first operation, unless it exists." }
     types:
       type: object
@@ -203,6 +211,11 @@ http:
       properties:
         <<: *request
         pointer: { type: string, description: "JSON pointer to the version. Default: the first line of the body." }
+    aws-sigv4:
+      description: Signs requests with AWS Signature Version 4. `user` is the access key, and `password` the secret key.
+      properties:
+        service: { type: string, description: "The service name. Default: s3." }
+        region: { type: string, description: "The region. Default: us-east-1." }
     token:
       description: The request that exchanges {user} and {password} for a token.
       properties:

@@ -1,0 +1,70 @@
+# yaml-language-server: $schema=../schema.json
+driver: http
+about: S3 object store with conditional writes; a single server
+nodes: 1
+private-tmp: true
+operations: [read, write, cas, delete]
+rate: 150/s
+matrix:                              # a single server cannot be partitioned
+  - { expect: single-copy, workload: single, vendor-default: true }
+needs:
+  - program: weed
+    conda:
+      package: seaweedfs
+      version: "4.18"
+      build: hfc2019e_0
+      checksum: "sha256:9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288"
+versions:
+  conda: seaweedfs
+  supported: "4.09.."
+  programs: weed
+files:
+  s3.json: |
+    {{"identities": [{{"name": "splitbrain", "actions": ["Admin", "Read", "List", "Write"],
+      "credentials": [{{"accessKey": "splitbrain", "secretKey": "splitbrain-secret"}}]}}]}}
+start: >
+  exec weed server -dir {data} -ip {ip} -master.peers none -master.volumeSizeLimitMB 64 -volume.max 32
+  -volume.preStopSeconds 0 -s3 -s3.config {data}/s3.json
+errors: ["^panic: ", "^fatal error: "]
+listens: 8333
+# A new master assigns no volumes for 15 s, while it waits for volume servers.
+prepare: sleep 15
+version: weed version | sed -n 's/^version [^ ]* \([^ ]*\).*/\1/p'
+
+# Plain S3, so `driver: seaweedfs` also works for other object stores.
+http:
+  port: 8333
+  user: splitbrain
+  password: splitbrain-secret
+  aws-sigv4: { service: s3, region: us-east-1 }
+  table:
+    inspect: { method: GET, url: "http://{address}/registers?list-type=2&max-keys=1" }
+    missing: { status: 404, contains: NoSuchBucket }
+    empty: { contains: "<KeyCount>0</KeyCount>" }
+    create: { method: PUT, url: "http://{address}/registers" }
+    drop: { method: DELETE, url: "http://{address}/registers" }
+  read:
+    method: GET
+    url: http://{address}/registers/{key}
+    missing: { status: 404, contains: NoSuchKey }
+  write: { method: PUT, url: "http://{address}/registers/{key}", body: "{value}" }
+  delete: { method: DELETE, url: "http://{address}/registers/{key}" }
+  cas:
+    first:
+      method: GET
+      url: http://{address}/registers/{key}
+      missing: { status: 404, contains: NoSuchKey }
+      take: { etag: { header: ETag } }
+    method: PUT
+    url: http://{address}/registers/{key}
+    headers: { If-Match: "{etag}" }
+    body: "{new}"
+    outdated: [412, { status: 404, contains: NoSuchKey }]
+  types:
+    names:
+      claim:
+        method: PUT
+        url: http://{address}/registers/{value}
+        headers: { If-None-Match: "*" }
+        body: claimed
+        mismatch: 412
