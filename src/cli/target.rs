@@ -11,7 +11,8 @@ use crate::spec::{TargetRef, TargetSource as Source, quoted};
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct TargetArgs {
-    /// Built-in target (see `splitbrain list targets`) or target file
+    /// Built-in target (see `splitbrain list targets`) or target file. Append `@8.8.0`, `@latest` or
+    /// `@./build` to select a version
     #[arg(long, short)]
     pub target: Option<String>,
     /// Choose a setting of the target (repeatable)
@@ -191,10 +192,10 @@ impl TargetArgs {
         let Some((flag, _)) = given.flag() else { return Ok(targets) };
         match &mut targets[..] {
             [] if matches!(given, Source::Node(_)) => {
-                targets.push(TargetRef { base: maelstrom::NAME.into(), source: given });
+                targets.push(TargetRef::new(maelstrom::NAME, given));
             }
             [] if matches!(given, Source::Compose(_)) && usage.works_without_driver() => {
-                targets.push(TargetRef { base: String::new(), source: given });
+                targets.push(TargetRef::new("", given));
             }
             [] if matches!(given, Source::Without(_)) => {
                 return Err(format!("`{flag}` needs `--target` with a Compose file"));

@@ -58,8 +58,8 @@ pub fn is_found(need: &Need) -> bool {
     install::is_present(&need.into())
 }
 
-/// Whether there is nothing to install. Another version counts if the user has installed it, not if
-/// splitbrain has.
+/// Whether there is nothing to install. Another version counts only if the user has installed it in
+/// place of a built-in recipe's.
 pub fn is_installed(need: &Need) -> bool {
     install::is_satisfied(&need.into())
 }

@@ -39,6 +39,7 @@ mod stop;
 mod stutter;
 mod topology;
 mod trigger;
+pub(crate) mod upgrade;
 pub(crate) mod wipe;
 
 use std::io;
@@ -66,12 +67,12 @@ pub(crate) use pause_clients::Pausable;
 pub(crate) use power_cut::POWER_CUT;
 pub(crate) use process::SERVER;
 pub use record::FaultRecord;
-pub(crate) use resolve::{Resolved, Roles, is_role};
+pub(crate) use resolve::{ROLE_SPELLINGS, Resolved, Roles, is_role, spelt};
 pub use restart::Reconfiguration;
 pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub use splitbrain_injectors::disk::{At, FileCall as Call};
-pub(crate) use topology::{Network, NodeRole, Service, Topology, node_names};
+pub(crate) use topology::{Network, NodeRole, Service, Topology, is_keyword, node_names};
 pub(crate) use trigger::{Edge, Firing, TriggerRecord};
 pub use trigger::{Trigger, TriggerEvent};
 
@@ -129,6 +130,7 @@ pub const KINDS: &[&Fault] = &[
     &partition::PARTITION,
     &admin::ADMIN,
     &pause_clients::PAUSE_CLIENTS,
+    &upgrade::UPGRADE,
 ];
 
 /// Looks up a fault by name.

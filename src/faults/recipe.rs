@@ -17,7 +17,7 @@ use crate::support::duration;
 pub(crate) enum Rendered {
     /// Of `run`.
     Commands(Commands),
-    /// Of `restart` with `set`: every configuration that it can lead to. Earlier faults determine which
+    /// Of `upgrade`, and `restart` with `set`: every configuration that it can lead to. Earlier faults determine which
     /// one it does.
     Configurations(Vec<Configuration>),
 }

@@ -21,7 +21,7 @@ pub const SET: (&str, &str) = ("set", "{ version: 2.10.23 }");
 pub const RESTART: Fault = Fault {
     name: "restart",
     about: "shuts the node or one `process` down (SIGTERM) and restarts it immediately, optionally with \
-            `wipe: true` or other settings (`set`); add `rolling: 5s` for a rolling restart or upgrade",
+            `wipe: true` or other settings (`set`); add `rolling: 5s` for a rolling restart",
     example: "all",
     done: "down for a restart",
     options: &[PROCESS, WIPE, SET],
@@ -41,6 +41,17 @@ pub struct Reconfiguration {
     pub set: Settings,
     /// Every configuration that the change can lead to.
     pub(crate) outcomes: Vec<Configuration>,
+}
+
+impl Reconfiguration {
+    /// With the configurations that the planner stored in a fault's options.
+    pub(super) fn new(set: Settings, options: &Options) -> Reconfiguration {
+        let outcomes = match options.rendered() {
+            Some(Rendered::Configurations(all)) => all.clone(),
+            _ => Vec::new(),
+        };
+        Reconfiguration { set, outcomes }
+    }
 }
 
 /// The settings in `set`. `None` unless it is a map of scalars with at least one entry.
@@ -89,11 +100,7 @@ impl Injector for Restart {
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         let mut down = shut_down(context).await?;
         if let Some(set) = settings(&down.context.options) {
-            let outcomes = match down.context.options.rendered() {
-                Some(Rendered::Configurations(all)) => all.clone(),
-                _ => Vec::new(),
-            };
-            let change = Reconfiguration { set, outcomes };
+            let change = Reconfiguration::new(set, &down.context.options);
             let changed = down.context.each(|server| server.reconfigure(&change)).await?;
             let set = assignments(&change.set);
             down.words += &match changed.contains(&true) {

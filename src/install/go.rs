@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::work::Work;
 use super::{Error, check};
-use crate::spec::GoModule;
+use crate::spec::{GoModule, versions};
 
 /// The first version of Go that fetches the version which a module asks for.
 const OLDEST: (u32, u32) = (1, 21);
@@ -54,10 +54,7 @@ struct Replace {
 pub fn build(work: &Work, wanted: &GoModule) -> Result<PathBuf, Error> {
     refuse_old_toolchain(&work.run("go", &["env", "GOVERSION"])?)?;
     let name = format!("{}@{}", wanted.module, wanted.version);
-    let downloaded: Download = json(&work.run("go", &["mod", "download", "-json", &name])?)?;
-    if !downloaded.error.is_empty() {
-        return Err(Error::Refused(downloaded.error));
-    }
+    let downloaded = download(work, &name)?;
     check(&name, &downloaded.sum, &wanted.checksum)?;
     let its_mod = downloaded.dir.join("go.mod");
     let its_mod: GoMod =
@@ -87,6 +84,22 @@ pub fn build(work: &Work, wanted: &GoModule) -> Result<PathBuf, Error> {
     ];
     work.run("go", &words)?;
     Ok(work.folder().join("program"))
+}
+
+/// `name` is `MODULE@VERSION`.
+fn download(work: &Work, name: &str) -> Result<Download, Error> {
+    let downloaded: Download = json(&work.run("go", &["mod", "download", "-json", name])?)?;
+    if downloaded.error.is_empty() { Ok(downloaded) } else { Err(Error::Refused(downloaded.error)) }
+}
+
+/// The checksum of `MODULE@VERSION`, which `go` verifies against its checksum database.
+pub fn checksum(work: &Work, name: &str) -> Result<String, Error> {
+    Ok(download(work, name)?.sum)
+}
+
+pub fn versions(work: &Work, module: &str) -> Result<Vec<versions::Version>, Error> {
+    let listed = work.run("go", &["list", "-m", "-versions", module])?;
+    Ok(listed.split_whitespace().skip(1).filter_map(versions::Version::parse).collect())
 }
 
 fn json<T: for<'a> Deserialize<'a>>(text: &str) -> Result<T, Error> {

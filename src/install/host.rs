@@ -1,8 +1,9 @@
 //! Whether splitbrain can install a missing program on this host.
 
-use splitbrain_targets::{TARGETS, tools};
+use splitbrain_targets::tools;
 
-use crate::spec::{CondaPackage, Need, Origin};
+use super::identify::{conflict, is_built_in};
+use crate::spec::{Need, Origin};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Host {
@@ -33,33 +34,41 @@ impl Host {
                 format!("{found} is {version}. Put a supported one first on PATH"),
             );
         }
+        if let Some((found, pinned)) = conflict(need) {
+            let step = format!(
+                "{} comes first on PATH, and its `--version` does not print {pinned}. Select the \
+                 version with `NAME@{pinned}`, or call the program `{}-{pinned}` in `needs` and in \
+                 the commands or `programs`",
+                found.display(),
+                need.program
+            );
+            return manual(format!("{} {pinned}", need.program), step);
+        }
         match &need.from {
             Origin::Debian(package) if !self.has_apt => manual(
                 need.program.clone(),
                 format!("use this host's package manager (the Debian package is {package})"),
             ),
-            Origin::Conda(pin) if self.architecture != "x86_64" && is_built_in(pin) => manual(
-                need.program.clone(),
-                format!(
-                    "the pinned build of {} {} is for x86-64, and this host is {}. Put a native \
+            // A user's recipe may pin a build for any architecture.
+            Origin::Conda(pin) if self.architecture != "x86_64" && is_built_in(&pin.checksum) => {
+                manual(
+                    need.program.clone(),
+                    format!(
+                        "the pinned build of {} {} is for x86-64, and this host is {}. Put a native \
                      build on PATH",
-                    pin.package, pin.version, self.architecture
-                ),
-            ),
+                        pin.package, pin.version, self.architecture
+                    ),
+                )
+            }
             _ => need.clone(),
         }
     }
 }
 
-/// The built-in recipes pin builds for x86-64. A user's recipe may pin one for any architecture.
-fn is_built_in(pin: &CondaPackage) -> bool {
-    let line = format!("checksum: \"{}\"", pin.checksum);
-    TARGETS.iter().any(|target| target.recipe.contains(line.as_str()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::spec::CondaPackage;
 
     #[test]
     fn only_built_in_conda_builds_are_rejected_on_another_architecture() {

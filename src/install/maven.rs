@@ -6,23 +6,52 @@ use std::path::{Path, PathBuf};
 use super::work::Work;
 use super::{Error, check, sha256};
 use crate::spec::MavenArtifacts;
+use crate::spec::versions::Version;
 
 /// What copies the jars; a version of it too, so that the same happens everywhere.
 const COPY: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies";
 
 /// Fills a folder in that of the work; where it is then.
 pub fn fetch(work: &Work, wanted: &MavenArtifacts) -> Result<PathBuf, Error> {
-    work.write("pom.xml", &pom(wanted))?;
-    let options = ["--batch-mode", "-DoutputDirectory=jars", "-DincludeScope=runtime"];
-    work.run("mvn", &[&options[..], &[COPY]].concat())?;
-    let jars = work.folder().join("jars");
+    let jars = copy(work, &wanted.dependencies, &wanted.managed)?;
     let found = checksum(&jars).map_err(|error| Error::file(&jars, error))?;
     check(&wanted.dependencies.join(", "), &found, &wanted.checksum)?;
     Ok(jars)
 }
 
+/// Returns a directory with the jars of the artifacts and of their dependencies.
+pub fn copy(work: &Work, dependencies: &[String], managed: &[String]) -> Result<PathBuf, Error> {
+    work.write("pom.xml", &pom(dependencies, managed))?;
+    let options = ["--batch-mode", "-DoutputDirectory=jars", "-DincludeScope=runtime"];
+    work.run("mvn", &[&options[..], &[COPY]].concat())?;
+    Ok(work.folder().join("jars"))
+}
+
+/// Maven has no command that lists versions. To resolve a parent's version range it downloads the list,
+/// through the user's mirrors and without a plugin. No version matches, so it downloads nothing else.
+pub fn versions(work: &Work, package: &str) -> Result<Vec<Version>, Error> {
+    let (group, artifact) = package.split_once(':').unwrap_or_default();
+    let project = format!(
+        "<project><modelVersion>4.0.0</modelVersion>\n\
+         <parent><groupId>{group}</groupId><artifactId>{artifact}</artifactId>\
+         <version>(0,0.0.0.1)</version><relativePath/></parent>\n\
+         <artifactId>tool</artifactId><version>1</version></project>\n"
+    );
+    work.write("pom.xml", &project)?;
+    let resolved = work.run("mvn", &["--batch-mode", "-Dmaven.repo.local=repository", "validate"]);
+    let directory = work.folder().join("repository").join(group.replace('.', "/")).join(artifact);
+    let files = std::fs::read_dir(directory).into_iter().flatten().flatten();
+    let metadata: String = files.flat_map(|file| std::fs::read_to_string(file.path())).collect();
+    let version = |rest: &str| Version::parse(rest.split_once("</version>")?.0);
+    let versions = Vec::from_iter(metadata.split("<version>").filter_map(version));
+    if versions.is_empty() {
+        resolved?;
+    }
+    Ok(versions)
+}
+
 /// A project that has the wanted dependencies and does nothing.
-fn pom(wanted: &MavenArtifacts) -> String {
+fn pom(dependencies: &[String], managed: &[String]) -> String {
     let list = |artifacts: &[String]| {
         let mut text = String::new();
         for artifact in artifacts {
@@ -45,8 +74,8 @@ fn pom(wanted: &MavenArtifacts) -> String {
          <modelVersion>4.0.0</modelVersion>\n\
          <groupId>splitbrain</groupId><artifactId>tool</artifactId><version>1</version>\n\
          <dependencyManagement>\n{}</dependencyManagement>\n{}</project>\n",
-        list(&wanted.managed),
-        list(&wanted.dependencies)
+        list(managed),
+        list(dependencies)
     )
 }
 
@@ -71,11 +100,8 @@ mod tests {
 
     #[test]
     fn a_project_with_managed_versions() {
-        let text = pom(&MavenArtifacts {
-            dependencies: vec!["org.a:store:1.0".into(), "org.a:rest:2.0-hadoop3".into()],
-            managed: vec!["org.b:common:3.3.6".into()],
-            checksum: String::new(),
-        });
+        let dependencies = ["org.a:store:1.0".into(), "org.a:rest:2.0-hadoop3".into()];
+        let text = pom(&dependencies, &["org.b:common:3.3.6".into()]);
         let managed = "<dependencyManagement>\n<dependencies>\n<dependency><groupId>org.b</groupId>\
                        <artifactId>common</artifactId><version>3.3.6</version></dependency>\n";
         assert!(text.contains(managed), "{text}");

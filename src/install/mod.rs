@@ -8,16 +8,17 @@ mod conda;
 mod debian;
 mod go;
 mod host;
+mod identify;
 mod maven;
 mod npm;
 mod pypi;
+mod release;
 mod work;
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 use std::fs::{self, File, TryLockError};
 use std::io;
-use std::mem::discriminant;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 use std::sync::mpsc;
@@ -28,8 +29,11 @@ use sha2::{Digest, Sha256};
 use splitbrain_targets::tools;
 
 pub use crate::compat::install::{Installation, is_found, is_installed};
+use crate::spec::versions::PackageRegistry;
 use crate::spec::{Need, Origin};
 use host::Host;
+pub(crate) use identify::{first_line, own_installation};
+pub(crate) use release::{nearest, published};
 use work::Work;
 
 /// Why an installation failed.
@@ -113,23 +117,14 @@ impl Steps {
         if self.tools.contains(need) || self.by_hand.contains(need) {
             return;
         }
-        let (maker, from) = match &need.from {
-            Origin::Debian(package) => {
-                self.packages.insert(package.clone());
-                return;
+        let Some(client) = client(need) else {
+            match &need.from {
+                Origin::Debian(package) => _ = self.packages.insert(package.clone()),
+                _ => self.by_hand.push(need.clone()),
             }
-            Origin::Install(_) => return self.by_hand.push(need.clone()),
-            Origin::Pypi(_) => (pypi::CLIENT, Origin::Debian("python3-pip".into())),
-            Origin::Go(_) => ("go", Origin::Install("Go 1.21 or later: https://go.dev/dl".into())),
-            Origin::Maven(_) => ("mvn", Origin::Debian("maven".into())),
-            Origin::Npm(_) => ("npm", Origin::Debian("npm".into())),
-            Origin::Conda(_) => (conda::client(), Origin::Install(conda::HOW_TO_GET.into())),
+            return;
         };
-        self.add(
-            host,
-            &Need { program: maker.into(), or: None, only_for_members: false, from },
-            is_there,
-        );
+        self.add(host, &client, is_there);
         self.tools.push(need.clone());
     }
 
@@ -169,8 +164,8 @@ impl Steps {
             drop(ended);
             for (need, result) in &results {
                 bars.suspend(|| match result {
-                    Ok(()) => eprintln!("installed {}", need.program),
-                    Err(error) => failed(&need.program, error),
+                    Ok(()) => eprintln!("installed {}", label(need)),
+                    Err(error) => failed(&label(need), error),
                 });
             }
         });
@@ -181,7 +176,7 @@ impl Steps {
     fn by_maker(&self) -> Vec<Vec<&Need>> {
         let mut makers: HashMap<_, Vec<&Need>> = HashMap::new();
         for need in &self.tools {
-            makers.entry(discriminant(&need.from)).or_default().push(need);
+            makers.entry(client(need).map(|client| client.program)).or_default().push(need);
         }
         makers.into_values().collect()
     }
@@ -199,7 +194,7 @@ impl fmt::Display for Steps {
             writeln!(f, "into {}:", tools::folder().display())?;
         }
         for need in &self.tools {
-            let name = need.program.trim_start_matches("{tools}/lib/");
+            let name = label(need);
             writeln!(f, "  {name}, from {}", need.from)?;
         }
         if !self.by_hand.is_empty() {
@@ -209,6 +204,39 @@ impl fmt::Display for Steps {
             writeln!(f, "  {}: {}", need.program, need.from)?;
         }
         Ok(())
+    }
+}
+
+/// The program that downloads a tool. `None` unless it is installed in the tools directory.
+fn client(need: &Need) -> Option<Need> {
+    Some(match &need.from {
+        Origin::Debian(_) | Origin::Install(_) => return None,
+        Origin::Pypi(_) => client_of(PackageRegistry::Pypi),
+        Origin::Go(_) => client_of(PackageRegistry::Go),
+        Origin::Maven(_) => client_of(PackageRegistry::Maven),
+        Origin::Npm(_) => Need::new("npm", Origin::Debian("npm".into())),
+        Origin::Conda(_) => client_of(PackageRegistry::Conda),
+        Origin::Release(source, _) => client_of(source.registry),
+    })
+}
+
+fn client_of(registry: PackageRegistry) -> Need {
+    let (program, from) = match registry {
+        PackageRegistry::Pypi => (pypi::CLIENT, Origin::Debian("python3-pip".into())),
+        PackageRegistry::Go => {
+            ("go", Origin::Install("Go 1.21 or later: https://go.dev/dl".into()))
+        }
+        PackageRegistry::Maven => ("mvn", Origin::Debian("maven".into())),
+        PackageRegistry::Conda => (conda::client(), Origin::Install(conda::HOW_TO_GET.into())),
+    };
+    Need::new(program, from)
+}
+
+/// A tool's name in messages.
+fn label(need: &Need) -> String {
+    match &need.from {
+        Origin::Release(source, version) => format!("versions/{}", source.name(version)),
+        _ => need.program.trim_start_matches("{tools}/lib/").into(),
     }
 }
 
@@ -237,7 +265,7 @@ fn prepare(folder: &Path) -> Result<File, Error> {
 
 /// Installs one tool.
 fn install(folder: &Path, need: &Need, bars: &MultiProgress) -> Result<(), Error> {
-    let work = Work::new(folder, need.program.trim_start_matches("{tools}/lib/"), bars)?;
+    let work = Work::new(folder, &label(need), bars)?;
     let version = version_folder(need);
     let place = match &version {
         Some(version) => folder.join(version),
@@ -248,17 +276,18 @@ fn install(folder: &Path, need: &Need, bars: &MultiProgress) -> Result<(), Error
         Origin::Maven(artifacts) => maven::fetch(&work, artifacts)?,
         Origin::Npm(package) => npm::install(&work, &need.program, package)?,
         Origin::Conda(package) => {
-            conda::install(&work, &need.program, package, &place)?;
+            work.in_place(&place, || conda::install(&work, &need.program, package, &place))?;
             place.clone()
         }
         Origin::Pypi(package) => pypi::install(&work, &need.program, package)?,
+        Origin::Release(source, version) => return release::install(&work, source, version),
         Origin::Debian(_) | Origin::Install(_) => return Ok(()),
     };
     if made != place {
         work.place(&made, &place)?;
     }
     match version {
-        Some(version) => work.link(&need.program, &link(need, &version)),
+        Some(version) => work.link(&folder.join("bin").join(&need.program), &link(need, &version)),
         None => Ok(()),
     }
 }
@@ -272,7 +301,11 @@ fn version_folder(need: &Need) -> Option<PathBuf> {
         // Packages find each other in folders of this name only.
         Origin::Npm(npm) => Some(folder(&npm.version).join("node_modules")),
         Origin::Conda(conda) => Some(folder(&conda.version)),
-        Origin::Debian(_) | Origin::Maven(_) | Origin::Pypi(_) | Origin::Install(_) => None,
+        Origin::Debian(_)
+        | Origin::Maven(_)
+        | Origin::Pypi(_)
+        | Origin::Release(..)
+        | Origin::Install(_) => None,
     }
 }
 
@@ -300,8 +333,8 @@ fn has_another(need: &Need) -> bool {
     need.or.as_ref().is_some_and(|other| tools::find(other).is_some())
 }
 
-/// Whether there is nothing to install. Another version counts if the user has installed it, not if
-/// we have.
+/// Whether there is nothing to install. Another version counts only if the user has installed it in
+/// place of a built-in recipe's.
 pub(crate) fn is_satisfied(need: &Need) -> bool {
     if has_another(need) {
         return true;
@@ -309,7 +342,7 @@ pub(crate) fn is_satisfied(need: &Need) -> bool {
     let Some(found) = tools::find(&need.program) else { return false };
     match (version_folder(need), found.read_link()) {
         (Some(version), Ok(to)) if found.starts_with(tools::folder()) => to == link(need, &version),
-        _ => true,
+        _ => identify::conflict(need).is_none(),
     }
 }
 

@@ -1,9 +1,11 @@
 //! Python packages from PyPI.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use super::work::Work;
 use super::{Error, unpinned};
+use crate::spec::versions::Version;
 use crate::spec::{Origin, PypiPackage};
 
 pub const CLIENT: &str = "pip3";
@@ -26,6 +28,21 @@ pub fn install(work: &Work, place: &str, wanted: &PypiPackage) -> Result<PathBuf
             Err(reported_hash(&error).map(|found| unpinned(&name, found)).unwrap_or(error))
         }
     }
+}
+
+/// Creates a virtual environment with these packages and their dependencies. Requires pip 22.3.
+pub fn create(work: &Work, packages: &[String], to: &Path) -> Result<(), Error> {
+    // On Debian, an environment's own pip would require another package.
+    work.run_command(Command::new("python3").args(["-m", "venv", "--without-pip"]).arg(to))?;
+    let mut pip = Command::new(CLIENT);
+    pip.arg("--python").arg(to.join("bin/python")).args(["install", "--no-input"]).args(packages);
+    work.run_command(&mut pip).map(drop)
+}
+
+pub fn versions(work: &Work, package: &str) -> Result<Vec<Version>, Error> {
+    let listed = work.run(CLIENT, &["index", "versions", package])?;
+    let line = listed.lines().find_map(|line| line.strip_prefix("Available versions:"));
+    Ok(Version::all_in(line.unwrap_or_default()).collect())
 }
 
 /// pip rejects a requirement without a hash, and prints the one to add.

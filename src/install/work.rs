@@ -8,7 +8,6 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar};
-use splitbrain_targets::tools;
 use tempfile::TempDir;
 
 use super::Error;
@@ -113,11 +112,26 @@ impl Work {
         fs::rename(from, to).map_err(failed)
     }
 
-    /// Makes a name in the tools' `bin` a link.
-    pub fn link(&self, name: &str, to: &Path) -> Result<(), Error> {
+    /// Builds a directory at its final path. Replaces what a killed installation has left there, and
+    /// leaves nothing after an error.
+    pub fn in_place(
+        &self,
+        path: &Path,
+        build: impl FnOnce() -> Result<(), Error>,
+    ) -> Result<(), Error> {
+        let remove = || match fs::remove_dir_all(path) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(Error::file(path, error)),
+            _ => Ok(()),
+        };
+        remove()?;
+        build().or_else(|error| remove().and(Err(error)))
+    }
+
+    /// Atomically makes `path` a symbolic link.
+    pub fn link(&self, path: &Path, to: &Path) -> Result<(), Error> {
         let link = self.folder().join("link");
         std::os::unix::fs::symlink(to, &link).map_err(|error| Error::file(&link, error))?;
-        self.place(&link, &tools::folder().join("bin").join(name))
+        self.place(&link, path)
     }
 }
 

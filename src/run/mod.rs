@@ -30,6 +30,7 @@ mod startup;
 mod tests;
 mod timeline;
 mod triggers;
+mod versions;
 
 use std::fs::File;
 use std::sync::Arc;
@@ -78,6 +79,7 @@ pub(crate) async fn run_with(
     stop: watch::Receiver<bool>,
     console: Option<&Console>,
 ) -> Result<Ending, HarnessFault> {
+    versions::check_builds(&plan.target.versions)?;
     let addresses = AddressBook::default();
     let driver = drivers::following(&plan.target, &addresses).map_err(HarnessFault::Sandbox)?;
     let verb = if inside.is_some() { "starting" } else { "attaching to" };
@@ -201,6 +203,7 @@ impl Run<'_> {
                 clients,
                 Heart::start(clock),
             );
+            versions::check_started(self, &session).await?;
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
@@ -296,6 +299,9 @@ impl Run<'_> {
             let recorded = recorded.and(network::record(&session, network).await);
             let overloads = self.folder.write_json(OVERLOADS, &session.heart.overloads());
             let recorded = recorded.and(overloads.map_err(HarnessFault::unwritten));
+            if played.is_ok() && !*self.stop.borrow() {
+                versions::check_upgraded(self, &session).await?;
+            }
             played.and_then(|ending| recorded.map(|()| ending))
         };
         let reported = tokio::select! {

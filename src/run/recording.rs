@@ -14,16 +14,15 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 
 use super::console::Console;
-use crate::backend::cluster::command;
 use crate::backend::cluster::references::Expanded;
-use crate::sandbox::{HostPath, Inside, Running};
+use crate::run;
+use crate::sandbox::{Inside, Running};
 use crate::spec::RunSpec;
 use crate::store::{Ending, Machine, RunFolder, RunRecord};
 use crate::support::exit::Exit;
 use crate::support::logging;
 use crate::support::progress::Progress;
 use crate::support::screen::say;
-use crate::{drivers, run};
 use start_hint::with_hint;
 
 /// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
@@ -89,10 +88,7 @@ async fn play(
 ) -> io::Result<Result<(), String>> {
     let mut record = RunRecord {
         splitbrain: env!("CARGO_PKG_VERSION").into(),
-        target_version: match plan.target.is_attached() {
-            true => drivers::version(&plan.target).await,
-            false => plan.target.version.as_deref().and_then(first_line),
-        },
+        target_version: super::versions::label(plan).await,
         started: chrono::Local::now().format("%Y-%m-%dT%H:%M:%S%:z").to_string(),
         machine: Machine::here(),
         ending: None,
@@ -155,11 +151,3 @@ pub fn end_by_interrupts_again() {
 
 /// Exit code of the part inside when a second interrupt ended it: nothing is to be concluded.
 pub const ENDED_AT_ONCE: u8 = 130;
-
-/// What a recipe's version command says, in one line.
-fn first_line(command: &str) -> Option<String> {
-    let start = format!("{{ {}\n}} 2>/dev/null | head -c 65536", HostPath::fill_in(command).ok()?);
-    let output = command::shell(&start, &std::env::temp_dir()).output().ok()?;
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    said.lines().map(str::trim).find(|line| !line.is_empty()).map(str::to_string)
-}

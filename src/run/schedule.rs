@@ -14,6 +14,7 @@ use super::file_trigger;
 use super::session::{Hit, Session};
 use super::stopped;
 use super::triggers::Armed;
+use crate::faults::upgrade::UPGRADE;
 use crate::faults::{
     Edge, Fault, FaultId, FaultSpec, Firing, NodeState, Roles, SKIPPED, Trigger, TriggerEvent,
     TriggerRecord,
@@ -219,7 +220,15 @@ impl<'a> Schedule<'a> {
                 Some(until) => self.wait_to_end((index, id), until, leader, limit).await?,
                 None => limit.await,
             }
+            let affected = self.session.affected(id);
             self.session.heal(id).await?;
+            if fault.fault == UPGRADE.name && self.session.shared.workload.await_recovery {
+                let nodes = affected.map(|(nodes, _)| nodes).unwrap_or_default();
+                tokio::select! {
+                    () = self.session.until_started(&nodes) => {}
+                    () = stopped(self.stop) => {}
+                }
+            }
         }
         Ok(())
     }

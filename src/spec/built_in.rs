@@ -64,6 +64,9 @@ const OTHERS: &[(&str, &str)] = &[
     ("kill", include_str!("../../workloads/kill.yaml")),
     ("power-cut", include_str!("../../workloads/power-cut.yaml")),
     ("clock-jump", include_str!("../../workloads/clock-jump.yaml")),
+    ("upgrade", include_str!("../../workloads/upgrade.yaml")),
+    ("upgrade-log", include_str!("../../workloads/upgrade-log.yaml")),
+    ("upgrade-queue", include_str!("../../workloads/upgrade-queue.yaml")),
     ("hunt", include_str!("../../workloads/hunt.yaml")),
     ("slow-links", include_str!("../../workloads/slow-links.yaml")),
     ("load-spike", include_str!("../../workloads/load-spike.yaml")),
@@ -119,6 +122,10 @@ const OTHERS: &[(&str, &str)] = &[
         include_str!("../../workloads/findings/redis-empty-restart.yaml"),
     ),
     ("findings/redis-py-retries", include_str!("../../workloads/findings/redis-py-retries.yaml")),
+    (
+        "findings/seaweedfs-conditional-writes",
+        include_str!("../../workloads/findings/seaweedfs-conditional-writes.yaml"),
+    ),
     ("findings/unclean-election", include_str!("../../workloads/findings/unclean-election.yaml")),
 ];
 

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::versions::{ReleaseSource, Version};
+
 /// A program, file or folder that a recipe uses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Need {
@@ -16,6 +18,12 @@ pub(crate) struct Need {
     pub from: Origin,
 }
 
+impl Need {
+    pub fn new(program: impl Into<String>, from: Origin) -> Need {
+        Need { program: program.into(), or: None, only_for_members: false, from }
+    }
+}
+
 /// The source from which a program is installed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Origin {
@@ -26,6 +34,8 @@ pub(crate) enum Origin {
     Npm(NpmPackage),
     Conda(CondaPackage),
     Pypi(PypiPackage),
+    /// Selected with `@`, and so without a checksum. A plan stores it as a `Build`.
+    Release(ReleaseSource, Version),
     /// Nothing that splitbrain can install: installation instructions for the user.
     Install(String),
 }
@@ -127,6 +137,7 @@ impl fmt::Display for Origin {
                 write!(f, "conda-forge package {} {}", conda.package, conda.version)
             }
             Origin::Pypi(pypi) => write!(f, "PyPI package {} {}", pypi.package, pypi.version),
+            Origin::Release(source, version) => write!(f, "{source} {version}"),
             Origin::Install(text) => f.write_str(text.trim_end_matches(' ')),
         }
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use super::{LoadFlags, Tolerance};
+use super::{Overrides, Tolerance};
 
 use crate::variables::words;
 
@@ -22,13 +22,11 @@ pub(crate) struct RunRequest {
     pub seed: Option<u64>,
     /// `--time 30s`: the total length of all phases except `settle`. They are scaled by one factor.
     pub time: Option<String>,
-    /// `--latency 100ms`: the `delay` of the workload's `network`.
-    pub latency: Option<String>,
     /// Each `--expect`. They add to the expectations of the workload.
     pub expect: Vec<String>,
     /// Each `--fault`. Together they replace the faults of the workload.
     pub fault: Vec<String>,
-    pub load: LoadFlags,
+    pub overrides: Overrides,
     pub tolerance: Tolerance,
 }
 
@@ -48,8 +46,7 @@ impl RunRequest {
         self.set.iter().for_each(|setting| option("--set", setting));
         self.fault.iter().for_each(|fault| option("--fault", fault));
         self.time.iter().for_each(|time| option("--time", time));
-        self.latency.iter().for_each(|latency| option("--latency", latency));
-        self.load.given().for_each(|(flag, value)| option(flag, value));
+        self.overrides.given().for_each(|(it, value)| option(it.flag(), value));
         self.seed.iter().for_each(|seed| option("--seed", &seed.to_string()));
         self.expect.iter().for_each(|expected| option("--expect", expected));
         words.extend(self.tolerance.flags());
@@ -62,6 +59,8 @@ impl RunRequest {
 pub(crate) struct TargetRef {
     /// `--target`: a built-in name or the path of a YAML file.
     pub base: String,
+    /// The text after `@`. Planning replaces it with exact versions and absolute paths.
+    pub versions: Option<String>,
     pub source: TargetSource,
 }
 
@@ -120,6 +119,24 @@ impl TargetSource {
 }
 
 impl TargetRef {
+    /// Splits `redis@8.8.0` and `mine.yaml@./build`. An `@` in a file name is part of that name.
+    pub fn new(name: &str, source: TargetSource) -> TargetRef {
+        let is_yaml = |text: &str| text.ends_with(".yaml") || text.ends_with(".yml");
+        let split = (name.match_indices('@').map(|(at, _)| (&name[..at], &name[at + 1..])))
+            .find(|(base, _)| is_yaml(base) || splitbrain_targets::target(base).is_some())
+            .filter(|_| !is_yaml(name) && !Path::new(name).exists());
+        let (base, versions) = split.unzip();
+        TargetRef { base: base.unwrap_or(name).into(), versions: versions.map(Into::into), source }
+    }
+
+    /// The value of `--target`.
+    pub fn named(&self) -> String {
+        match &self.versions {
+            Some(versions) => format!("{}@{versions}", self.base),
+            None => self.base.clone(),
+        }
+    }
+
     /// Whether it names no target.
     pub fn is_empty(&self) -> bool {
         *self == TargetRef::default()
@@ -137,13 +154,14 @@ impl TargetRef {
 
     /// The same source, with the target file at `path`.
     pub fn at(&self, path: &Path) -> TargetRef {
-        TargetRef { base: path.to_string_lossy().into_owned(), source: self.source.clone() }
+        TargetRef { base: path.to_string_lossy().into_owned(), ..self.clone() }
     }
 
     /// The arguments that select this target.
     pub fn words(&self) -> Vec<String> {
+        let named = self.named();
         let flag = self.source.flag().into_iter().flat_map(|(flag, value)| [flag, value]);
-        let base = ["--target", &self.base].into_iter().filter(|_| !self.has_no_driver());
+        let base = ["--target", &named].into_iter().filter(|_| !self.has_no_driver());
         base.chain(flag).map(str::to_string).collect()
     }
 
@@ -158,8 +176,8 @@ impl fmt::Display for TargetRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.source.flag() {
             Some((flag, value)) if self.has_no_driver() => write!(f, "{flag} {value}"),
-            Some((flag, value)) => write!(f, "{} {flag} {value}", self.base),
-            None => f.write_str(&self.base),
+            Some((flag, value)) => write!(f, "{} {flag} {value}", self.named()),
+            None => f.write_str(&self.named()),
         }
     }
 }

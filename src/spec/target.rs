@@ -9,6 +9,7 @@ use splitbrain_checkers::history::Function;
 use splitbrain_targets::maelstrom;
 
 use super::hooks::Hooks;
+use super::versions::Versions;
 use super::{
     Clients, ContainerSpec, NativeTypes, Need, NodeRole, NodeSpec, Nodes, Site, Stack, admin,
 };
@@ -50,6 +51,7 @@ pub(crate) struct TargetSpec {
     pub hooks: Hooks,
     /// A shell command that prints the version, run once.
     pub version: Option<String>,
+    pub versions: Versions,
     /// Whether each node starts only when the previous one is ready.
     pub in_turn: bool,
     /// A shell command that runs once, outside the nodes, when all of them are up and before the

@@ -36,7 +36,7 @@ pub(crate) struct WorkloadSpec {
     pub clients: usize,
     /// Operations per second of each client. `None`: a closed loop.
     pub rate: Option<f64>,
-    /// Whether the rate adapts, the rates of single phases, and `routing`.
+    /// Whether the rate adapts, and `routing`.
     pub load: Load,
     /// How long a client waits for a response before it records the operation as indeterminate.
     pub timeout: Duration,
@@ -56,6 +56,10 @@ pub(crate) struct WorkloadSpec {
 }
 
 impl WorkloadSpec {
+    pub fn upgrades(&self) -> bool {
+        self.faults().any(|fault| fault.fault == crate::faults::upgrade::UPGRADE.name)
+    }
+
     /// The data type for which the driver creates tables. A SQL workload has its own.
     pub fn table_type(&self) -> Option<&'static str> {
         self.sql.is_none().then_some(self.data_type.name)
@@ -107,6 +111,16 @@ impl WorkloadSpec {
         self.data_type.stores_data()
             && self.clients > 0
             && self.phases.iter().any(PhaseSpec::is_settle)
+    }
+
+    /// Its checks, without those whose phases a hunt has removed.
+    pub fn supported_checks(&self) -> Vec<Check> {
+        let is_supported = |check: &Check| match check {
+            Check::Durable => self.is_durable_by_default(),
+            Check::Available => !super::cap_phases(&self.phases).is_empty(),
+            _ => true,
+        };
+        self.checks.iter().copied().filter(is_supported).collect()
     }
 
     /// Whether a fault kills or stops a node or cuts its power.

@@ -2,9 +2,12 @@
 
 use std::fmt;
 use std::ops::Range;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Name, Time};
+
+use crate::support::text;
 
 /// The content of the file. A run without such exits or faults has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +29,12 @@ pub struct Exit {
     /// The fault from which the node was restarting, if it had not responded since: `kill`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
+    /// The time since that restart, if the node has no clients and ran long enough to count as started.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uptime: Option<Duration>,
+    /// Exit code 0.
+    #[serde(default)]
+    pub is_clean: bool,
     pub cause: Cause,
     /// The bytes of its log that this process wrote.
     #[serde(default)]
@@ -86,7 +95,17 @@ impl Exit {
     /// A crash of the node's server, without log lines.
     pub fn crash(node: Name, time: Time, status: &str) -> Exit {
         let status = status.to_string();
-        Exit { node, process: None, time, status, after: None, cause: Cause::Crash, log: 0..0 }
+        Exit {
+            node,
+            process: None,
+            time,
+            status,
+            after: None,
+            uptime: None,
+            is_clean: false,
+            cause: Cause::Crash,
+            log: 0..0,
+        }
     }
 
     /// `n2`, or `agent on n2`.
@@ -97,15 +116,21 @@ impl Exit {
         }
     }
 
-    /// `did not restart after a kill`, if that is what happened.
+    /// `did not restart after a kill` or `exited 4.00 s after restarting from a kill`, if either happened.
     pub fn failed_restart(&self) -> Option<String> {
         let fault = match self.after.as_deref()? {
             "stop" | "restart" => "a graceful shutdown".to_string(),
             "power-cut" => "a power cut".to_string(),
             "kill" => "a kill".to_string(),
+            "upgrade" => "an upgrade".to_string(),
             other => format!("a {other} fault"),
         };
-        Some(format!("did not restart after {fault}"))
+        Some(match self.uptime {
+            Some(uptime) => {
+                format!("exited {} after restarting from {fault}", text::duration(uptime))
+            }
+            None => format!("did not restart after {fault}"),
+        })
     }
 }
 
@@ -114,6 +139,9 @@ impl fmt::Display for Exit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (subject, status) = (self.subject(), &self.status);
         match (&self.cause, self.failed_restart()) {
+            (Cause::Crash, Some(failed)) if self.uptime.is_some() => {
+                write!(f, "{subject} {failed} ({status})")
+            }
             (Cause::Crash, Some(failed)) => write!(f, "{subject} {failed}"),
             (Cause::Crash, None) => write!(f, "{subject} crashed ({status})"),
             (Cause::Restart, _) => write!(f, "{subject} exited ({status}) and was restarted"),

@@ -8,13 +8,15 @@ failover-allowance: 4s
 max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
 settings:
   read: [linearizable, serializable]
-  lease: ["10", "2", "60"]      # lease TTL of locks, in seconds
+  lease: ["10", "2", "60", 2 to 3600]  # lease TTL of locks, in seconds
   pre-vote: ["true", "false"]    # the default is false in 3.4 and true from 3.5
-  n: [3, 5, 2, 1]                # nodes
-  snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
-  election-timeout: ["1000", "500"]          # milliseconds
+  n: [3, 5, 2, 1, 1 to 9]        # nodes
+  snapshot-count: [default, "1000", "100", 10 to 1000000]  # log entries between two Raft snapshots
+  election-timeout: ["1000", "500", 500 to 10000]  # milliseconds
 when:
-  - setting: { snapshot-count: ["1000", "100"] }
+  - { setting: { election-timeout: 2001 to 4000 }, failover-allowance: 12s }
+  - { setting: { election-timeout: 4001 to 10000 }, failover-allowance: 30s }
+  - setting: { snapshot-count: 10 to 1000000 }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
 claim:
   verdict: CP
@@ -29,6 +31,35 @@ hunt:
 needs:
   - { program: etcd, debian: etcd-server }
   - { program: etcdctl, debian: etcd-client, for: members }
+versions:
+  go: go.etcd.io/etcd/server/v3
+  supported: "3.5.0.."
+  programs: etcd
+  upgrades: { "3.5.26..3.5": "3.6", "3.6.11..3.6": "3.7" }
+  when:
+    # The JSON gateway starves on a port that it shares with gRPC, so gRPC moves to 2381.
+    - range: "3.5.8.."
+      flags: >
+        --listen-client-http-urls http://{ip}:2379
+        --listen-client-urls http://{ip}:2381 --advertise-client-urls http://{ip}:2381
+      members:
+        remove: >
+          id=$(etcdctl --endpoints {at}:2381 member list | sed -n 's/, .*, {node}, .*//p') &&
+          if [ "$id" ]; then etcdctl --endpoints {at}:2381 member remove $id; fi
+        add: etcdctl --endpoints {at}:2381 member add {node} --peer-urls http://{ip}:2380
+        start: >
+          rm -r {data}/etcd; STATE=existing;
+          MEMBERS=$(echo {added} | sed -n 's/^ETCD_INITIAL_CLUSTER="\(.*\)"/\1/p');
+          {start}
+      admin:
+        transfer-leader: >
+          id=$(etcdctl --endpoints {ip}:2381 member list | sed -n 's/, .*, {to}, .*//p') &&
+          etcdctl --endpoints {ip}:2381 move-leader "$id"
+        snapshot: etcdctl --endpoints {ip}:2381 snapshot save {data}/backup.db && rm {data}/backup.db
+        compact: >
+          revision=$(etcdctl --endpoints {ip}:2381 endpoint status -w fields | sed -n 's/^"Revision" : //p') &&
+          etcdctl --endpoints {ip}:2381 compaction --physical "$revision"
+        defragment: etcdctl --endpoints {ip}:2381 --command-timeout 50s defrag
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:

@@ -10,12 +10,12 @@ max-value-size: 1MB  # message.max.bytes
 warm-up: 10s                          # JIT warm-up
 settings:
   acks: [all, "1"]                    # all: all in-sync replicas acknowledge; 1: only the leader
-  min-insync-replicas: ["1", "2", "3"]           # with fewer, `acks=all` writes are rejected
+  min-insync-replicas: ["1", "2", "3", 1 to 8]   # with fewer, `acks=all` writes are rejected
   unclean-leader-election: ["false", "true"]     # true: an out-of-sync replica may become leader
-  n: [4, 5, 6]                        # nodes: the brokers and the controller
+  n: [4, 5, 6, 4 to 9]                # nodes: the brokers and the controller
   replicas: [all, "3"]                # brokers that store each topic
 when:
-  - { setting: { replicas: "3" }, requires: { n: [5, 6] } }
+  - { setting: { replicas: "3" }, requires: { n: 5 to 9 } }
 claim:
   verdict: [CP, AP]
   says: "messages on all in-sync replicas are never lost; with acks=1 they may be"
@@ -30,6 +30,13 @@ needs:
     maven:
       dependencies: ["org.apache.kafka:kafka_2.13:3.9.1", "org.slf4j:slf4j-simple:1.7.36"]
       checksum: "sha256:21ade6a3aeae0d707bd57b8ce6222ea6c67736d59a53e1c01cf373140b055993"
+versions:
+  maven: org.apache.kafka:kafka_2.13
+  with: ["org.slf4j:slf4j-api:1.7.36", "org.slf4j:slf4j-simple:1.7.36"]
+  supported: "3.3.1.."           # for KRaft
+  programs: kafka_*.jar
+  replaces: "{tools}/lib/kafka-3.9.1"
+  upgrades: { "3.3..4": "3.3..4" }
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
@@ -65,7 +72,8 @@ start: >
   [ {index} = {nodes} ] && role=controller || role=broker;
   cat {data}/$role.properties {data}/common.properties > {data}/server.properties;
   echo controller.quorum.voters={nodes}@$controller:9093 >> {data}/server.properties;
-  exec java @{data}/jvm.options -cp '{tools}/lib/kafka-3.9.1/*' kafka.Kafka {data}/server.properties
+  set -- -cp '{tools}/lib/kafka-3.9.1/*'; [ -z "$SPLITBRAIN_BUILD" ] || set -- -cp "$SPLITBRAIN_BUILD/*";
+  exec java @{data}/jvm.options "$@" kafka.Kafka {data}/server.properties
 errors:
   - "A fatal error has been detected by the Java Runtime"
   - "java.lang.AssertionError"
@@ -77,4 +85,4 @@ ready:
     bash -c 'for port in 9092 9093; do (exec 3<>/dev/tcp/{ip}/$port) 2>&1 && echo listens; done; true'
   contains: listens
   within: 120s
-version: ls {tools}/lib/kafka-3.9.1 | sed -n 's/^kafka-clients-\(.*\).jar$/\1/p'
+version: ls "${{SPLITBRAIN_BUILD:-"{tools}/lib/kafka-3.9.1"}}" | sed -n 's/^kafka-clients-\(.*\).jar$/\1/p'

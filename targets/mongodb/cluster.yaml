@@ -13,7 +13,7 @@ settings:
   cas: [command, transaction]              # transaction: read, compare and write in one transaction
   isolation: [local, snapshot]             # read concern of multi-statement transactions
   session: [none, causal]                  # causal: a client's requests form a causally consistent session
-  n: [3, 4, 5, 7]                          # nodes
+  n: [3, 4, 5, 7, 3 to 7]                  # nodes
 when:
   - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command, session: none } }
 claim:
@@ -51,6 +51,11 @@ needs:
       before: 2025-04-15
       checksum: "sha256:2bdadf6b748fac8806eff9861b1d36bd3ade31f491cf3ba4e96b32be0bdfac73"
   - { program: node, debian: nodejs, for: admin }
+versions:
+  conda: mongodb
+  supported: "5.0.0.."
+  programs: mongod
+  upgrades: { "5.0": "6.0", "6.0": "7.0", "7.0": "8.0", "8.0": "8.2..8.3", "8.2": "8.3" }
 lists:
   addresses: { each: "{ip}", join: " " }
   members: { each: "{{ _id: {index}, host: '{ip}:27017' }}", join: ", " }

@@ -10,7 +10,7 @@ settings:
   read: [primary, local]         # local: read from the client's node, which may be a secondary
   consistency: [BEFORE_ON_PRIMARY_FAILOVER, BEFORE]    # BEFORE: wait for all earlier transactions
   isolation: [repeatable-read, read-committed]
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: CP
   says: "CP: a majority orders every transaction"
@@ -44,6 +44,25 @@ needs:
       version: 8.4.2
       build: ha479ceb_0
       checksum: "sha256:1fe2a7364c2ce7af680fbd74d491eca7221016bf5da216769b0e1573a64edef3"
+versions:
+  conda: mysql-server
+  with: "mysql-client=={version}"
+  supported: "8.0.30.."          # for `innodb-redo-log-capacity`
+  programs: [mysqld, mysql]
+  replaces: [ibd2sdi, mysql_config_editor]
+  upgrades: { "8.0..8.3": "8.1..8.4", "8.4..9": "9" }
+  when:
+    # MySQL 9 has no mysql_native_password, which a cluster must also give up before its upgrade.
+    - files:
+        my.cnf: "{inherited}\nloose-group-replication-recovery-get-public-key = ON\n"
+        init.sql: |
+          SET sql_log_bin = 0;
+          CREATE USER IF NOT EXISTS splitbrain IDENTIFIED BY 'splitbrain';
+          GRANT ALL ON *.* TO splitbrain;
+          CREATE DATABASE IF NOT EXISTS splitbrain;
+          CREATE TABLE IF NOT EXISTS splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
+          CHANGE REPLICATION SOURCE TO SOURCE_USER = 'splitbrain', SOURCE_PASSWORD = 'splitbrain' FOR CHANNEL 'group_replication_recovery';
+          SET GLOBAL super_read_only = ON;
 lists:
   addresses: { each: "{ip}", join: " " }
   peers: { each: "{ip}:33061", join: "," }
@@ -58,7 +77,7 @@ files:
     report-host = {ip}
     skip-name-resolve
     loose-mysqlx = OFF
-    mysql-native-password = ON
+    loose-mysql-native-password = ON
     # Connections of clients that timed out stay open until their statements finish.
     max-connections = 4000
     innodb-lock-wait-timeout = 1
@@ -88,8 +107,8 @@ files:
     SET GLOBAL super_read_only = ON;
 # The server refuses to run as root. A restarted node keeps trying to rejoin the group.
 start: |
-  PATH="$(dirname "$(realpath "$(command -v ibd2sdi)")")":$PATH
-  PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
+  PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v ibd2sdi)")")}}":$PATH
+  PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v mysql_config_editor)")")}}":$PATH
   set -- unshare --user --map-user=1000 --map-group=1000 mysqld --defaults-file={data}/my.cnf
   if [ -d {data}/mysql ]; then
     until mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -e 'START GROUP_REPLICATION'; do sleep 1; done &
@@ -100,7 +119,7 @@ start: |
 errors: ["^* UTC - mysqld got signal ", "^*[ERROR] [*] [InnoDB] Assertion failure: "]
 listens: 3306
 prepare: |
-  PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
+  PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v mysql_config_editor)")")}}":$PATH
   sql() {{ mysql --no-defaults -h "$1" -u splitbrain -psplitbrain -e "$2"; }}
   set -- {addresses}
   for ip; do until sql $ip 'SELECT 1'; do sleep 0.2; done; done
@@ -110,13 +129,13 @@ prepare: |
   for ip; do sql $ip 'START GROUP_REPLICATION' || exit; done
 ready:
   command: >
-    PATH="$(dirname "$(realpath "$(command -v mysql_config_editor)")")":$PATH
+    PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v mysql_config_editor)")")}}":$PATH
     mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SELECT CONCAT('members: ', SUM(member_state
     = 'ONLINE')) FROM performance_schema.replication_group_members"
   contains: "members: {nodes}"
   within: 120s
 version: >
-  PATH="$(dirname "$(realpath "$(command -v ibd2sdi)")")":$PATH
+  PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v ibd2sdi)")")}}":$PATH
   mysqld --version | sed 's/.*Ver \([^ -]*\).*/\1/'
 
 mysql: { user: splitbrain, password: splitbrain, database: splitbrain }

@@ -9,7 +9,7 @@ failover-allowance: 12s         # the election timeout is 4 to 9 s
 max-value-size: 1MB  # max_payload
 settings:
   read: [direct, leader]        # direct: any replica serves reads, as in the client libraries
-  sync-interval: ["2m", always] # fsync interval; 2m is the default
+  sync-interval: ["2m", always, 10ms to 24h]  # fsync interval; 2m is the default
   n: [3, 4, 5]                  # nodes; a stream has at most five replicas
 claim:
   verdict: CP
@@ -27,6 +27,11 @@ needs:
       version: v2.15.2
       checksum: "h1:yLsgt2kslgymvxvjFq1WGWck5hkat2YYfbXvQ145tzU="
       package: github.com/nats-io/nats-server/v2
+versions:
+  go: github.com/nats-io/nats-server/v2
+  supported: "2.10.0.."          # for `sync_interval`
+  programs: nats-server
+  upgrades: { "2.10": "2.11", "2.11": "2.12", "2.12": "2.14", "2.14": "2.15" }
 lists:
   addresses: { each: "{ip}", join: " " }
   routes: { each: "nats://{ip}:6222", join: ", " }

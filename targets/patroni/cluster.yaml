@@ -8,7 +8,7 @@ failover-allowance: 40s          # Patroni's defaults: 30 s lease, checked every
 settings:
   synchronous-mode: ["false", "true"]    # true: commits wait for a standby, and only it can be promoted
   isolation: [read-committed, repeatable-read, serializable]
-  n: [3, 4, 5, 7]                        # nodes
+  n: [3, 4, 5, 7, 3 to 9]                # nodes
 claim:
   verdict: CP
   says: "CP with synchronous replication"
@@ -25,6 +25,16 @@ needs:
   - { program: patroni, debian: python3-etcd }
   - { program: etcd, debian: etcd-server }
   - { program: curl, debian: curl, for: admin }
+versions:
+  pypi: patroni
+  with: ["patroni[etcd3]", psycopg2-binary]
+  supported: "3.0.0.."
+  programs: patroni
+  upgrades: { "3": "3", "3.1..4": "4" }
+  # The driver would report PostgreSQL's version.
+  reported: >
+    bash -c 'exec 3<>/dev/tcp/{ip}/8008 && printf "GET /patroni HTTP/1.0\r\n\r\n" >&3 && cat <&3' |
+    sed -n 's/.*"version": *"\([^"]*\).*/\1/p'
 lists:
   members: { each: "{node}=http://{ip}:2380", join: "," }
 sysctl:

@@ -12,7 +12,7 @@ settings:
   isolation: [read-committed, repeatable-read, serializable]
   queue: [skip-locked, compare-and-set]      # how clients dequeue
   waits: [all, half]             # half: half of the clients commit without waiting for standbys
-  n: [3, 4, 5, 7]                                                      # nodes
+  n: [3, 4, 5, 7, 3 to 9]                                              # nodes
 claim:
   verdict: CP
   says: "CP with synchronous replication"
@@ -33,6 +33,13 @@ matrix:
   - { set: { isolation: repeatable-read, read: own }, promises: snapshot-isolation, called: Repeatable Read }
 needs:
   - { program: /usr/lib/postgresql/*/bin/postgres, or: postgres, debian: postgresql }
+versions:
+  conda: postgresql
+  supported: "12.0.."            # for standbys without recovery.conf
+  programs: [postgres, initdb, pg_basebackup, psql]
+  when:
+    # Only a distribution's package creates the user `postgres`.
+    - start: exec unshare --user --map-user=nobody --ipc sh start.sh
 lists:
   standbys: { each: "{node}", join: ", ", except: first }
   addresses: { each: "{ip}", join: " " }
@@ -74,7 +81,7 @@ files:
     host all,replication all all trust
   start.sh: |
     # Debian has a directory for each major version. Use the newest.
-    PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
+    [ "$SPLITBRAIN_BUILD" ] || PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
     primary=$(echo {addresses} | cut -d ' ' -f 1)
     if [ -s database/PG_VERSION ]; then
       :  # A restart keeps the existing data.
@@ -113,5 +120,5 @@ admin:
   compact: psql --host {ip} --username postgres --command VACUUM
   defragment: psql --host {ip} --username postgres --command 'VACUUM FULL'
 version: |
-  PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
+  [ "$SPLITBRAIN_BUILD" ] || PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
   postgres --version | sed 's/[^0-9]*\([0-9.]*\).*/\1/'

@@ -10,16 +10,16 @@ settings:
   queue: [quorum, mirrored, classic]  # classic: not replicated; mirrored: RabbitMQ 3 only
   confirms: ["true", "false"]         # publisher confirms
   partition-handling: [ignore, pause_minority, autoheal]   # cluster_partition_handling
-  n: [3, 4, 5, 7]                     # nodes
+  n: [3, 4, 5, 7, 3 to 9]             # nodes
 when:
   - setting: { queue: quorum }
     admin:
       # Moves the leader of every queue.
       transfer-leader: >
-        PATH=/usr/lib/rabbitmq/bin:$PATH rabbitmqctl -n rabbit@{node} eval
+        PATH=${{SPLITBRAIN_BUILD:-/usr/lib/rabbitmq/bin}}:$PATH rabbitmqctl -n rabbit@{node} eval
         "[rabbit_quorum_queue:transfer_leadership(Q, 'rabbit@{to}') || Q <- rabbit_amqqueue:list()]."
   # By default a quorum queue has three replicas.
-  - setting: { n: [4, 5, 7] }
+  - setting: { n: 4 to 9 }
     environment: { RABBITMQ_SERVER_START_ARGS: "-rabbit quorum_cluster_size {nodes}" }
   - setting: { queue: mirrored }
     needs:
@@ -44,6 +44,19 @@ matrix:
 needs:
   - { program: /usr/lib/rabbitmq/bin/rabbitmq-server, or: rabbitmq-server, debian: rabbitmq-server }
   - { program: curl, debian: curl }
+versions:
+  conda: rabbitmq-server
+  supported: "3.10.0.."
+  programs: [rabbitmq-server, rabbitmqctl]
+  replaces: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*
+  upgrades: { "3.10": "3.11", "3.11.18..3.11": "3.12", "3.12": "3.13", "3.13..4.1": "4.0..4.2", "4.2": "4.3" }
+  reported: >
+    curl -s -u guest:guest http://{ip}:15672/api/overview | sed -n 's/.*"rabbitmq_version":"\([^"]*\).*/\1/p'
+  when:
+    # Peer discovery would wait for the nodes that start later.
+    - range: "3.13.."
+      files: { rabbitmq.conf: "{inherited}\ncluster_formation.discovery_retry_limit = 1\n" }
+    - { range: "4..", requires: { queue: [quorum, classic] } }
 lists:
   peers: { each: "cluster_formation.classic_config.nodes.{index} = rabbit@{node}", join: "\n    " }
   addresses: { each: "{ip}", join: " " }
@@ -75,7 +88,7 @@ start: >
   RABBITMQ_MNESIA_BASE={data}/mnesia RABBITMQ_LOG_BASE={data} RABBITMQ_PID_FILE={data}/pid
   RABBITMQ_ENABLED_PLUGINS_FILE={data}/plugins
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+S 1:1 +sbwt none';
-  PATH=/usr/lib/rabbitmq/bin:$PATH; exec rabbitmq-server
+  PATH=${{SPLITBRAIN_BUILD:-/usr/lib/rabbitmq/bin}}:$PATH; exec rabbitmq-server
 # Not `crasher` or `BOOT FAILED`: partitions and simultaneous restarts cause those in normal operation.
 errors: ["^*(): Internal error: ", "^Segmentation fault", "leader_saw_append_entries_rpc_in_same_term"]
 # Ready when the node has joined all earlier nodes. With `ignore`, they still count as down after a
@@ -91,4 +104,9 @@ prepare: >
   set -- {addresses};
   [ {queue} != mirrored ] || curl -sf -u guest:guest -X PUT http://$1:15672/api/policies/%2f/mirrored
   -d '{{ "pattern": "", "definition": {{ "ha-mode": "all", "ha-sync-mode": "automatic" }} }}'
-version: ls /usr/lib/rabbitmq/lib 2> /dev/null | sed -n 's/^rabbitmq_server-//p' | grep . || rabbitmqctl version
+version: |
+  if [ "$SPLITBRAIN_BUILD" ]; then
+    ls "$SPLITBRAIN_BUILD"/../plugins "$SPLITBRAIN_BUILD"/../lib/rabbitmq/plugins | sed -n 's/^rabbit-//p'
+  else
+    ls /usr/lib/rabbitmq/lib 2> /dev/null | sed -n 's/^rabbitmq_server-//p' | grep . || rabbitmqctl version
+  fi

@@ -8,11 +8,11 @@ failover-allowance: 6s
 repair-time: 15s                     # until the sentinels have demoted the old primary
 settings:
   read: [primary, replica]       # replica: read from the client's node
-  wait: ["0", "1"]               # replicas that must acknowledge each write (WAIT)
-  min-replicas: ["0", "1"]       # min-replicas-to-write
+  wait: ["0", "1", 0 to 8]       # replicas that must acknowledge each write (WAIT)
+  min-replicas: ["0", "1", 0 to 8]  # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: AP
   says: "availability, as a cache"
@@ -34,6 +34,11 @@ hunt:
 needs:
   - { program: redis-server, debian: redis-server }
   - { program: redis-cli, debian: redis-tools }
+versions:
+  conda: redis-server
+  supported: "7.0.0.."           # for `bind-source-addr`
+  programs: [redis-server, redis-cli]
+  upgrades: { "7..": "7.." }
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:

@@ -11,9 +11,9 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
-  aof-rewrite-size: [64mb, 16kb]   # the least size at which the AOF is rewritten
+  aof-rewrite-size: [64mb, 16kb, 1kb to 1gb]  # the least size at which the AOF is rewritten
   lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
-  n: [6, 8, 10]                  # nodes; half of them are primaries
+  n: [6, 8, 10]                  # nodes; half are primaries, and a cluster requires three
 claim:
   verdict: [CP, AP]
   says: "CP: stops writes without a majority; elsewhere AP, as a cache"
@@ -35,6 +35,11 @@ hunt:
 needs:
   - { program: redis-server, debian: redis-server }
   - { program: redis-cli, debian: redis-tools }
+versions:
+  conda: redis-server
+  supported: "7.0.0.."           # for `bind-source-addr`
+  programs: [redis-server, redis-cli]
+  upgrades: { "7..": "7.." }
 lists:
   addresses: { each: "{ip}", join: " " }
   members: { each: "{ip}:6379", join: " " }

@@ -70,7 +70,9 @@ pub async fn require_cluster_mode(login: &Login, cluster: &Cluster) -> Result<()
 
 /// The version that a server reports.
 pub async fn version(login: &Login, node: &Node) -> Option<String> {
-    field(&info(login, node).await.ok()?, "redis_version").map(str::to_string)
+    let info = info(login, node).await.ok()?;
+    // Valkey's `redis_version` is that of the Redis from which it was forked.
+    field(&info, "valkey_version").or(field(&info, "redis_version")).map(str::to_string)
 }
 
 async fn info(login: &Login, node: &Node) -> Result<String, String> {

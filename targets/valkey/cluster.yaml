@@ -11,9 +11,9 @@ settings:
   min-replicas: ["0", "1"]       # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
-  aof-rewrite-size: [64mb, 16kb]   # the least size at which the AOF is rewritten
+  aof-rewrite-size: [64mb, 16kb, 1kb to 1gb]  # the least size at which the AOF is rewritten
   lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
-  n: [6, 8, 10]                  # nodes; half of them are primaries
+  n: [6, 8, 10]                  # nodes; half are primaries, and a cluster requires three
 claim:
   verdict: [CP, AP]
   says: "as Redis Cluster, of which it is a fork"
@@ -42,6 +42,11 @@ needs:
       version: 9.1.0
       build: h519b1b1_0
       checksum: "sha256:0246587170f378baf8f72175e680b049abe39cf5ce412b6f1635fa12f93a1806"
+versions:
+  conda: valkey-server
+  supported: "7.2.5.."
+  programs: [valkey-server, valkey-cli]
+  upgrades: { "7..": "7.." }
 lists:
   addresses: { each: "{ip}", join: " " }
   members: { each: "{ip}:6379", join: " " }

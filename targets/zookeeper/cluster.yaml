@@ -9,9 +9,9 @@ max-value-size: 1MB  # jute.maxbuffer
 warm-up: 10s                         # JIT warm-up
 settings:
   read: [local, sync, confirmed] # sync: sync before each read; confirmed: confirmed by a majority
-  snap-count: ["100000", "100"]  # transactions between two snapshots, and per log file
-  preallocation: ["65536", "64"] # KiB by which a log file grows
-  n: [3, 4, 5, 7]                # nodes
+  snap-count: ["100000", "100", 10 to 1000000]  # transactions between two snapshots, and per log file
+  preallocation: ["65536", "64", 16 to 65536]  # KiB by which a log file grows
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: CP
   says: "CP: linearizable, one leader"
@@ -34,6 +34,15 @@ needs:
   - { program: java, debian: default-jre-headless }
   - { program: /usr/share/java/zookeeper.jar, or: zkServer.sh, debian: libzookeeper-java }
   - { program: bash, debian: bash }
+versions:
+  maven: org.apache.zookeeper:zookeeper
+  # The artifact leaves these to the distribution.
+  with: ["io.dropwizard.metrics:metrics-core:4.1.12.1", "org.xerial.snappy:snappy-java:1.1.10.5",
+         "org.slf4j:slf4j-api:1.7.36", "org.slf4j:slf4j-simple:1.7.36"]
+  supported: "3.6.0.."
+  programs: zookeeper-*.jar
+  replaces: zkServer.sh
+  upgrades: { "3.6": "3.7", "3.7": "3.8", "3.8": "3.9", "3.9": "3.10" }
 lists:
   servers: { each: "server.{index}={ip}:2888:3888", join: "\n" }
 sysctl:
@@ -57,14 +66,17 @@ files:
     {servers}
   zookeeper/myid: |
     {index}
-# The class path is that of Debian's package, or else of the Apache release whose zkServer.sh is on PATH.
+# The class path is that of the selected version, of Debian's package, or of the Apache release whose
+# zkServer.sh is on PATH. slf4j-simple goes first, because an unconfigured Logback logs every request.
 start: >
   exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
   -Dorg.slf4j.simpleLogger.showDateTime=true
   -Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS
   -Dzookeeper.cnxTimeout=1000
   -Dzookeeper.fastleader.maxNotificationInterval=1000{flags}
-  -cp "$(if [ -e /usr/share/java/zookeeper.jar ];
+  -cp "$(if [ "$SPLITBRAIN_BUILD" ];
+  then printf %s: "$SPLITBRAIN_BUILD"/slf4j-simple*.jar; echo "$SPLITBRAIN_BUILD/*:$SPLITBRAIN_BUILD/../conf";
+  elif [ -e /usr/share/java/zookeeper.jar ];
   then echo /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar;
   else home=$(dirname "$(realpath "$(command -v zkServer.sh)")")/..; echo "$home/lib/*:$home/conf"; fi)"
   org.apache.zookeeper.server.quorum.QuorumPeerMain {data}/zoo.cfg
@@ -82,5 +94,6 @@ ready:
 version: >
   jars=/usr/share/java/zookeeper.jar;
   [ -e $jars ] || jars="$(dirname "$(realpath "$(command -v zkServer.sh)")")/../lib/*";
+  [ -z "$SPLITBRAIN_BUILD" ] || jars="$SPLITBRAIN_BUILD/*";
   java -cp "$jars" org.apache.zookeeper.version.VersionInfoMain |
   sed 's/.*version \([^ ,-]*\).*/\1/'

@@ -51,6 +51,7 @@ fn field<'a>(yaml: &'a str, name: &str) -> Option<&'a str> {
 }
 
 fn lacks_driver(target: &str) -> bool {
+    let target = target.split('@').next().unwrap();
     let own = OWN_TARGETS.iter().find(|(name, _)| *name == target).map(|(_, recipe)| *recipe);
     let recipe = own.or_else(|| Some(splitbrain_targets::target(target)?.recipe)).expect(target);
     match field(recipe, "driver") {
@@ -64,6 +65,7 @@ fn built_in(&(name, yaml): &(&str, &str)) -> Option<String> {
     let (target, flags) = match field(yaml, "target") {
         Some(target) => (target, ""),
         None if name == "sql" => ("postgres", "|--target|postgres"),
+        None if name.starts_with("upgrade") => ("etcd", "|--target|etcd@3.6.4,3.6.5"),
         None if name == "echo" => ("maelstrom", "|--node|/bin/cat"),
         None if TRANSACTIONAL.contains(&name) => ("etcd", "|--target|etcd"),
         None => ("reference", "|--target|reference"),

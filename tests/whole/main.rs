@@ -10,6 +10,7 @@ mod brokers;
 mod browser;
 mod bugs;
 mod built_in_recipes;
+mod bundle;
 mod check;
 mod check_host;
 mod check_isolation;
@@ -75,5 +76,6 @@ mod up;
 mod user;
 #[cfg(all(feature = "cassandra", feature = "mongodb", feature = "mysql", feature = "nats"))]
 mod vendors;
+mod versions;
 mod watches;
 mod web;

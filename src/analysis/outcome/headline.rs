@@ -172,6 +172,7 @@ fn after_faults(data: &RunData, finding: &Finding) -> String {
         "pause-clients" => "client pause".into(),
         "admin" => "maintenance operation".into(),
         "member" => "membership change".into(),
+        "upgrade" => "node upgrade".into(),
         other => format!("{other} fault"),
     };
     match kinds.len() {

@@ -155,9 +155,9 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             rate: Some(50.0),
             timeout: seconds(1),
             phases: vec![
-                PhaseSpec::Healthy { length: seconds(5) },
+                PhaseSpec::healthy(seconds(5)),
                 cut(crate::spec::Partition::IsolateOne),
-                PhaseSpec::Healthy { length: seconds(3) },
+                PhaseSpec::healthy(seconds(3)),
                 cut(crate::spec::Partition::IsolatePrimary),
                 PhaseSpec::Settle { limit: seconds(4) },
             ],
@@ -171,6 +171,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             tolerance: Default::default(),
         },
         target: TargetSpec {
+            versions: Default::default(),
             name: "etcd".to_string(),
             folder: None,
             driver: Some("etcd".to_string()),

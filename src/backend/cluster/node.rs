@@ -178,6 +178,10 @@ impl RunningNode {
         self.home.fill(text)
     }
 
+    pub(crate) fn settings(&self) -> Settings {
+        self.state().settings.clone()
+    }
+
     /// The recipe for its current settings.
     pub fn recipe(&self) -> ServerSpec {
         self.state().recipe.clone()
@@ -291,7 +295,7 @@ impl RunningNode {
     }
 
     /// Reads the kernel's tables, so that the server sees no connection. Empty while it is down.
-    pub(super) fn listening_ports(&self) -> BTreeSet<u16> {
+    pub(crate) fn listening_ports(&self) -> BTreeSet<u16> {
         netns::listening_ports(self.server.group().as_raw().unsigned_abs())
     }
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
+use std::sync::LazyLock;
 
 use splitbrain_checkers::history::Function;
 use splitbrain_injectors::{clock, disk};
@@ -15,12 +16,13 @@ use crate::backend::access::docker;
 use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
 use crate::compat::plan::encode_types;
-use crate::install::{for_this_host, is_present};
+use crate::install::{for_this_host, is_satisfied};
 use crate::plan::{
     Able, Mistakes, OWN_TARGETS, Registry, SectionMistake, load_recipe_needs, load_target_spec,
     load_with_command,
 };
 use crate::sandbox::MemoryGroups;
+use crate::spec::versions::Build;
 use crate::spec::{
     NativeType, NativeTypes, Need, RunRequest, RunSpec, TargetRef, TargetSpec, Tolerance, quoted,
 };
@@ -46,10 +48,9 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
         control: arguments.control,
         seed: arguments.seed,
         time: arguments.time.clone(),
-        latency: None,
         expect: arguments.expect.clone(),
         fault: arguments.fault.clone(),
-        load: Default::default(),
+        overrides: Default::default(),
         tolerance: Default::default(),
     })
 }
@@ -57,8 +58,7 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
 /// The validated plan. Errors have been printed to standard error.
 pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planned, Exit> {
     let request = &mut request.clone();
-    options.set_topology(request);
-    request.load = options.load.flags();
+    options.overrides().apply(request);
     request.tolerance = Tolerance { assume: options.assume, ..options.diverges.tolerance() };
     if let Some(file) = again::recorded(&request.workload) {
         let mut planned = again::planned(&file, request)?;
@@ -77,8 +77,9 @@ pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planne
 }
 
 impl Planned {
-    /// Applies `--fail-fast`. An error has been printed to standard error.
-    pub(super) fn with_fail_fast(mut self, options: &RunOptions) -> Result<Planned, Exit> {
+    /// Applies `--for-hunt` and `--fail-fast`. An error has been printed to standard error.
+    pub(super) fn with_mode(mut self, options: &RunOptions) -> Result<Planned, Exit> {
+        self.plan.for_hunt |= options.for_hunt;
         if options.fail_fast {
             crate::spec::fail_fast::enable(&mut self.plan).map_err(refuse)?;
         }
@@ -116,17 +117,24 @@ pub fn needs(target: &TargetRef) -> Result<Vec<Need>, Exit> {
     with_registry(|registry| load_recipe_needs(target, registry))
 }
 
-/// Loads with every target and driver that there is, and says what does not fit.
-pub fn with_registry<T>(load: impl FnOnce(&Registry) -> Result<T, Mistakes>) -> Result<T, Exit> {
-    let targets = splitbrain_targets::TARGETS.iter().map(|target| (target.name, target.recipe));
-    let targets: Vec<(&str, &str)> = targets.chain(OWN_TARGETS.iter().copied()).collect();
-    let registry = Registry {
-        targets: &targets,
-        drivers: &splitbrain_targets::drivers(),
+/// All built-in targets and drivers.
+pub fn registry() -> Registry<'static> {
+    static TARGETS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
+        let targets = splitbrain_targets::TARGETS.iter().map(|target| (target.name, target.recipe));
+        targets.chain(OWN_TARGETS.iter().copied()).collect()
+    });
+    static DRIVERS: LazyLock<Vec<&str>> = LazyLock::new(splitbrain_targets::drivers);
+    Registry {
+        targets: &TARGETS,
+        drivers: &DRIVERS,
         check_section: &section_mistakes,
         find_container: &find_container,
-    };
-    load(&registry).map_err(|mistakes| {
+    }
+}
+
+/// Loads with the [`registry`], and prints the errors.
+pub fn with_registry<T>(load: impl FnOnce(&Registry) -> Result<T, Mistakes>) -> Result<T, Exit> {
+    load(&registry()).map_err(|mistakes| {
         eprint!("{}", mistakes.render(Screen::stderr()));
         Exit::BadArguments
     })
@@ -176,9 +184,12 @@ fn native_types(driver: &dyn Driver) -> NativeTypes {
 }
 
 /// Refuses a target whose programs or images are missing, and says how to get them. `written` is how the
-/// user names it.
-pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), Exit> {
-    let missing: Vec<Need> = missing_programs(target).into_iter().map(for_this_host).collect();
+/// user names it. A version that `@` selects is installed first.
+pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), String> {
+    if target.versions.builds.iter().any(|build| build.release.is_some()) {
+        super::targets::install_without_root(&missing_programs(target))?;
+    }
+    let missing: Vec<Need> = missing_programs(target).iter().map(for_this_host).collect();
     if missing.is_empty() {
         return images::require(target);
     }
@@ -187,19 +198,19 @@ pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), 
         text += &format!("\n  {program} is missing: {from}");
     }
     if missing.iter().any(|need| !need.from.is_manual()) {
-        let target = quoted(&written.base);
+        let target = quoted(&written.named());
         text += &format!("\nto install what is missing, run: splitbrain targets install {target}");
     }
-    Err(refuse(text))
+    Err(text)
 }
 
 /// Says why, where this machine or this user cannot have what a planned fault needs. What is made for that
 /// outside of the sandbox is returned.
-pub fn faults_possible(plan: &RunSpec) -> Result<Option<MemoryGroups>, Exit> {
+pub fn faults_possible(plan: &RunSpec) -> Result<Option<MemoryGroups>, String> {
     if let Some(reason) = host_rejection(plan) {
-        return Err(refuse(reason));
+        return Err(reason);
     }
-    memory_groups(plan).map_err(refuse)
+    memory_groups(plan)
 }
 
 /// Creates the cgroups for memory pressure, if the plan has any.
@@ -240,6 +251,7 @@ pub fn no_attached_links() -> Option<String> {
 }
 
 /// What the target needs and this machine does not have.
-pub fn missing_programs(target: &TargetSpec) -> Vec<&Need> {
-    target.needs.iter().filter(|need| !is_present(need)).collect()
+pub fn missing_programs(target: &TargetSpec) -> Vec<Need> {
+    let releases = target.versions.builds.iter().filter_map(Build::need);
+    releases.chain(target.needs.clone()).filter(|need| !is_satisfied(need)).collect()
 }

@@ -7,16 +7,17 @@ use anyhow::Context;
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::{is_left_out, left_out};
 
-use super::loading::{missing_programs, with_registry};
+use super::loading::{missing_programs, registry, with_registry};
 use super::{fault, now, print_plan, refuse, unwritable};
 use crate::analysis::cost;
-use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
+use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS, RunError};
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::matrix::report::{self, Positions};
 use crate::campaign::matrix::{Part, Row, Standing, System, collect, systems};
 use crate::cli::{MatrixArguments, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::matrix;
-use crate::spec::{RunSpec, TargetRef};
+use crate::plan::{load_spec, word};
+use crate::spec::{RunRequest, RunSpec, TargetRef};
 use crate::store::write_atomically;
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
@@ -30,6 +31,13 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
         Ok(targets) => targets,
         Err(error) => return refuse(error),
     };
+    let measures = arguments.collect.is_empty() && arguments.planning.plan.is_none();
+    for target in targets.iter().filter(|target| measures && target.versions.is_some()) {
+        let install = |spec| super::loading::programs_present(&spec, target).map_err(refuse);
+        if let Err(exit) = super::loading::target(target, &[]).and_then(install) {
+            return exit;
+        }
+    }
     let found = with_registry(|registry| systems(&targets, registry, missing));
     let mut systems = match found {
         Ok(systems) => systems,
@@ -62,7 +70,7 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
         let folder = arguments.results.join("matrix");
         systems.retain(|system| !system.plan().is_some_and(is_lent));
         let due = to_make(&systems, arguments, seed, &folder);
-        let mut commands: Vec<_> = due.iter().map(|due| due.run.words()).collect();
+        let mut commands: Vec<_> = due.iter().map(Due::words).collect();
         if arguments.only == Some(Part::Audit) {
             for system in &systems {
                 let audits = system.due_audits(arguments.times, seed, arguments.at_once, &folder);
@@ -90,7 +98,7 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
 /// Whether it is a built-in target that no machine can start: it lends its requests to clusters that
 /// run already.
 fn is_lent(plan: &RunSpec) -> bool {
-    let TargetRef { base, source } = &plan.request.target;
+    let TargetRef { base, source, .. } = &plan.request.target;
     plan.target.is_attached()
         && source.flag().is_none()
         && splitbrain_targets::target(base).is_some()
@@ -119,7 +127,34 @@ struct Due {
     part: Part,
     place: (usize, usize),
     alone: bool,
-    run: ChildRun,
+    name: String,
+    request: RunRequest,
+    results: PathBuf,
+}
+
+impl Due {
+    /// The arguments that make the run on another machine.
+    fn words(&self) -> Vec<String> {
+        [self.request.words(), vec!["--results".into(), self.results.to_string_lossy().into()]]
+            .concat()
+    }
+
+    fn run(&self) -> Result<ChildRun, RunError> {
+        let plan = load_spec(&self.request, &registry()).map_err(RunError::new)?;
+        Ok(ChildRun { name: self.name.clone(), plan, results: self.results.clone() })
+    }
+
+    /// Records the error of its latest attempt, if there was one.
+    fn record(&self, error: Option<RunError>, systems: &mut [System]) {
+        let (system, row) = (&mut systems[self.place.0], self.place.1);
+        let failure = match self.part {
+            Part::Cuts => &mut system.rows[row].failure,
+            Part::Cost => &mut system.rows[row].uncut.failure,
+            Part::Isolation => &mut system.isolated[row].failure,
+            Part::Audit => return,
+        };
+        *failure = error.map(|error| error.to_string());
+    }
 }
 
 /// The runs that are still to be made: the first of every row, then the second of every row, ...; those
@@ -130,15 +165,14 @@ fn to_make(systems: &[System], arguments: &MatrixArguments, seed: u64, results: 
     for part in [Part::Cuts, Part::Cost, Part::Isolation].into_iter().filter(is_asked) {
         for (at, system) in systems.iter().enumerate() {
             for (row_at, row) in system.due(part, arguments.times, seed).into_iter().enumerate() {
-                for (turn, request) in row.requests.into_iter().enumerate() {
-                    let run = ChildRun {
-                        name: format!("{} {}", system.name, row.settings),
-                        request,
-                        command: None,
-                        expect: row.expected.iter().filter_map(|word| word.kind()).collect(),
-                        results: results.to_path_buf(),
-                    };
-                    due.push((turn, Due { part, place: (at, row_at), alone: row.alone, run }));
+                for (turn, mut request) in row.requests.into_iter().enumerate() {
+                    request.expect.extend(row.expected.iter().filter_map(|it| it.kind()).map(word));
+                    let (name, results) =
+                        (format!("{} {}", system.name, row.settings), results.into());
+                    due.push((
+                        turn,
+                        Due { part, place: (at, row_at), alone: row.alone, name, request, results },
+                    ));
                 }
             }
         }
@@ -192,18 +226,21 @@ fn measure(
 }
 
 fn play(systems: &mut [System], due: Vec<Due>, at_once: usize, interrupt: &Interrupt) {
-    let (places, runs): (Vec<_>, Vec<_>) =
-        due.into_iter().map(|due| ((due.part, due.place), due.run)).unzip();
-    let outcomes = child_runs::play(&runs, at_once, interrupt, &say);
-    for ((part, (system, row)), outcome) in places.into_iter().zip(outcomes) {
-        let system = &mut systems[system];
-        let failure = match part {
-            Part::Cuts => &mut system.rows[row].failure,
-            Part::Cost => &mut system.rows[row].uncut.failure,
-            Part::Isolation => &mut system.isolated[row].failure,
-            Part::Audit => continue,
-        };
-        *failure = outcome.and_then(Result::err);
+    let (mut planned, mut runs) = (Vec::new(), Vec::new());
+    for due in due {
+        match due.run() {
+            Ok(run) => {
+                planned.push(due);
+                runs.push(run);
+            }
+            Err(error) => {
+                eprintln!("{}: failed\n{error}", due.name);
+                due.record(Some(error), systems);
+            }
+        }
+    }
+    for (due, outcome) in planned.iter().zip(child_runs::play(&runs, at_once, interrupt, &say)) {
+        due.record(outcome.and_then(Result::err), systems);
     }
 }
 
@@ -212,7 +249,7 @@ fn say(run: &ChildRun, outcome: &Outcome) {
     let name = &run.name;
     let summary = match outcome {
         Ok(summary) => summary,
-        Err(said) => return eprintln!("{name}: failed\n{}", said.trim_end()),
+        Err(error) => return eprintln!("{name}: failed\n{error}"),
     };
     if let Some(failure) = summary.other_failure() {
         eprintln!("{name}: FAIL: {}, see {}", text::plain(failure), summary.report);
@@ -222,7 +259,7 @@ fn say(run: &ChildRun, outcome: &Outcome) {
         let held =
             if held.is_empty() { "no level is known to hold".into() } else { held.join("; ") };
         eprintln!("{name}: isolation: {held}");
-    } else if run.request.workload == cost::WORKLOAD {
+    } else if run.plan.request.workload == cost::WORKLOAD {
         eprintln!("{}", summary.sentence);
     } else if summary.behaviour() == Kind::Inconclusive.into() {
         eprintln!("{name}: {}: {}", summary.kind, summary.why_undecided());

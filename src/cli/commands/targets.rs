@@ -4,6 +4,7 @@ use super::{fault, loading, refuse};
 use crate::cli::{InstallArguments, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::install;
 use crate::install::{Steps, is_satisfied};
+use crate::spec::Need;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
@@ -46,4 +47,16 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit
         ));
     }
     exit
+}
+
+/// Installs the tools among `needs` before a run. Does nothing if root or the user must install anything.
+pub(super) fn install_without_root(needs: &[Need]) -> Result<(), String> {
+    let installation = Steps::of(needs, &is_satisfied);
+    let Steps { packages, tools, by_hand } = &installation;
+    let mut result = Ok(());
+    if packages.is_empty() && by_hand.is_empty() && !tools.is_empty() {
+        eprint!("splitbrain: installing {installation}");
+        installation.run(|what, error| result = Err(format!("cannot install {what}: {error}")));
+    }
+    result
 }

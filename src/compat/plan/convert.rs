@@ -4,11 +4,12 @@
 use splitbrain_checkers::history::Name;
 
 use super::extras::{Extras, NodeExtras, driver_section};
+use super::load::StoredLoad;
 use super::native_types::{decode_types, encode_types};
 use super::phase::{to_phases, to_specs};
 use super::{NodePlan, Plan, Target, Workload, implied};
 use crate::spec::{
-    NO_DRIVER, NodeRole, NodeSpec, RunRequest, RunSpec, Site, TargetSpec, WorkloadSpec,
+    NO_DRIVER, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec, Site, TargetSpec, WorkloadSpec,
 };
 
 /// Malformed extras count as absent. Reading `plan.yaml` rejects them before.
@@ -37,12 +38,13 @@ impl From<&Plan> for RunSpec {
             stack: _,
             errors: _,
             hooks: _,
+            versions: _,
         } = Extras::of(target).unwrap_or_default();
-        let load = load.resolve(&request.workload);
+        let mut workload = WorkloadSpec::from(workload);
+        let load = load.resolve(&request.workload, &mut workload.phases);
         let mut spec = RunSpec {
             request: RunRequest {
-                latency,
-                load: load_flags,
+                overrides: Overrides { latency, ..load_flags },
                 tolerance: tolerance_flags,
                 ..request.into()
             },
@@ -54,7 +56,7 @@ impl From<&Plan> for RunSpec {
                 await_recovery,
                 sql,
                 tolerance,
-                ..workload.into()
+                ..workload
             },
             target: target.into(),
             decisions: Default::default(),
@@ -94,9 +96,9 @@ fn plan_with(spec: &RunSpec, shorten: impl FnOnce(&mut Extras)) -> Plan {
     let mut extras = Extras {
         decisions: Some(decisions.clone()),
         command: command.clone(),
-        load_flags: request.load.clone(),
+        load_flags: Overrides { latency: None, ..request.overrides.clone() },
         tolerance_flags: request.tolerance.clone(),
-        latency: request.latency.clone(),
+        latency: request.overrides.latency.clone(),
         fail_fast: *fail_fast,
         for_hunt: *for_hunt,
         ..extras
@@ -198,7 +200,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
         },
         Extras {
             data,
-            load: load.into(),
+            load: StoredLoad::new(load, spec.phase_rates()),
             network,
             await_recovery,
             tolerance,
@@ -218,6 +220,7 @@ impl From<&Target> for TargetSpec {
             stack,
             errors,
             hooks,
+            versions,
             replication,
             traits,
             ..
@@ -272,6 +275,7 @@ impl From<&Target> for TargetSpec {
             stack,
             errors,
             hooks,
+            versions,
             replication,
             traits,
             types: decode_types(&types),
@@ -313,6 +317,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         stack,
         errors,
         hooks,
+        versions,
         replication,
         traits,
     } = spec.clone();
@@ -342,6 +347,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
             stack,
             errors,
             hooks,
+            versions,
             replication,
             traits,
             ..extras

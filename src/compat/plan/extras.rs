@@ -15,8 +15,9 @@ use crate::spec::admin::Commands;
 use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
 use crate::spec::hooks::Hooks;
+use crate::spec::versions::Versions;
 use crate::spec::{
-    ContainerSpec, Decisions, LoadFlags, LogErrors, NodeRole, Replication, Service, Stack,
+    ContainerSpec, Decisions, LogErrors, NodeRole, Overrides, Replication, Service, Stack,
     Tolerance, Traits,
 };
 use crate::workload::sql::Script;
@@ -45,7 +46,7 @@ pub(super) struct Extras {
     #[serde(skip_serializing_if = "is_default")]
     pub decisions: Option<Decisions>,
     #[serde(skip_serializing_if = "is_default")]
-    pub load_flags: LoadFlags,
+    pub load_flags: Overrides,
     #[serde(skip_serializing_if = "is_default")]
     pub network: BaselineNetwork,
     /// The request's `--latency`.
@@ -67,6 +68,8 @@ pub(super) struct Extras {
     pub errors: LogErrors,
     #[serde(skip_serializing_if = "is_default")]
     pub hooks: Hooks,
+    #[serde(skip_serializing_if = "is_default")]
+    pub versions: Versions,
     #[serde(skip_serializing_if = "is_default")]
     pub replication: Replication,
     #[serde(skip_serializing_if = "is_default")]

@@ -92,6 +92,7 @@ impl From<&spec::Origin> for Origin {
             spec::Origin::Npm(it) => Origin::Npm(it),
             spec::Origin::Conda(it) => Origin::Conda(it),
             spec::Origin::Pypi(it) => Origin::Install(format!("{PIP_INSTALL}{}", it.requirement())),
+            spec::Origin::Release(..) => Origin::Install(origin.to_string()),
             spec::Origin::Install(text) if reads_like_a_package(&text) => {
                 Origin::Install(text + " ")
             }

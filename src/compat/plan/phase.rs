@@ -99,20 +99,21 @@ impl Phase {
 impl From<&Phase> for PhaseSpec {
     fn from(phase: &Phase) -> PhaseSpec {
         match *phase {
-            Phase::Healthy { length } => PhaseSpec::Healthy { length },
+            Phase::Healthy { length } => PhaseSpec::healthy(length),
             Phase::Faults { length, most, .. } => {
-                PhaseSpec::Faults { faults: phase.faults(), length, most }
+                PhaseSpec::Faults { faults: phase.faults(), length, most, rate: None }
             }
             Phase::Settle { limit } => PhaseSpec::Settle { limit },
         }
     }
 }
 
+/// Without the rate, which a plan stores among its extras.
 impl From<&PhaseSpec> for Phase {
     fn from(spec: &PhaseSpec) -> Phase {
         match spec.clone() {
-            PhaseSpec::Healthy { length } => Phase::Healthy { length },
-            PhaseSpec::Faults { faults, length, most } => {
+            PhaseSpec::Healthy { length, .. } => Phase::Healthy { length },
+            PhaseSpec::Faults { faults, length, most, .. } => {
                 let (partitions, drawn, nodes) = Default::default();
                 let mut phase = Phase::Faults { partitions, drawn, nodes, length, most };
                 phase.set_faults(faults);
@@ -146,7 +147,7 @@ pub struct NodeFault {
     pub fault: String,
     pub nodes: Choice,
     /// What it is told beside the nodes.
-    #[serde(default, skip_serializing_if = "Options::is_empty")]
+    #[serde(default, skip_serializing_if = "super::model::is_default")]
     pub options: Options,
     /// All nodes in the order in which the seed drew them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

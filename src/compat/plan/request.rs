@@ -51,8 +51,7 @@ impl From<&Request> for RunRequest {
     fn from(request: &Request) -> RunRequest {
         let Request { workload, target, set, control, seed, time, expect, fault } = request.clone();
         RunRequest {
-            latency: None,
-            load: Default::default(),
+            overrides: Default::default(),
             tolerance: Default::default(),
             workload,
             target: target.into(),
@@ -69,8 +68,7 @@ impl From<&Request> for RunRequest {
 impl From<&RunRequest> for Request {
     fn from(spec: &RunRequest) -> Request {
         let RunRequest {
-            latency: _,
-            load: _,
+            overrides: _,
             tolerance: _,
             workload,
             target,
@@ -93,7 +91,7 @@ impl From<&str> for TargetRef {
         let split = |source: fn(String) -> TargetSource| {
             let flag = source(String::new()).flag()?.0;
             let (base, value) = text.split_once(&format!(" {flag} "))?;
-            Some(TargetRef { base: base.into(), source: source(value.into()) })
+            Some(TargetRef::new(base, source(value.into())))
         };
         let sources: [fn(String) -> TargetSource; 4] = [
             TargetSource::Attach,
@@ -101,12 +99,12 @@ impl From<&str> for TargetRef {
             TargetSource::Node,
             TargetSource::Without,
         ];
-        let first = sources.into_iter().filter_map(split).min_by_key(|it| it.base.len());
+        let first = sources.into_iter().filter_map(split).min_by_key(|it| it.named().len());
         let alone =
             text.strip_prefix("--compose ").map(|value| TargetSource::Compose(value.into()));
-        (alone.map(|source| TargetRef { base: String::new(), source }).or(first))
+        (alone.map(|source| TargetRef::new("", source)).or(first))
             .filter(|_| !Path::new(text).is_file())
-            .unwrap_or_else(|| TargetRef { base: text.into(), source: TargetSource::Recipe })
+            .unwrap_or_else(|| TargetRef::new(text, TargetSource::Recipe))
     }
 }
 
@@ -143,7 +141,7 @@ mod tests {
             ("app", Without("a,b".into()), "--target app --without a,b"),
             ("m", Node("a --attach b".into()), "--target m --node 'a --attach b'"),
         ] {
-            let target = TargetRef { base: base.into(), source };
+            let target = TargetRef::new(base, source);
             assert_eq!(TargetRef::from(target.to_string()), target);
             assert_eq!(target.arguments(), arguments);
         }

@@ -29,7 +29,8 @@ fn assert_round_trip(spec: &RunSpec) {
 #[test]
 fn every_built_in_workload_survives() {
     // The empty target is the workload's own.
-    let targets = ["", "reference", "etcd", "postgres", "maelstrom --node /bin/sh"];
+    let targets =
+        ["", "reference", "etcd", "etcd@3.6.4,3.6.5", "postgres", "maelstrom --node /bin/sh"];
     for (name, text) in WORKLOADS.iter() {
         let specs: Vec<_> = targets.iter().filter_map(|it| planned(name, it, &[])).collect();
         // The driver of a finding's own target may be left out of this build.
@@ -102,15 +103,15 @@ fn every_field_that_a_plan_encodes_survives() {
     spec.workload.await_recovery = true;
     spec.workload.load = crate::spec::Load {
         policy: crate::spec::RatePolicy::LoweredFrom(50.0),
-        phase_rates: [(1, 0.5)].into(),
         routing: crate::spec::Routing::Failover,
     };
-    spec.request.load.concurrency = Some("2n".into());
+    spec.workload.phases[1].set_rate(Some(0.5));
+    spec.request.overrides.concurrency = Some("2n".into());
     spec.workload.data.value_size = Some(100);
     spec.workload.expect.push("p99(writes,after-recovery)<50ms".parse().unwrap());
     spec.target.no_primary = true;
     spec.workload.network.0.set("delay", "5ms".into());
-    spec.request.latency = Some("5".into());
+    spec.request.overrides.latency = Some("5".into());
     assert_round_trip(&spec);
 
     let sql = planned("sql", "postgres", &[]).unwrap();

@@ -25,6 +25,9 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
             .iter()
             .for_each(|nodes| services::repeat_for_each(&mut draft.workload, nodes));
     }
+    if draft.adapts() && has_own_faults {
+        adapt::upgrade::unroll(&mut draft.workload, cluster);
+    }
     adapt::to_target(draft, cluster);
     adapt::roles(draft, cluster);
     load::apply_flags(line, arguments, draft, cluster);

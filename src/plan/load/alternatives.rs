@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::plan::arguments::Arguments;
 use crate::plan::registry::Registry;
 use crate::plan::rules::{self, Cluster, Problem, Subject, Unclear};
-use crate::plan::target::recipe::Recipe;
+use crate::plan::target::recipe::{Recipe, range};
 use crate::plan::workload::{self, adapt};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{PhaseSpec, WorkloadSpec, built_in};
@@ -36,7 +36,10 @@ pub fn other_settings(
         errors.into_mistakes().is_empty() && !problems.iter().any(is_unsupported)
     };
     let option = |(name, values): (&String, &Vec<String>)| {
-        let values = values.iter().map(String::as_str).filter(|value| supports(name, value));
+        let values = values
+            .iter()
+            .map(String::as_str)
+            .filter(|value| !range::is_range(value) && supports(name, value));
         let values: Vec<&str> = values.collect();
         (!values.is_empty()).then(|| format!("`--set {name}={}`", values.join("|")))
     };
@@ -49,6 +52,9 @@ pub fn other_workload(asked: &WorkloadSpec, cluster: &Cluster) -> Option<String>
     let names = built_in::for_any_target().map(|(name, _)| *name);
     let supported = names.filter(|name| built_in::is_listed(name)).filter_map(|name| {
         let mut draft = workload::read_built_in(name, 0)?;
+        if draft.workload.upgrades() != asked.upgrades() {
+            return None;
+        }
         adapt::to_target(&mut draft, cluster);
         adapt::roles(&mut draft, cluster);
         let workload = draft.workload;

@@ -15,6 +15,7 @@ use crate::spec::built_in::is_listed;
 use crate::support::names::{hint, listed, misspelt};
 
 /// A workload or target that was found.
+#[derive(Clone)]
 pub struct Found {
     pub name: String,
     /// What it is; `None`: a file, whose fields have to say.
@@ -110,6 +111,7 @@ fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
         return format!("did you mean `{}`?", file.display());
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = name.split('@').next().unwrap_or_default();
     hint(name.trim_end_matches(".yaml").trim_end_matches(".yml"), built_in).unwrap_or_else(|| {
         let file = "the path of a YAML file (`splitbrain init` writes one)";
         match built_in {

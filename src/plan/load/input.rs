@@ -18,6 +18,7 @@ use crate::spec::{NodeSpec, RunRequest, TargetRef, TargetSource};
 const COMMAND_LINE: &str = "command line";
 
 /// A file that was found and parsed.
+#[derive(Clone)]
 pub struct Opened {
     found: Found,
     root: Node,
@@ -78,7 +79,7 @@ fn as_line(target: &TargetRef) -> (String, Range<usize>, Range<usize>) {
     let text = target.words().join(" ");
     let base = if target.base.is_empty() { 0 } else { "--target ".len() };
     let value = text.len() - target.source.flag().map_or(0, |(_, value)| value.len())..text.len();
-    (text, base..base + target.base.len(), value)
+    (text, base..base + target.named().len(), value)
 }
 
 impl Opened {
@@ -137,7 +138,7 @@ pub fn read_recipe(
 ) -> Read<(String, Recipe)> {
     let folder = file.found.folder.clone();
     file.read(|reader, root, name| {
-        let (text, _, bytes) = as_line(target);
+        let (text, named, bytes) = as_line(target);
         let line = Reader::new(&Source::new(COMMAND_LINE, text));
         let without =
             Vec::from_iter(target.source.omitted().map(|it| (it.into(), line.place(&bytes))));
@@ -172,6 +173,11 @@ pub fn read_recipe(
                 line.refuse(&flag.bytes, message, "remove the flag");
             }
             TargetSource::Recipe | TargetSource::Without(_) => {}
+        }
+        if let Some(versions) = &target.versions {
+            recipe.select_versions(&line, &named, &name, versions);
+        } else if let Some((versions, bytes)) = recipe.versions.default.take() {
+            recipe.select_versions(reader, &bytes, &name, &versions);
         }
         line.into_mistakes().into_iter().for_each(|mistake| reader.note(mistake));
         (name, recipe)

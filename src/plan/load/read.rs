@@ -6,7 +6,8 @@ use std::path::Path;
 
 use super::input::{self, Opened, Read};
 use super::kinds::Kind;
-use super::{Context, Purpose, search_space};
+use super::planner::{self, Cache};
+use super::{Context, Purpose, node_count, search_space};
 use crate::document::Node;
 use crate::document::mistakes::{Mistake, Mistakes};
 use crate::faults::restart::Settings;
@@ -14,10 +15,11 @@ use crate::plan::arguments::Arguments;
 use crate::plan::registry::Registry;
 use crate::plan::rules::{Cluster, Subject};
 use crate::plan::target::recipe::Recipe;
+use crate::plan::target::versions::rebase;
 use crate::plan::workload::adapt::decisions::{Feature, features};
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{LoadFlags, RunRequest, TargetRef, TargetSpec, built_in};
+use crate::spec::{Overrides, RunRequest, TargetRef, TargetSpec, built_in};
 
 /// The two files, as far as they could be read.
 pub struct Inputs {
@@ -52,11 +54,12 @@ pub fn files<'a>(
     request: &RunRequest,
     registry: &'a Registry<'a>,
     purpose: &Purpose,
+    cache: &Cache,
 ) -> Result<(Context<'a>, Inputs), Mistakes> {
     let (may_be_open, pinned) = match purpose {
         Purpose::Session(nodes) => (false, nodes.as_deref()),
         Purpose::Faults(nodes) => (false, Some(&nodes[..])),
-        Purpose::Run(_) => (false, None),
+        Purpose::Run(_) | Purpose::Generated(..) => (false, None),
         Purpose::Hunt(_) => (true, None),
     };
     let arguments = Arguments::new(request);
@@ -67,12 +70,15 @@ pub fn files<'a>(
     let place = &arguments.workload;
     let workload = match purpose {
         Purpose::Faults(_) => Some(Opened::fault_frame()),
-        _ => input::open(&line, name, place, Kind::Workload, registry, &mut mistakes),
+        Purpose::Generated(..) => None,
+        _ => cache.workload(name, || {
+            input::open(&line, name, place, Kind::Workload, registry, &mut mistakes)
+        }),
     };
     let names_target = !request.target.is_empty();
     let open_target =
         || input::open_target(&line, &request.target, &arguments.target, registry, &mut mistakes);
-    let target = names_target.then(open_target).flatten();
+    let target = names_target.then(|| cache.target(open_target)).flatten();
     if let (Some(first), Some(second)) = (&workload, &target)
         && (first.kind, second.kind) == (Kind::Target, Kind::Workload)
     {
@@ -95,13 +101,16 @@ pub fn files<'a>(
         let draft = search_space::read(reader, root, name, seed);
         let mut chosen = search_space::written(&draft, is_built_in);
         // `--rate` is a total, so the number of clients must stay too.
-        let LoadFlags { rate, concurrency, .. } = &request.load;
+        let Overrides { rate, concurrency, .. } = &request.overrides;
         chosen.extend(rate.as_ref().map(|_| Subject::Rate));
         chosen.extend(rate.as_ref().or(concurrency.as_ref()).map(|_| Subject::Clients));
         written = Some(chosen);
         draft
     };
-    let workload = workload.map(|file| file.read(read));
+    let mut workload = match purpose {
+        Purpose::Generated(workload, _) => Some(planner::draft(workload, name, seed)),
+        _ => workload.map(|file| file.read(read)),
+    };
 
     let mut request = request.clone();
     let own = workload.as_ref().map(|read| read.value.own_targets.beside(&line, &arguments));
@@ -114,7 +123,8 @@ pub fn files<'a>(
         }
         _ => target.filter(|file| file.is(Kind::Target, &line, &arguments.target)),
     };
-    let mut recipe = target.map(|file| input::read_recipe(file, &request.target, registry, pinned));
+    let mut recipe = target
+        .map(|file| cache.recipe(|| input::read_recipe(file, &request.target, registry, pinned)));
     // Without its project, every error in the workload would be a consequence.
     if request.target.has_no_driver()
         && let Some(read) = recipe.take_if(|it| it.value.1.attached.is_none())
@@ -125,8 +135,16 @@ pub fn files<'a>(
         // The cluster that the command line names was started with settings of its own.
         own.omit_settings(&recipe.value.1.decided_at_start);
     }
+    if let Some((workload, recipe)) = workload.as_mut().zip(recipe.as_ref()) {
+        let (name, recipe) = &recipe.value;
+        // Settings change the number of nodes, but not their names.
+        let nodes = recipe.cluster(name, &recipe.choose([])).nodes;
+        workload.value.resolve_selectors(nodes.unwrap_or_default());
+        node_count::choose(workload, recipe, &arguments.named.set, &mut own.set);
+    }
     request.set.extend(own.set.iter().map(|(set, _)| set.clone()));
     request.control = false;
+    request.target.versions = recipe.as_ref().and_then(|read| read.value.1.versions.selector());
 
     let driver = recipe.as_ref().map(|read| read.value.1.driver.clone()).unwrap_or_default();
     let context = Context { registry, arguments, line, request, seed, is_built_in, driver };
@@ -141,6 +159,8 @@ fn own_target(
     is_built_in: bool,
     registry: &Registry,
 ) -> TargetRef {
+    let versions = target.versions.as_ref().map(|it| rebase(it, workload.as_ref()));
+    let target = &TargetRef { versions, ..target.clone() };
     if is_built_in || registry.knows(target) {
         return target.clone();
     }
@@ -168,5 +188,9 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
     let cluster = recipe.cluster(name, &settings);
+    if let Some((workload, topology)) = inputs.workload.as_mut().zip(cluster.nodes.as_ref()) {
+        node_count::verify(workload, &cluster);
+        workload::regions::place(&workload.reader, &mut workload.value, topology);
+    }
     Configured { cluster, target: recipe.resolve(name, settings), unasked }
 }

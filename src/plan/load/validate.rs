@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::input::Read;
 use super::read::Configured;
 use super::{Context, alternatives, extension};
-use crate::plan::rules::{self, Problem, Subject, partitions};
+use crate::plan::rules::{self, Problem, Subject};
 use crate::plan::target::fault_options;
 use crate::plan::target::recipe::Recipe;
 
@@ -23,10 +23,6 @@ pub fn validate(
     fault_flags: &fault_flag::Places,
 ) {
     let Context { arguments, line, .. } = context;
-    for (bytes, several) in &draft.isolated_together {
-        let accepted = partitions::instead_of_isolating(several, &configured.cluster);
-        reader.refuse(bytes, "`isolate` takes only one node", accepted);
-    }
     if let Err(message) = draft.workload.tolerate(&context.request.tolerance) {
         line.refuse(&arguments.workload, message, "remove the verdict");
     }
@@ -51,6 +47,21 @@ pub fn validate(
     {
         let message = "`messages-per-op` cannot be measured: only the messages of a Maelstrom program are counted";
         line.refuse(&arguments.target, message, "use `--node PROGRAM`, or remove the limit");
+    }
+    if let Some(target) = configured.target.as_mut() {
+        match (draft.workload.upgrades(), &target.versions.builds[..]) {
+            (true, [] | [_])
+                if !cluster.attached && recipe.is_some_and(|it| !it.versions.is_rejected) =>
+            {
+                let accepted = format!("use `--target {}@OLD,NEW`", context.request.target.base);
+                line.refuse(&arguments.target, "`upgrade` requires two versions", accepted);
+            }
+            (false, [_, new]) if !cluster.has_command => target.stack.warnings.push(format!(
+                "{} is not tested, because the workload has no `upgrade` fault",
+                new.version
+            )),
+            _ => {}
+        }
     }
     extension::set_maximum(context, draft, cluster);
     if let Some((recipe, target)) = recipe.zip(configured.target.as_ref()) {

@@ -59,6 +59,9 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     for (name, value) in &target.settings {
         line(&mut page, "", &format!("--set {name}={value}"));
     }
+    for (label, build) in ["version", "upgrade to"].into_iter().zip(&target.versions.builds) {
+        line(&mut page, label, &build.to_string());
+    }
     line(&mut page, "seed", &plan.seed.to_string());
     if !workload.network.is_empty() {
         line(&mut page, "network", &format!("{}, for the whole run", workload.network));
@@ -110,7 +113,7 @@ fn phases(
 ) {
     let mut start = Duration::ZERO;
     page.put(&format!("{:>8}  {:>9}  phase", "start", "length"));
-    for (number, phase) in workload.phases.iter().enumerate() {
+    for phase in &workload.phases {
         let length = match phase {
             PhaseSpec::Settle { limit } => format!("<= {}", time(*limit)),
             _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
@@ -137,7 +140,7 @@ fn phases(
         if phase.has_fixed_roles() {
             what += ", with the roles fixed at the start of the phase";
         }
-        if let Some(rate) = workload.load.phase_rates.get(&number) {
+        if let Some(rate) = phase.rate() {
             what += &format!(", at {rate}/s per client");
         }
         let head = format!("{:>8}  {length:>9}  ", time(start));
@@ -264,6 +267,14 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
             false => format!(", supported operations: {}", able.join(", ")),
         };
         line(page, "cluster", &format!("{nodes}{operations}"));
+        let mut services = Vec::from_iter(target.nodes.database().iter().filter_map(|node| {
+            let port = node.port.map(|port| format!(":{port}")).unwrap_or_default();
+            Some(format!("{}{port}", node.service.as_ref()?.name))
+        }));
+        services.dedup();
+        if !services.is_empty() {
+            line(page, "driver", &format!("connects to {}", services.join(", ")));
+        }
         let declared = if target.traits.failover == Some(false) {
             "; the target declares no failover"
         } else {
@@ -293,7 +304,9 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
         line(page, "containers", differences);
     }
     for need in &target.needs {
-        line(page, "needs", &format!("{}: {}", need.program, need.from));
+        let own = crate::install::own_installation(need);
+        let own = own.map(|path| format!(", but {} comes first on PATH", path.display()));
+        line(page, "needs", &format!("{}: {}{}", need.program, need.from, own.unwrap_or_default()));
     }
     let hooks = &target.hooks;
     for (label, command) in

@@ -57,19 +57,15 @@ pub const LAYER: [Field; 42] = [
     ("flags", "--log-level debug", Shape::List(&Shape::Text)),
     ("setup", "openssl rand -hex 16 > {shared}/secret", Shape::Text),
     ("after-start", "storectl --at {ip} join {first-ip}", Shape::Text),
-    (
-        "recover",
-        "command to run on the first node before a restart after all nodes have stopped",
-        Shape::Text,
-    ),
-    ("beside", "{ agent: exec agent --of {ip} }", Shape::Named(&Shape::Text)),
+    ("recover", "storectl bootstrap --data {data}", Shape::Text),
+    ("beside", "{ agent: \"exec agent --of {ip}\" }", Shape::Named(&Shape::Text)),
     ("restart", "true", Shape::Boolean),
     ("in-turn", "true", Shape::Boolean),
     ERRORS,
-    ("prepare", "command to run once after all nodes have started", Shape::Text),
+    ("prepare", "storectl --at {first-ip} create-table", Shape::Text),
     ("listens", "9925", Shape::Count),
     ("ready", "{ http: \"http://{ip}:2379/health\", within: 30s }", Shape::Fields(&READY)),
-    ("members", "{ remove: command, add: command, start: command }", Shape::Fields(&MEMBERS)),
+    ("members", "{ remove: \"storectl --at {at} remove {node}\" }", Shape::Fields(&MEMBERS)),
     admin::FIELD,
     container::IMAGE,
     container::ENTRYPOINT,
@@ -88,9 +84,9 @@ pub const START: &str = "start";
 const MEMBERS: Schema = Schema {
     what: "`members`",
     fields: &[
-        ("remove", "etcdctl --endpoints {at}:2379 member remove ...", Shape::Text),
-        ("add", "etcdctl --endpoints {at}:2379 member add {node} ...", Shape::Text),
-        ("start", "exec etcd --initial-cluster-state existing ...", Shape::Text),
+        ("remove", "storectl --at {at} remove {node}", Shape::Text),
+        ("add", "storectl --at {at} add {node}", Shape::Text),
+        ("start", "rm -r {data}/db; {start}", Shape::Text),
     ],
 };
 
@@ -188,6 +184,32 @@ impl Layer {
         let commands = [&self.start, &self.setup, &self.after_start, &self.prepare];
         let flags = self.flags.iter().flatten();
         of_maps.chain(probe).chain(beside).chain(commands.into_iter().flatten()).chain(flags)
+    }
+
+    /// All shell commands.
+    pub fn commands_mut(&mut self) -> impl Iterator<Item = &mut Template> {
+        let Layer {
+            start,
+            setup,
+            after_start,
+            prepare,
+            recover,
+            beside,
+            ready,
+            members,
+            admin,
+            leader,
+            ..
+        } = self;
+        let members = members.iter_mut().flat_map(|Members { remove, add, start }| {
+            [Some(remove), add.as_mut(), start.as_mut()].into_iter().flatten()
+        });
+        ([start, setup, after_start, prepare, recover].into_iter().flatten())
+            .chain(beside.iter_mut().flatten().map(|(_, start)| start))
+            .chain(ready.iter_mut().filter(|probe| !probe.http).map(|probe| &mut probe.target))
+            .chain(admin.iter_mut().flatten().map(|(_, operation)| &mut operation.command))
+            .chain(leader.iter_mut().map(|leader| &mut leader.command))
+            .chain(members)
     }
 
     /// This layer where it says something, else the one below.

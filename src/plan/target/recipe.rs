@@ -8,6 +8,7 @@ mod extends;
 mod hunt;
 mod lists;
 mod programs;
+pub mod range;
 mod settings;
 mod warnings;
 
@@ -20,6 +21,7 @@ use super::layer::{LAYER, Layer, NodeCount};
 use super::matrix::{Claim, Labels, Row};
 use super::services::Services;
 use super::template::{Scope, Template};
+use super::versions::{self, VersionsSection};
 use super::{attached, compose, container, layer, login, matrix, needs, services, storage};
 use crate::document;
 use crate::document::source::{Place, Source};
@@ -30,7 +32,7 @@ use crate::plan::yaml::shape::Shape;
 use crate::spec::{NativeTypes, Need};
 pub use driver::{does_without_settings, inherited};
 pub use lists::{List, Omitted};
-pub use settings::{Condition, condition, texts};
+pub use settings::{Condition, choices, condition, texts};
 
 const NEEDS: Field = (
     "needs",
@@ -38,7 +40,7 @@ const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 23] = [
+pub const OTHERS: [Field; 24] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -67,6 +69,7 @@ pub const OTHERS: [Field; 23] = [
         "[{ set: { read: serializable }, expect: mixed }]",
         Shape::List(&Shape::Fields(&matrix::ROW)),
     ),
+    versions::FIELD,
     hunt::FIELD,
     storage::FIELD,
     login::FIELDS[0],
@@ -107,13 +110,14 @@ pub struct Recipe {
     pub services: Services,
     /// What settings change, in the order of the file.
     pub when: Vec<When>,
-    /// Name and values of each setting, the default first.
+    /// Name and values of each setting, the default first. Later ones may be [ranges](range).
     pub settings: BTreeMap<String, Vec<String>>,
     /// Further settings of the driver, which have a value only if `--set` gives one.
     pub optional_settings: BTreeMap<String, Vec<String>>,
     pub lists: BTreeMap<String, List>,
     pub(crate) needs: Vec<Need>,
     pub version: Option<Template>,
+    pub(crate) versions: VersionsSection,
     pub claim: Option<Claim>,
     /// What `splitbrain matrix` measures.
     pub matrix: Vec<Row>,
@@ -187,7 +191,7 @@ fn read_fields(
     let has_driver = of_driver.chain(&["driver"]).any(|name| root.entry(name).is_some());
     let mut recipe = if has_driver { Recipe::default() } else { Recipe::without_driver() };
     let head = root.bytes.start..root.bytes.start;
-    let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
+    let sections = registry.drivers.iter().map(|driver| (*driver, "", Shape::Any));
     let known: Vec<Field> = OTHERS.into_iter().chain(LAYER).chain(sections).collect();
     let schema = Schema { what: "a target", fields: &known };
     let Some(fields) = reader.fields(root, &head, &schema) else {
@@ -220,7 +224,7 @@ fn read_fields(
     let names = lists::read(reader, &fields, &mut recipe);
     if has_services {
         driver::inherit_limits(&fields, registry, &mut recipe);
-        recipe.services = services::read(reader, &fields, &names, without);
+        recipe.services = services::read(reader, &fields, &recipe, &names, without);
         recipe.services.storage =
             storage::of_services(reader, &fields, &recipe.driver, &recipe.services);
     }
@@ -284,6 +288,7 @@ impl Recipe {
         if let Some(entry) = fields.get("version") {
             self.version = Template::read(reader, &entry.value, "version", Scope::Cluster, names);
         }
+        self.read_versions(reader, fields, names);
         if let Some(entry) = fields.get("hunt") {
             self.hunt = hunt::read(reader, entry, &self.settings);
         }

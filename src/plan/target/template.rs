@@ -1,9 +1,13 @@
-//! Placeholders in a recipe's commands, files and probes: `{ip}`, `{NAME}`, `{{` and `}}`.
+//! Placeholders in a recipe's commands, files and probes: `{ip}`, `{NAME}`, and [literal braces](braces).
 
+#[cfg(test)]
+mod properties;
 mod quoting;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+
+use splitbrain_targets::braces::{self, Ambiguity};
 
 use crate::document::Node;
 use crate::plan::yaml::fields::Reader;
@@ -14,7 +18,7 @@ const OF_A_NODE: [&str; 4] = ["node", "index", "ip", SECOND_IP];
 /// A further address, which nodes have if the recipe mentions it.
 pub const SECOND_IP: &str = "ip2";
 /// The node's data folder; the run fills it in.
-const DATA: &str = "data";
+pub const DATA: &str = "data";
 /// The splitbrain binary; the run fills it in.
 const SELF: &str = "self";
 /// The folder of what splitbrain has installed; the run fills it in.
@@ -65,7 +69,9 @@ pub enum Scope {
     Node,
     /// A command about one node that is run at another one: also the address of that.
     OtherNode,
-    /// The piece of a list for one node: no `{data}`, which is a path of that node only.
+    /// The item of a list for one node.
+    Item,
+    /// The image, user and mounts of a node, which exist before its `{data}`.
     Piece,
     /// What is run once for the whole cluster: `{tools}`, `{self}`, `{target-dir}`, settings and lists.
     Cluster,
@@ -79,7 +85,9 @@ impl Scope {
     fn built_in(self) -> Vec<&'static str> {
         let node = OF_A_NODE.to_vec();
         match self {
-            Scope::Node | Scope::NewMember => [node, vec![DATA, TOOLS, SELF, TARGET_DIR]].concat(),
+            Scope::Node | Scope::NewMember | Scope::Item => {
+                [node, vec![DATA, TOOLS, SELF, TARGET_DIR]].concat()
+            }
             Scope::OtherNode => [node, vec![DATA, TOOLS, SELF, TARGET_DIR, AT]].concat(),
             Scope::Piece => [node, vec![TOOLS, SELF, TARGET_DIR]].concat(),
             Scope::Cluster => vec![TOOLS, SELF, TARGET_DIR],
@@ -90,7 +98,7 @@ impl Scope {
     fn derived(self) -> Vec<&'static str> {
         let own: &[&'static str] = match self {
             Scope::Attached => return Vec::new(),
-            Scope::Piece | Scope::Cluster | Scope::OtherNode => &[],
+            Scope::Item | Scope::Piece | Scope::Cluster | Scope::OtherNode => &[],
             Scope::Node => &[FLAGS],
             Scope::NewMember => &[FLAGS, ADDED],
         };
@@ -119,20 +127,23 @@ impl Template {
         names: &[String],
     ) -> Option<Template> {
         let text = reader.text(node, what, "a string, optionally with {placeholders}")?;
-        let pieces = match split(&text) {
-            Ok(pieces) => pieces,
-            Err(part) => {
-                reader.refuse(
-                    &find(reader, node, &part),
-                    format!("invalid placeholder `{part}` in {what}"),
-                    "use `{NAME}` for a placeholder, and `{{` and `}}` for literal braces",
-                );
-                return None;
-            }
-        };
         let mut known = scope.built_in();
         known.extend(names.iter().map(String::as_str));
         known.extend(scope.derived());
+        let reject = |problem: &str, part: &str| {
+            let accepted =
+                "use `{NAME}` for a placeholder, and `{{` and `}}` for all literal braces";
+            reader.refuse(
+                &find(reader, node, part),
+                format!("{problem} `{part}` in {what}"),
+                accepted,
+            );
+        };
+        let escaped = escape(&text, &known).map_err(|ambiguity| match ambiguity {
+            Ambiguity::Unmatched(at) => reject("invalid placeholder", &excerpt(&text[at..])),
+            Ambiguity::Mixed(at) => reject("doubled braces are mixed with", &excerpt(&text[at..])),
+        });
+        let pieces = split(&escaped.ok()?).map_err(|it| reject("invalid placeholder", &it)).ok()?;
         let mut complete = true;
         for piece in &pieces {
             if let Piece::Placeholder(name) = piece
@@ -141,7 +152,7 @@ impl Template {
                 reader.refuse(
                     &find(reader, node, &format!("{{{name}}}")),
                     format!("unknown placeholder `{{{name}}}` in {what}"),
-                    unknown_hint(name, &text, scope, &known),
+                    unknown_hint(name, scope, &known),
                 );
                 complete = false;
             }
@@ -149,9 +160,25 @@ impl Template {
         complete.then(|| Template::new(pieces, names))
     }
 
-    /// A part of a text that [`read`](Self::read) has accepted.
+    /// A part of an [`escaped`](Self::escaped) template.
     pub fn parse(text: &str, names: &[String]) -> Option<Template> {
         split(text).ok().map(|pieces| Template::new(pieces, names))
+    }
+
+    /// Whether a text that has not been validated has that placeholder.
+    pub fn mentions(text: &str, name: &str) -> bool {
+        let escaped = escape(text, &[name]);
+        Template::parse(escaped.as_deref().unwrap_or(text), &[]).is_some_and(|it| it.uses(name))
+    }
+
+    /// Its text with doubled literal braces, whose parts keep their meaning if it is split.
+    pub fn escaped(&self) -> String {
+        let written = |piece: &Piece| match piece {
+            Piece::Text(text) => text.replace('{', "{{").replace('}', "}}"),
+            Piece::Placeholder(name) => format!("{{{name}}}"),
+            Piece::Derived(name) => format!("{{{name}}}"),
+        };
+        self.0.iter().map(written).collect()
     }
 
     /// Marks the derived placeholders that none of `names` hides.
@@ -164,6 +191,10 @@ impl Template {
             }
         }
         Template(pieces)
+    }
+
+    pub fn prepend(&mut self, text: String) {
+        self.0.insert(0, Piece::Text(text));
     }
 
     /// Whether it has that derived placeholder.
@@ -226,15 +257,28 @@ impl Template {
     }
 }
 
-/// The hint for an unknown placeholder in `text`.
-fn unknown_hint(name: &str, text: &str, scope: Scope, known: &[&str]) -> String {
+/// An unknown word in braces counts as a misspelt placeholder, unless it is a shell's `${HOME}`, curl's
+/// `%{http_code}` or a repetition such as `{3}`.
+fn escape(text: &str, known: &[&str]) -> Result<String, Ambiguity> {
+    braces::escape(text, |before, inner| {
+        let is_word = is_name(inner) && inner.starts_with(char::is_alphabetic);
+        known.contains(&inner.trim()) || is_word && !before.ends_with(['$', '%'])
+    })
+}
+
+fn is_name(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c))
+}
+
+fn excerpt(text: &str) -> String {
+    text.chars().take_while(|c| *c != '\n').take(12).collect()
+}
+
+fn unknown_hint(name: &str, scope: Scope, known: &[&str]) -> String {
     if scope == Scope::Cluster && OF_A_NODE.contains(&name) {
         return "use `{first-ip}`, `{first-node}` or `lists`, because this field applies to the \
                 whole cluster. `after-start` runs on each node"
             .into();
-    }
-    if text.contains(&format!("${{{name}}}")) {
-        return format!("use `${name}` or `${{{{{name}}}}}` for a shell variable");
     }
     let hint = instead_of(name, known.iter().copied());
     let stop = if hint.ends_with('?') { "" } else { "." };
@@ -252,7 +296,7 @@ fn find(reader: &Reader, node: &Node, part: &str) -> Range<usize> {
     }
 }
 
-/// Splits at placeholders. An error is the part of the text with a brace that fits nowhere,
+/// Splits an escaped text at its placeholders. An error is the part of the text with a brace that fits nowhere,
 /// or with an escaped `{{data}}`, which the run could not tell from a placeholder.
 fn split(text: &str) -> Result<Vec<Piece>, String> {
     let (mut pieces, mut literal, mut rest) = (Vec::new(), String::new(), text);
@@ -271,11 +315,8 @@ fn split(text: &str) -> Result<Vec<Piece>, String> {
         }
         let end = rest.find('}').unwrap_or(rest.len());
         let name = rest[..end].trim_start_matches('{');
-        let is_name = |name: &str| {
-            !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c))
-        };
         if !rest.starts_with('{') || end == rest.len() || !is_name(name) {
-            return Err(rest.chars().take_while(|c| *c != '\n').take(12).collect());
+            return Err(excerpt(rest));
         }
         pieces.push(Piece::Text(std::mem::take(&mut literal)));
         pieces.push(Piece::Placeholder(name.to_string()));
@@ -307,10 +348,9 @@ mod tests {
     #[test]
     fn an_unknown_placeholder_gets_a_hint_for_its_context() {
         let known = [Scope::Node.built_in(), Scope::Node.derived()].concat();
-        let hint = |name, text, scope| unknown_hint(name, text, scope, &known);
-        assert!(hint("ip", "{ip}", Scope::Cluster).contains("`{first-ip}`"));
-        assert!(hint("HOME", "${HOME}", Scope::Node).starts_with("use `$HOME` or `${{HOME}}`"));
-        assert!(hint("host", "{host}", Scope::Node).starts_with("did you mean `ip`? Use"));
+        let hint = |name, scope| unknown_hint(name, scope, &known);
+        assert!(hint("ip", Scope::Cluster).contains("`{first-ip}`"));
+        assert!(hint("host", Scope::Node).starts_with("did you mean `ip`? Use"));
     }
 
     #[test]

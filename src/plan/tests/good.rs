@@ -10,7 +10,7 @@ use splitbrain_checkers::history::Function;
 
 use super::super::summary::printed;
 use super::super::{WORKLOADS, load_spec, plan_file};
-use super::{TARGET, WORKLOAD, good, load_texts, registry, server, with};
+use super::{TARGET, VERSIONS, WORKLOAD, good, load_texts, registry, server, with};
 use crate::faults::{Choice, FaultTarget, KINDS, Membership};
 use crate::spec::{Check, Partition, PhaseSpec, RunRequest, RunSpec, Site, WorkloadSpec};
 use crate::workload::{REGISTER, TYPES};
@@ -28,7 +28,7 @@ fn the_workload_is_what_was_written() {
     assert_eq!((workload.keys, workload.writes_per_key, workload.clients), (10, Some(50), 3));
     assert_eq!((workload.rate, workload.timeout), (Some(50.0), seconds(1)));
     let expected = [
-        PhaseSpec::Healthy { length: seconds(3) },
+        PhaseSpec::healthy(seconds(3)),
         PhaseSpec::of_faults(
             [crate::faults::FaultSpec::partition(Partition::IsolateOne)],
             seconds(8),
@@ -52,11 +52,11 @@ fn what_may_be_left_out() {
 #[test]
 fn every_fault_plans_as_its_example_has_it() {
     let workload = with(WORKLOAD, "convergent, available", "convergent");
-    let target = format!("{TARGET}admin: {{ transfer-leader: store move }}\n");
+    let target = format!("{TARGET}admin: {{ transfer-leader: store move }}\n{VERSIONS}");
     for fault in KINDS {
         let written = format!("{}: {}", fault.name, fault.example);
         let workload = with(&workload, "partition: { isolate: one }", &written);
-        let plan = good(&workload, &target, &[], None);
+        let plan = super::versions::plan_files(&workload, &target, "@1.0,1.1").unwrap();
         let [planned] = plan.workload.phases[1].faults() else { panic!("{written}") };
         assert_eq!(planned.fault, fault.name);
     }
@@ -208,6 +208,8 @@ fn every_built_in_workload_loads() {
             name if name.contains('/') => continue,
             // Only a Maelstrom program supports it.
             "echo" => continue,
+            // They require two versions, with which `versions.rs` loads them.
+            name if name.starts_with("upgrade") => continue,
             "bank" | "transfer" | "list-append" | "rw-register" | "isolation"
             | "txn-list-append" | "txn-rw-register" | "watch" => with(
                 &with(TARGET, "driver: http", "driver: sql"),
@@ -395,7 +397,7 @@ n3            10.77.0.3
 fn any_text_survives_being_written_and_read() {
     let mut plan = difficult();
     plan.target.nodes = plan.target.nodes.all()[..1].iter().cloned().collect();
-    plan.workload.phases = vec![PhaseSpec::Healthy { length: seconds(1) }];
+    plan.workload.phases = vec![PhaseSpec::healthy(seconds(1))];
     plan.workload.checks = vec![Check::Linearizable];
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let letters: Vec<char> = " \n\t:#'\"{}[]>|-,&*!%@`\\?=<~0né…\r".chars().collect();
@@ -430,9 +432,8 @@ fn the_command_to_ask_again_is_one_that_a_shell_reads_back() {
         control: false,
         seed: None,
         time: Some("30s".to_string()),
-        latency: None,
         tolerance: Default::default(),
-        load: Default::default(),
+        overrides: Default::default(),
         expect: vec!["lost=0".to_string(), "stale<1%".to_string()],
         fault: vec!["kill: primary".to_string()],
     };

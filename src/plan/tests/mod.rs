@@ -24,6 +24,7 @@ mod sql;
 mod stored;
 mod timing;
 mod together;
+mod versions;
 mod watch;
 
 use std::collections::BTreeMap;
@@ -70,6 +71,10 @@ http: { read: { method: GET } }
 names: true
 members: { remove: \"store remove {node} --at {at}\", start: \"rm {data}/db; {start}\" }
 ";
+
+/// Lets a target have versions.
+const VERSIONS: &str =
+    "version: store --version\nversions: { conda: store, supported: 1.0.., programs: store }\n";
 
 /// The drivers `http`, which wants a method GET, `redis`, and `sql`, which has transactions and watches.
 pub fn registry<'a>(targets: &'a [(&'a str, &'a str)]) -> Registry<'a> {

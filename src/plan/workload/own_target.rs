@@ -82,7 +82,9 @@ impl OwnTargets {
                 own.set = own.left_by(control);
                 own.set.extend(control.set.clone());
                 own.target = control.target.clone().or(own.target);
-                if own.is_of_another_than(asked) {
+                let overrides_version = (control.target.iter().zip(&asked.target))
+                    .any(|((control, _), (asked, _))| control.versions != asked.versions);
+                if own.is_of_another_than(asked) || overrides_version {
                     let message = "`--control` applies only to the workload's own target";
                     line.refuse(bytes, message, "remove `--control` or `--target`");
                 }
@@ -121,6 +123,6 @@ impl Named {
 }
 
 /// The name in `NAME=VALUE`.
-fn name(set: &str) -> &str {
+pub fn name(set: &str) -> &str {
     set.split_once('=').map_or(set, |(name, _)| name).trim()
 }

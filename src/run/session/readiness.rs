@@ -11,8 +11,23 @@ use crate::support::text;
 
 /// Between two probes of a node.
 const PAUSE: Duration = Duration::from_millis(250);
+/// How long a node without a ready probe may take to listen.
+const LISTENS_WITHIN: Duration = Duration::from_secs(30);
 
 impl Session {
+    /// Waits until these nodes of the sandbox pass their ready probe, or listen if they have none. Responses
+    /// to clients do not show that, because a driver may route around a node. `recovers` judges a timeout.
+    pub async fn until_started(&self, nodes: &[Name]) {
+        for node in self.handles.nodes.iter().filter(|node| nodes.contains(node.name())) {
+            let deadline = Instant::now() + node.ready_within().unwrap_or(LISTENS_WITHIN);
+            while Instant::now() < deadline
+                && (node.listening_ports().is_empty() || node.probe_ready().await.is_err())
+            {
+                sleep(PAUSE).await;
+            }
+        }
+    }
+
     /// Returns when each of these nodes has been ready once.
     ///
     /// # Errors

@@ -2,11 +2,13 @@
 #
 # The first scope applies whose `has` names are all valid where the word was written, and then the last one.
 # The first entry with the word wins, unless none of its `means` is valid there. Case and separators do not matter.
+# `words` get a hint. `aliases` have one meaning, so a workload may use them; elsewhere they get a hint too.
 
 # Fields of a workload
 - has: [type, phases]
   entries:
-    - words: nemesis nemeses fault generator schedule timeline stage step scenario chaos toxic experiment
+    - words: nemesis nemeses fault generator stage step scenario chaos toxic experiment
+      aliases: schedule timeline steps
       means: phases
       advice: "use `phases`, as in `phases: [{ healthy: 3s }, { kill: one, for: 8s }, { settle: 10s }]`"
     - words: partition kill pause crash link healthy settle isolate action latency delay
@@ -14,6 +16,7 @@
     - words: nemesis-interval interval
       advice: "use a random schedule in `phases`: `{ random: { faults: [partition], each: 10s, rest: 10s }, for: 1m }`"
     - words: concurrency vus thread worker process user connection parallelism
+      aliases: clients-per-node
       means: clients
       advice: use `clients`, the number of clients per node
     - words: time-limit time duration length runtime run-time for max-duration test-time iteration
@@ -21,41 +24,46 @@
     - words: rps qps tps throughput ops-per-second requests-per-second stagger think-time
       means: rate
       advice: "use `rate`, the operations per second of each client: `rate: 20/s`"
-    - words: node node-count replica cluster-size n
-      advice: use `--set n=5` if the target has that setting, or `nodes` in the target file
+    - { words: node replica n, aliases: node-count cluster-size, means: nodes }
+    - { words: region zone, aliases: zones datacenters, means: regions }
+    - { words: sticky session load-balancer, means: routing }
+    - words: account balance initial-balance total total-amount max-transfer
+      advice: remove it. Every bank has 5 accounts that open with 20 each, and `keys` is the number of banks
     - words: driver start image service http external
       advice: move it to the target file. `splitbrain init` writes an example of both files
     - { words: seed, advice: use `--seed` on the command line }
-    - { words: name description title about, advice: "remove it, or use a comment. The file's name is the workload's" }
+    - { aliases: title about, means: description }
     - { words: api-version metadata spec option, advice: remove it. `splitbrain init` writes an example workload }
-    - { words: workload kind data-type test, means: type }
-    - { words: checker model consistency-model consistency verify validate, means: check }
+    - { words: kind test, aliases: workload data-type, means: type }
+    - { words: model consistency-model consistency validate, aliases: checks checker checkers verify, means: check }
     - { words: isolation isolation-level, means: check, advice: "use `check: [{ isolation: serializable }]`" }
-    - { words: threshold assert assertion limit slo verdict availability expected expectation, means: expect }
-    - { words: ops mix weight ratio read write cas read-ratio, means: operations }
-    - { words: key-count key-space, means: keys }
+    - { words: threshold assertion limit availability expectation, aliases: thresholds assert limits slo sla verdict expected expectations, means: expect }
+    - { words: weight ratio read write cas read-ratio, aliases: ops mix weights, means: operations }
+    - { words: key-space, aliases: key-count, means: keys }
     - { words: ops-per-key max-writes-per-key per-key-limit, means: writes-per-key }
     - { words: max-txn-length min-txn-length txn, means: transaction }
     - { words: db database cluster store system sut, means: target }
-    - { words: setting config param parameter, means: set }
+    - { words: setting config param parameter, aliases: settings, means: set }
     - { words: recovery-time final-read quiesce cooldown graceful-stop, advice: "add `- settle: 10s` as the last phase" }
     - { words: warm-up ramp-up, advice: "add `- healthy: 5s` as the first phase, or `warm-up` to the target file" }
-    - { words: payload payload-size size, means: value-size }
+    - { words: payload size, aliases: payload-size, means: value-size }
 
 # Fields of a phase or a fault, and names of faults
 - has: [kill, link, power-cut, stutter]
   summary: healthy, partition, faults, kill, pause, link, settle and others (see `splitbrain list faults`)
   entries:
-    - { words: duration time length during lasts time-limit second period, means: for }
-    - words: heal recover resume unpause revert restore reconnect start stop-partition heal-partition
+    - { words: time length during lasts time-limit second period, aliases: duration, means: for }
+    - words: resume unpause revert restore reconnect start stop-partition heal-partition
+      aliases: heal recover
       means: healthy
       advice: "use `healthy` for a period without faults. Each fault heals at the end of its phase"
-    - { words: sleep wait idle rest normal baseline warm-up steady steady-state none calm, means: healthy }
+    - { words: idle rest normal baseline warm-up steady steady-state none calm, aliases: sleep wait, means: healthy }
     - { words: final final-read quiesce converge cooldown drain, means: settle }
-    - { words: crash sigkill kill-9 die fail failure down pod-kill pod-failure container-kill hard-kill, means: kill }
-    - { words: shutdown terminate sigterm halt, means: stop }
-    - { words: reboot bounce rolling-restart upgrade, means: restart }
-    - { words: freeze suspend sigstop hang stall hammer-time gc gc-pause, means: pause }
+    - { words: kill-9 die fail failure down pod-kill pod-failure container-kill hard-kill, aliases: crash sigkill, means: kill }
+    - { words: terminate halt, aliases: shutdown sigterm, means: stop }
+    - { words: bounce rolling-restart, aliases: reboot, means: restart }
+    - { words: rolling-upgrade, means: upgrade }
+    - { words: hang stall hammer-time gc gc-pause, aliases: freeze suspend sigstop, means: pause }
     - words: >
         netsplit split split-brain cut network-partition start-partition isolation disconnect blackhole
         isolate halves bridge ring majorities-ring partition-halves partition-random-halves partition-random-node
@@ -68,9 +76,9 @@
     - { words: reset-peer rst, means: link, advice: "use `link: { reset: 100% }`" }
     - { words: timeout slow-close, means: link, advice: "use `link: { hold: true }` to stall connections, or `for` for a duration" }
     - { words: flap flapping, means: link, advice: "use `link: { flaky: { up: 2s, down: 1s } }`" }
-    - { words: network net packet toxic network-chaos slicer limit-data delay loss slow flaky, means: link }
-    - { words: skew clock-skew bump bump-clock strobe-clock time-chaos time-offset time-travel, means: clock }
-    - { words: power power-loss power-failure power-off outage lazyfs lose-unfsynced-writes, means: power-cut }
+    - { words: net packet toxic network-chaos slicer limit-data delay loss slow flaky, aliases: network slow-link slow-network, means: link }
+    - { words: bump bump-clock strobe-clock time-chaos time-offset time-travel, aliases: skew clock-skew clock-jump, means: clock }
+    - { words: power outage lazyfs lose-unfsynced-writes, aliases: power-loss power-failure power-off, means: power-cut }
     - { words: io io-chaos bitflip file-corruption corrupt-file truncate-file enospc storage fsync, means: disk }
     - { words: cpu cpu-stress cpu-hog, means: load, advice: "use `load: { node: one, processor: 90% }`" }
     - { words: oom memory-stress memory-hog, means: load, advice: "use `load: { node: one, memory: 80% }`" }
@@ -81,54 +89,59 @@
     - words: failover switchover step-down transfer-leader snapshot compact defragment defrag
       means: admin
       advice: "use an admin operation such as `admin: transfer-leader` or `admin: snapshot`"
-    - { words: target selector on host service victim pod proxy, means: node }
+    - { words: selector on host service victim pod proxy, aliases: target nodes, means: node }
     - { words: at offset start-at start-time begin, means: from }
-    - { words: times count loop iteration, means: repeat }
-    - { words: nemesis nemeses parallel together combined, means: faults }
+    - { words: count loop iteration, aliases: times, means: repeat }
+    - { words: nemesis nemeses combined, aliases: parallel together, means: faults }
     - { words: trigger if, means: when }
     - { words: type kind action f, advice: "use the fault as the key, as in `kill: one` (see `splitbrain list faults`)" }
-    - { words: description comment label title, advice: "remove it, or use a comment" }
+    - { aliases: steps, means: phases }
 
 # Options of `link`
 - has: [delay, jitter, loss]
   entries:
-    - { words: latency lag slow rtt, means: delay }
-    - { words: drop packet-loss lossy, means: loss }
-    - { words: bandwidth throttle limit speed throughput, means: rate }
+    - { words: lag slow rtt, aliases: latency, means: delay }
+    - { words: lossy, aliases: drop packet-loss, means: loss }
+    - { words: throttle limit speed throughput, aliases: bandwidth, means: rate }
     - { words: reset-peer rst, means: reset }
     - { words: timeout slow-close blackhole stall freeze, means: hold }
     - { words: flap flapping, means: flaky }
     - { words: direction stream upstream downstream asymmetric, means: one-way to }
-    - { words: from source, means: node }
+    - { words: source, means: from }
     - { words: variance variation, means: jitter }
     - words: toxicity probability percent correlation
       advice: "remove it. Random options take a share of the packets, as in `loss: 5%`"
-    - &duration { words: duration for time downtime, advice: "use `for` beside the fault, not inside it" }
+    - &duration { words: time downtime, advice: "use `for` beside the fault, not inside it" }
+
+# Fields of `network`
+- has: [delay, distances]
+  entries:
+    - { aliases: latency, means: delay }
 
 # Fields of `partition`
 - has: [isolate, halves]
   entries:
     - { words: node target one leader primary primaries, means: isolate }
-    - { words: side component split grudge, means: groups }
+    - { words: side component grudge, aliases: sides split, means: groups }
     - { words: direction asymmetric from to, means: one-way }
     - { words: type kind action, advice: "use the shape as the key, as in `partition: { isolate: one }`" }
-    - { words: duration time, advice: "use `for` beside `partition`, not inside it" }
+    - { words: time, advice: "use `for` beside `partition`, not inside it" }
 
 # Partitions that are one word
 - has: [ring, majorities-ring]
   entries:
-    - { words: one single node isolate random-node partition-one, advice: "use `partition: { isolate: one }`" }
-    - { words: primary primaries leader master, advice: "use `partition: { isolate: primary }`" }
-    - { words: replica follower secondary, advice: "use `partition: { isolate: replica }`" }
-    - { words: halves half random-halves random split, advice: "use `partition: { halves: random }`" }
+    - { words: single node isolate random-node partition-one, advice: "use `partition: { isolate: one }`" }
+    - { words: primaries master, advice: "use `partition: { isolate: leader }`" }
+    - { words: secondary, advice: "use `partition: { isolate: follower }`" }
+    - { aliases: half random-halves random split split-brain, means: halves }
     - { words: bridge partial, advice: "use `partition: { bridge: n2 }`" }
     - { words: one-way asymmetric, advice: "use `partition: { one-way: { from: [n1], to: [n2] } }`" }
-    - { words: majority minority-third, advice: "use `partition: minority`, which separates a minority from the majority" }
+    - { words: minority-third, aliases: majority majority-minority, means: minority }
 
 # Options of the other faults
 - has: [jump, drift]
   entries:
-    - { words: skew offset bump delta shift time-offset by, means: jump }
+    - { words: bump delta time-offset, aliases: skew offset shift by, means: jump }
     - { words: rate speed, means: drift }
     - { words: period interval, means: every }
     - *duration
@@ -141,7 +154,7 @@
     - *duration
 - has: [processor, memory]
   entries:
-    - { words: cpu, means: processor }
+    - { aliases: cpu, means: processor }
     - { words: mem ram, means: memory }
     - *duration
 - has: [process, node]
@@ -149,31 +162,34 @@
     - { words: signal grace-period, advice: "use `kill` for SIGKILL, `stop` for SIGTERM or `pause` for SIGSTOP" }
     - *duration
     - { words: mode, means: node }
+    - { words: count number, advice: "use `node: minority`, `node: majority` or `node: [n1, n2]`" }
     - { words: erase clean amnesia, means: wipe }
 
 # Nodes in a fault
 - has: [one, n1]
   entries:
-    - { words: minority majority halves half, advice: "use `partition: minority` or `partition: { halves: random }`" }
+    - { words: majority halves half, advice: "use `partition: minority` or `partition: { halves: random }`" }
     - { words: every everyone cluster *, means: all }
-    - { words: followers secondaries standbys slaves, means: replicas }
+    - { words: replicas secondaries standbys slaves, means: followers }
 
 # Metrics and verdicts in `expect`
 - has: [p99, uptime]
   entries:
-    - { words: median med, means: p50 }
+    - { words: med, aliases: median p50-latency latency-p50, means: p50 }
     - { words: p latency http-req-duration response-time duration avg mean max p75 p90 p999 p99.9, means: p50 p95 p99 }
+    - { aliases: p95-latency latency-p95, means: p95 }
+    - { aliases: p99-latency latency-p99, means: p99 }
     - words: error error-rate failure failure-rate failed http-req-failed rate success success-rate check
       means: uptime
       advice: "use the share of the run that got responses, as in `uptime>=99%`"
     - { words: availability, means: uptime available }
     - { words: downtime unavailable unavailability, means: outage failover }
     - { words: recovery recovery-time rto mttr, means: writes-back reads-back }
-    - { words: election election-time, means: failover }
-    - { words: loss data-loss lost-write rpo, means: lost }
-    - { words: staleness stale-read, means: stale stale-by }
+    - { words: election election-time, aliases: failover-time, means: failover }
+    - { words: loss lost-write rpo, aliases: data-loss lost-writes, means: lost }
+    - { words: staleness stale-read, aliases: stale-reads, means: stale stale-by }
     - { words: lag replication-lag, means: stale-by }
-    - { words: converge converges converged convergence convergence-time agreement, means: agreed }
+    - { words: converge converges converged convergence agreement, aliases: convergence-time, means: agreed }
     - { words: unexpected phantom, means: made-up }
     - { words: consistent strong, means: CP }
     - words: convergent eventual
@@ -185,11 +201,11 @@
 # Checks
 - has: [available]
   entries:
-    - { words: eventually eventual-consistency eventually-consistent, means: eventual }
-    - { words: convergence converges, means: convergent }
-    - { words: linearizability knossos porcupine atomic strong consistent consistency cas-register, means: linearizable }
-    - { words: availability liveness uptime, means: available }
-    - { words: durability data-loss no-data-loss lost-write no-lost-write, means: durable }
+    - { words: eventually, aliases: eventual-consistency eventually-consistent, means: eventual }
+    - { aliases: convergence converge converges, means: convergent }
+    - { words: knossos porcupine atomic strong consistent consistency cas-register, aliases: linearizability, means: linearizable }
+    - { words: liveness uptime, aliases: availability, means: available }
+    - { words: data-loss lost-write no-lost-write, aliases: durability no-data-loss no-lost-writes no-lost-messages no-loss, means: durable }
     - words: >
         serializable strict-serializable snapshot-isolation repeatable-read read-committed read-uncommitted
         read-atomic monotonic-atomic-view strong-session-serializable
@@ -198,7 +214,11 @@
     - words: perf timeline stats latency latency-graph rate-graph clock-plot
       advice: remove it. Every report has the timeline and the latencies
     - { words: crash-free recovers error-free unhandled-exceptions log-file-pattern, advice: remove it. Every run has this check }
-    - { words: cp ap cap, advice: "use `expect` for a CAP verdict, as in `expect: [CP]`" }
+    - { words: cap, advice: "use `expect` for a CAP verdict, as in `expect: [CP]`" }
+    - { words: total balance, aliases: total-balance constant-total no-negative-balance no-overdraft, means: bank }
+    - { aliases: unique uniqueness no-duplicates, means: unique-ids at-most-once }
+    - { aliases: exactly-once, means: total-queue }
+    - { words: exclusive fencing fifo ordered no-stale-reads, aliases: mutex mutual-exclusion, means: linearizable }
 
 # Fields of a target that splitbrain starts
 - has: [driver, start]
@@ -355,27 +375,27 @@
 - has: []
   entries:
     # Nodes
-    - { words: leader master primaries, means: primary }
-    - { words: follower secondary slave standby, means: replica }
+    - { words: leader primary master primaries, means: leader primary }
+    - { words: follower replica secondary slave standby, means: follower replica }
     - { words: any random random-node, means: one }
     - { words: host, means: ip }
-    - { words: target selector host service pod on, means: node }
+    - { words: selector host service pod on, aliases: target nodes, means: node }
     # Operations
-    - { words: get, means: read }
-    - { words: put set update, means: write }
-    - { words: compare-and-set compare-and-swap, means: cas }
+    - { aliases: get reads, means: read }
+    - { words: set update, aliases: put writes, means: write }
+    - { aliases: compare-and-set compare-and-swap, means: cas }
     - { words: push produce publish, means: enqueue send }
     - { words: pop consume, means: dequeue poll }
-    - { words: increment incr inc insert write, means: add }
+    - { words: incr inc insert write, aliases: increment, means: add }
     - { words: delete, means: remove }
     - { words: lock, means: acquire }
     - { words: unlock, means: release }
     # Data types and their workloads
-    - { words: kv key-value lin-kv cas-register linearizable linearizable-register cas, means: register }
-    - { words: append txn txn-list-append elle transaction, means: list-append }
+    - { words: lin-kv linearizable linearizable-register cas, aliases: kv key-value cas-register, means: register }
+    - { words: txn txn-list-append elle, aliases: append transaction transactions, means: list-append }
     - { words: wr txn-rw-register long-fork, means: rw-register }
-    - { words: mutex lease, means: lock }
-    - { words: unique-ids, means: ids }
+    - { words: lease, aliases: mutex locks, means: lock }
+    - { aliases: unique-ids id, means: ids }
     - { words: g-set broadcast set-full, means: set }
     - { words: kafka stream, means: log }
     - { words: fifo total-queue, means: queue }

@@ -45,12 +45,13 @@ recipe when services:
   profiles: "The Compose profiles to enable. Default: COMPOSE_PROFILES."
   env-file: "Files with the variables of the Compose file. Default: its `.env`."
   without: The services of the Compose project to leave out. `--without` adds to them.
-  service: The services that the driver connects to, each as NAME or NAME:PORT.
+  service: The services that the driver connects to, each as NAME or NAME:PORT. By default, those with the name or port of its database.
   settings: The values that `--set` can choose for each setting. The first is the default.
   when: Overrides that apply to certain settings. Later entries win.
   needs: Required programs, and where `splitbrain targets install` gets them.
   lists: Placeholders that join one string per node, such as a list of peers.
   version: Shell command that prints the server's version.
+  versions: How to install and run the version that `--target NAME@VERSION` selects.
   keeps-data: "Whether a node keeps its data across a restart. Default: true."
   names: Whether nodes look each other up by name. Required for `name` faults.
   environment: Environment variables of each node's processes.
@@ -64,7 +65,7 @@ recipe when services:
     archive or an OCI layout.
   entrypoint: Replaces the image's ENTRYPOINT and discards its CMD. A list, or a string to split.
   command: Replaces the image's CMD. A list, or a string to split.
-  run-as: "The user in the image, as USER[:GROUP]. Default: the image's USER."
+  run-as: "The user of the node's processes, as USER[:GROUP]. Default: the image's USER, or root."
   working-dir: "The working directory in the image. Default: the image's WORKDIR."
   stop-signal: "The signal of a `stop` fault. Default: the image's STOPSIGNAL, or SIGTERM."
   init: "Whether PID 1 of the container forwards signals and reaps orphans. Default: false."
@@ -90,6 +91,20 @@ services:
 when:
   setting: The values of settings with which this entry applies.
   requires: The values that other settings must then have.
+  range: "The versions with which this entry applies, such as `3.6` or `3.5.8..`. Default: all."
+
+versions:
+  programs: The files of a build, the server first. They replace the entries of `needs` with these names.
+  conda: The conda-forge package of the server.
+  go: The Go module of the server.
+  maven: The Maven artifact of the server, as GROUP:ARTIFACT.
+  pypi: The PyPI package of the server.
+  with: Further packages, in which {version} is the server's. For Go, the main package.
+  supported: The versions that the recipe can run, such as `7.0.0..`. The lower bound must be a complete version.
+  replaces: Further entries of `needs` that a build makes unnecessary.
+  upgrades: The supported rolling upgrades besides patch releases, from one range of versions to another.
+  reported: "Shell command that prints the version of a node's running server. Default: the driver asks."
+  when: Changes to the recipe for some versions, merged as with `extends`.
 
 lists:
   each: The text for one node, with placeholders such as {node}, {index} and {ip}.
@@ -113,7 +128,7 @@ members:
 
 admin:
   command: Shell command that waits for the operation, and exits with 0 only if it succeeded.
-  node: "Where it runs if the workload names no node. Default: primary, or one without a leader."
+  node: "Where it runs if the workload names no node. Default: leader, or one without a leader."
 
 needs:
   program: A program on PATH, or a path, which may start with {tools}/.

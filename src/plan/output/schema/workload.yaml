@@ -5,7 +5,7 @@
 
 workload:
   type: The data type that clients use. See `splitbrain list types`.
-  operations: "Relative weight of each operation. Default: the data type's own weights."
+  operations: "Relative weight or percentage of each operation. Default: the data type's own weights."
   keys: "Number of keys that are active at a time. Default: 10, or 2 for `type: watch`."
   writes-per-key: >-
     Number of writes after which a key is replaced by a new one, or `auto` to replace keys around each fault.
@@ -37,13 +37,17 @@ workload:
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
   invariants: "For `type: sql`: queries by name, which must never return a row."
+  nodes: The number of nodes. It sets the target's `n`, unless `--set` does.
+  regions: Names for groups of nodes, which faults can use. The same as `regions` in `network`.
+  name: A title for people. Results are named after the file.
+  description: A description for people.
   routing: >-
     The node that a client uses: its own (`sticky`, the default), the next after an error (`failover`), or a random one
     for each request (`per-request`).
   network: Delays between the nodes for the whole run. They are not a fault, so partitions keep their CAP verdict.
 
 network:
-  regions: The region of each node, in node order. The list repeats.
+  regions: The region of each node, as a list that repeats, or the nodes of each region, as a map.
   distances: Round-trip times between your own `regions`, each pair once.
   delay: One-way delay of every link between nodes, added to that of the regions.
   jitter: Varies `delay` by up to this much in either direction.
@@ -61,6 +65,8 @@ check:
   isolation: The isolation level that transactions must have. See `splitbrain list checkers`.
   convergent: The check `convergent`, with a limit on the time to agreement.
   eventual: The check `eventual`, with a limit on the time to agreement.
+  available: A limit on the metric `available`, or on `uptime` if there is no partition.
+  latency: Limits on p50, p95 and p99, by default before the first fault.
 
 convergent eventual:
   within: The longest time from a heal until the replicas agree.
@@ -88,7 +94,7 @@ phase:
   after: Heal the fault after this long, instead of at the end of the phase.
   settle: Stop writing and do the final reads, for at most this long.
   random: A schedule of faults chosen by the seed.
-  roles: "`fixed`: primary and replica mean the same nodes for the whole phase."
+  roles: "`fixed`: leader and follower mean the same nodes for the whole phase."
   repeat: Run this phase, or the group in `phases`, this many times.
   phases: A group of phases to `repeat`.
   rate: >-
@@ -109,8 +115,8 @@ phase fault:
     End the fault at an event: new-leader, write-elsewhere, others-end, `{ log: TEXT }` or `{ file: PATTERN, call:
     rename }`.
 
-phase fault admin clock disk kill link load member name pause pause-clients power-cut restart run stop stutter:
-  node: "The nodes that a fault hits: names, or one, primary, replica, replicas, minority, majority or all."
+phase fault admin clock disk kill link load member name pause pause-clients power-cut restart run stop stutter upgrade:
+  node: "The nodes that a fault hits: names, or one, leader, follower, followers, minority, majority or all."
 
 random:
   faults: The faults to draw from, each as a name or as in a phase.
@@ -128,7 +134,7 @@ when until:
   plus: Delay after the event.
 
 partition:
-  isolate: "Cuts one node off from all others: one (a random node), primary, replica, clients or a name."
+  isolate: "Cuts nodes off from all others: one (a random node), leader, follower, clients, a region or names."
   halves: Splits the cluster into two random halves.
   groups: Splits the cluster into the listed groups, or into this number of random groups.
   bridge: Splits the cluster into two halves that both reach this node.
@@ -142,6 +148,7 @@ one-way:
   to: The nodes that do not receive them.
 
 link:
+  from: Only the packets that these nodes send.
   delay: One-way delay, so a round trip takes twice as long.
   jitter: Varies the delay by up to this much in either direction. Packets stay in order.
   loss: Percentage of packets that are dropped.
@@ -168,7 +175,7 @@ kill stop restart power-cut:
   wipe: Deletes the node's data directory while it is down.
 
 restart:
-  set: The settings of the target with which the node restarts, as in a rolling upgrade.
+  set: The settings of the target with which the node restarts.
 
 power-cut:
   keep: "Percentage of the unsynced sectors that survives, which tears writes. Default: 0%."

@@ -1,4 +1,4 @@
-//! `restart` with `set`: validates the settings and renders the recipe for them.
+//! `restart` with `set`, and `upgrade`: validates the settings and renders the recipe for them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,8 +7,9 @@ use splitbrain_checkers::history::Name;
 
 use crate::faults::recipe::Rendered;
 use crate::faults::restart::{self, RESTART, SET, Settings};
+use crate::faults::upgrade::{UPGRADE, UPGRADED};
 use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
-use crate::plan::target::recipe::Recipe;
+use crate::plan::target::recipe::{Recipe, range};
 use crate::spec::{Configuration, ContainerSpec, ServerSpec, Site, TargetSpec};
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
@@ -34,12 +35,7 @@ impl<'a> History<'a> {
         fault: &mut FaultSpec,
         target: &mut TargetSpec,
     ) -> Result<(), InvalidOption> {
-        let set = restart::settings(&fault.options).filter(|_| fault.fault == RESTART.name);
-        let Some(mut set) = set else { return Ok(()) };
-        for (name, value) in &mut set {
-            let is_number = fault.options.value(SET.0).is_some_and(|set| set[name].is_number());
-            *value = self.known_value(name, value, is_number)?;
-        }
+        let Some(set) = self.change(fault, target)? else { return Ok(()) };
         let nodes = target.nodes.all_names();
         let (selected, is_certain) = match &fault.target {
             FaultTarget::Nodes(Choice::Nodes(named))
@@ -72,9 +68,28 @@ impl<'a> History<'a> {
             }
             self.possible.insert(node, after);
         }
-        fault.options.set(SET.0, Value::from_iter(set));
         fault.options.set_rendered(Rendered::Configurations(outcomes));
         Ok(())
+    }
+
+    /// The settings that a fault changes. Stores those of `set` as the recipe spells them.
+    fn change(
+        &self,
+        fault: &mut FaultSpec,
+        target: &TargetSpec,
+    ) -> Result<Option<Settings>, InvalidOption> {
+        if fault.fault == UPGRADE.name {
+            let new = target.versions.builds.get(1);
+            return Ok(new.map(|build| [(UPGRADED.into(), build.version.to_string())].into()));
+        }
+        let set = restart::settings(&fault.options).filter(|_| fault.fault == RESTART.name);
+        let Some(mut set) = set else { return Ok(None) };
+        for (name, value) in &mut set {
+            let is_number = fault.options.value(SET.0).is_some_and(|set| set[name].is_number());
+            *value = self.known_value(name, value, is_number)?;
+        }
+        fault.options.set(SET.0, Value::from_iter(set.clone()));
+        Ok(Some(set))
     }
 
     /// The value as the recipe spells it. YAML reads an unquoted `2.10` as the number 2.1.
@@ -94,14 +109,15 @@ impl<'a> History<'a> {
         };
         let is_same = |known: &&String| match is_number {
             true => known.parse::<f64>().ok() == value.parse().ok(),
-            false => *known == value,
+            false => *known == value && !range::is_range(known),
         };
         match known.iter().filter(is_same).collect::<Vec<_>>()[..] {
             [known] => Ok(known.clone()),
-            [] => Err(invalid(
-                format!("unknown value `{value}` for the setting `{name}`"),
-                instead_of(value, known.iter().map(String::as_str)),
-            )),
+            [] if range::allows(known, value) => Ok(value.into()),
+            [] => {
+                let (message, accepted) = range::rejection(name, known, value);
+                Err(invalid(message, accepted))
+            }
             _ => Err(invalid(
                 format!("the number {value} matches several values of the setting `{name}`"),
                 "quote the value",
@@ -128,9 +144,10 @@ impl<'a> History<'a> {
         };
         let changed = resolve(new)?;
         let whole_run = "use `--set` or the workload's `set` to choose it for the whole run";
-        for (name, value) in new.iter().filter(|(name, value)| old[*name] != **value) {
+        for (name, value) in new.iter().filter(|(name, value)| old.get(*name) != Some(*value)) {
             let mut reverted = new.clone();
-            reverted.insert(name.clone(), old[name].clone());
+            reverted.remove(name);
+            reverted.extend(old.get(name).map(|value| (name.clone(), value.clone())));
             let reverted = resolve(&reverted)?;
             if let Some(part) = fixed_part(&reverted, &changed) {
                 let message = format!("a restart cannot apply {name}={value}: it changes {part}");

@@ -20,7 +20,7 @@ const COMMAND: Schema = Schema {
 
 #[derive(Debug, Clone)]
 pub struct LeaderCommand {
-    command: Template,
+    pub(super) command: Template,
     contains: Option<Template>,
 }
 

@@ -139,6 +139,14 @@ impl Recipe {
         self.section.as_ref().map_or(serde_json::Value::Null, |entry| entry.value.to_json())
     }
 
+    /// The port on which the driver connects by default.
+    pub fn driver_port(&self) -> Option<u16> {
+        let settings = self.choose([]);
+        let make = |section| splitbrain_targets::make_driver(&self.driver, &section, &settings);
+        // An invalid section is reported elsewhere, and should not also hide the port.
+        make(self.section()).or_else(|_| make(serde_json::Value::Null)).ok()?.client_port()
+    }
+
     /// Whether the driver itself interprets the setting, which shows in that it rejects an unknown value.
     fn is_driver_setting(&self, name: &str, registry: &Registry) -> bool {
         let errors = |settings: &BTreeMap<String, String>| {
@@ -209,6 +217,7 @@ impl Recipe {
         self.services = Default::default();
         self.needs.clear();
         self.version = None;
+        self.versions = Default::default();
         self.matrix.clear();
     }
 

@@ -8,9 +8,11 @@ use crate::plan::registry::Registry;
 use crate::plan::target::layer::{self, INHERITED, Layer, NodeCount};
 use crate::plan::target::storage;
 use crate::plan::target::template::{Template, Values};
+use crate::plan::target::versions::rebase;
 use crate::plan::target::{attached, container, login, services};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
+use crate::spec::{TargetRef, TargetSource};
 use crate::support::names::{hint, instead_of, misspelt};
 
 pub const FIELD: Field = ("extends", "etcd", Shape::Text);
@@ -49,7 +51,8 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
     {
         // Through the setting, on which `when` entries and the driver may depend.
         let known = recipe.settings.insert(name.clone(), vec![count.to_string()]);
-        if let Some(known) = known.filter(|known| !known.contains(&count.to_string())) {
+        if let Some(known) = known.filter(|known| !super::range::allows(known, &count.to_string()))
+        {
             recipe.warnings.push(format!(
                 "the inherited recipe may not work with {count} nodes. Its values of `{name}` are {}",
                 known.join(", ")
@@ -89,6 +92,7 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
 /// The built-in recipe, with the file's `programs`.
 fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) -> Option<Recipe> {
     let (name, bytes) = (reader.text(&entry.value, FIELD.0, FIELD.1)?, &entry.value.bytes);
+    let TargetRef { base: name, versions, .. } = TargetRef::new(&name, TargetSource::Recipe);
     let Some((_, text)) = registry.targets.iter().find(|(target, _)| *target == name) else {
         let accepted = match name.ends_with(".yaml") || name.ends_with(".yml") {
             true => "use a name from `splitbrain list targets`. A file cannot be extended".into(),
@@ -111,6 +115,8 @@ fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) 
     // A file may add a failover manager, or rely on a shared /tmp.
     recipe.base.traits = recipe.base.traits.of_clients();
     recipe.place_driver_at(bytes);
+    recipe.versions.default =
+        versions.map(|it| (rebase(&it, reader.source.name.as_ref()), bytes.clone()));
     Some(recipe)
 }
 
@@ -123,7 +129,11 @@ fn reject_version_number(reader: &Reader, fields: &Fields) {
     };
     if matches!(value.kind, Kind::Number(_)) || value.as_text().is_some_and(is_number) {
         let message = "`version` is a command that prints the version, and does not select one";
-        reader.refuse(&value.bytes, message, "use `programs` or `image` to run another version");
+        reader.refuse(
+            &value.bytes,
+            message,
+            "use `extends: NAME@VERSION`, `programs` or `image` to run another version",
+        );
     }
 }
 
@@ -183,7 +193,7 @@ fn merge_settings(reader: &Reader, fields: &Fields, recipe: &mut Recipe) {
         let counts_nodes = |it: &When| it.settings.contains_key(&name) && it.layer.nodes.is_some();
         if let Some(known) =
             recipe.settings.get(&name).filter(|_| recipe.when.iter().any(counts_nodes))
-            && let Some(value) = values.iter().find(|value| !known.contains(value))
+            && let Some(value) = values.iter().find(|value| !super::range::covers(known, value))
             && fields.get("nodes").is_none()
         {
             let message = format!("the inherited recipe has no number of nodes for {name}={value}");
@@ -236,7 +246,7 @@ fn reject_uninherited(reader: &Reader, fields: &[Entry], below: &Layer, merged: 
 
 fn reject_in(reader: &Reader, node: &Node) {
     match &node.kind {
-        Kind::Text(text) if Template::parse(text, &[]).is_some_and(|it| it.uses(INHERITED)) => {
+        Kind::Text(text) if Template::mentions(text, INHERITED) => {
             let message = format!("`{{{INHERITED}}}` has no value here");
             let accepted = "replace it with the whole text. It is available in `start`, `setup`, \
                             `after-start`, `prepare`, `recover` and entries of `files`, \

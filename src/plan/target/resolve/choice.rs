@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use crate::faults::restart::Settings;
 use crate::plan::arguments::Arguments;
-use crate::plan::target::recipe::{Condition, Recipe};
+use crate::plan::target::recipe::{Condition, Recipe, range};
 use crate::plan::yaml::fields::Reader;
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
@@ -49,15 +49,16 @@ impl Recipe {
                     format!("unknown setting `{name}`"),
                     match offered.is_empty() {
                         _ if name == "n" => NODE_COUNT_HINT.into(),
+                        _ if name == "version" => "use `--target NAME@VERSION`".into(),
                         true => self.settings_accepted(),
                         false => instead_of(name, offered.keys().map(String::as_str)),
                     },
                 );
                 continue;
             };
-            if !known.iter().any(|known| known == value) {
-                let message = format!("unknown value `{value}` for the setting `{name}`");
-                reader.refuse(bytes, message, instead_of(value, known.iter().map(String::as_str)));
+            if !range::allows(known, value) {
+                let (message, accepted) = range::rejection(name, known, value);
+                reader.refuse(bytes, message, accepted);
             } else if values.insert(name.to_string(), value.to_string()).is_some() {
                 reader.refuse(
                     bytes,
@@ -117,12 +118,16 @@ impl Recipe {
     /// Each violated `requires`: the settings that impose it, the offending one, and its allowed values.
     pub fn conflicts(&self, settings: &Settings) -> Vec<(Settings, &String, &[String])> {
         let mut conflicts = Vec::new();
-        for entry in self.when.iter().filter(|entry| holds(&entry.settings, settings)) {
-            for (name, accepted) in &entry.requires {
-                if settings.get(name).is_some_and(|value| !accepted.contains(value)) {
-                    let mut cause = settings.clone();
-                    cause.retain(|name, _| entry.settings.contains_key(name));
-                    conflicts.push((cause, name, &accepted[..]));
+        let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));
+        let of_settings = entries.map(|entry| {
+            let mut cause = settings.clone();
+            cause.retain(|name, _| entry.settings.contains_key(name));
+            (cause, &entry.requires)
+        });
+        for (cause, requires) in of_settings.chain(self.versions.requirements()) {
+            for (name, accepted) in requires {
+                if settings.get(name).is_some_and(|value| !range::allows(accepted, value)) {
+                    conflicts.push((cause.clone(), name, &accepted[..]));
                 }
             }
         }
@@ -134,5 +139,5 @@ impl Recipe {
 pub fn holds(condition: &Condition, settings: &BTreeMap<String, String>) -> bool {
     condition
         .iter()
-        .all(|(name, values)| settings.get(name).is_some_and(|value| values.contains(value)))
+        .all(|(name, values)| settings.get(name).is_some_and(|value| range::allows(values, value)))
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::layer::Layer;
-use super::recipe::Recipe;
+use super::recipe::{Recipe, When};
 use super::services::Launch;
 use super::template::{SECOND_IP, TARGET_DIR, Template};
 use crate::drivers::password;
@@ -19,10 +19,11 @@ use crate::plan::rules::Cluster;
 use crate::sandbox::HostPath;
 use crate::spec::admin::Commands;
 use crate::spec::hooks::Hooks;
+use crate::spec::versions::{Build, Versions};
 use crate::spec::{Clients, LogErrors, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
 use crate::support::text::assignments;
 pub use choice::holds;
-use placeholders::fill_all;
+use placeholders::{Member, fill_all};
 
 /// How long clients work unrecorded if the recipe does not say.
 const DEFAULT_WARM_UP: Duration = Duration::from_secs(1);
@@ -39,24 +40,34 @@ impl Recipe {
             let competes = |other: &Need| other.program == need.program && other.from != need.from;
             !need.from.is_manual() && !self.needs.iter().chain(optional()).any(competes)
         };
-        self.needs.iter().chain(optional().filter(is_installable)).cloned().collect()
+        let releases = self.versions.builds.iter().filter_map(Build::need);
+        self.needs
+            .iter()
+            .chain(optional().filter(is_installable))
+            .cloned()
+            .chain(releases)
+            .collect()
     }
 
     /// What counts with these settings: the base with every entry of `when` that applies, later
     /// ones over earlier ones.
     fn effective(&self, settings: &BTreeMap<String, String>) -> Layer {
-        self.when
-            .iter()
-            .filter(|entry| holds(&entry.settings, settings))
-            .fold(self.base.clone(), |below, entry| match entry.is_extension {
-                true => entry.layer.clone().extend(below),
-                false => entry.layer.clone().over(below),
-            })
-            .over(Layer {
-                failover_allowance: Some(DEFAULT_FAILOVER_ALLOWANCE),
-                warm_up: Some(DEFAULT_WARM_UP),
-                ..Layer::default()
-            })
+        let apply = |below: Layer, entry: &When| match entry.is_extension {
+            _ if !holds(&entry.settings, settings) => below,
+            true => entry.layer.clone().extend(below),
+            false => entry.layer.clone().over(below),
+        };
+        let inherited = self.when.iter().take_while(|entry| !entry.is_extension).count();
+        let (inherited, extension) = self.when.split_at(inherited);
+        let mut layer = self.base.clone();
+        for (entries, is_extension) in [(inherited, false), (extension, true)] {
+            layer = self.versions.change(entries.iter().fold(layer, apply), settings, is_extension);
+        }
+        self.versions.activate(layer, settings).over(Layer {
+            failover_allowance: Some(DEFAULT_FAILOVER_ALLOWANCE),
+            warm_up: Some(DEFAULT_WARM_UP),
+            ..Layer::default()
+        })
     }
 
     /// The target's name with the settings that are not the default: `etcd (read=serializable)`.
@@ -83,11 +94,12 @@ impl Recipe {
             description: self.describe(name, settings),
             // If the services have mistakes, the lack of a driver must not add one.
             operations: layer.operations.filter(|_| nodes.is_some() || !self.driver.is_empty()),
+            // Without nodes, no workload can be adapted to the lack of a leader.
+            no_primary: nodes.is_some() && layer.primary == Some(false),
             nodes,
             types: self.types.clone(),
             failover_allowance: layer.failover_allowance,
             traits: layer.traits,
-            no_primary: layer.primary == Some(false),
             forgets: layer.keeps_data == Some(false),
             may_keep_data: self.settings.contains_key("keeps-data"),
             members: layer.members.is_some(),
@@ -124,6 +136,7 @@ impl Recipe {
             operations: layer.operations.clone()?,
             types: self.types.clone(),
             version: None,
+            versions: Versions::default(),
             in_turn: false,
             prepare: None,
             listens: None,
@@ -168,6 +181,7 @@ impl Recipe {
             second_ip: of_services.chain([layer]).any(|layer| layer.start_needs(SECOND_IP))
                 || self.lists.values().any(|list| list.each.uses(SECOND_IP)),
             version: fill(&self.version),
+            versions: self.resolve_versions(&target.settings, &members),
             in_turn: layer.in_turn == Some(true),
             prepare: fill(&layer.prepare),
             listens: layer.listens,
@@ -175,6 +189,21 @@ impl Recipe {
             needs: self.needs_with(&target.settings),
             ..target
         })
+    }
+
+    fn resolve_versions(&self, settings: &Settings, members: &[Member]) -> Versions {
+        let mut versions = Versions { builds: self.versions.builds.clone(), ..Versions::default() };
+        if let Some(command) = self.versions.reported_command() {
+            let nodes = members.iter().zip(self.node_values(settings, members));
+            versions.reported =
+                nodes.map(|(node, values)| (node.name.clone(), command.fill(&values))).collect();
+        }
+        versions
+    }
+
+    /// The recipe's `version` with the default settings.
+    pub(super) fn version_command(&self) -> Option<String> {
+        Some(self.version.as_ref()?.fill(&self.shared_values(&self.choose([]), [].iter(), None)))
     }
 
     /// The largest `value-size` that a target resolved from this recipe accepts.

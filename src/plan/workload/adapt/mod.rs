@@ -10,6 +10,7 @@ pub mod rotation;
 pub mod scale;
 pub mod services;
 pub mod storage;
+pub mod upgrade;
 
 use splitbrain_checkers::history::{Function, Name};
 
