@@ -16,12 +16,12 @@ timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - clock: { node: primary, jump: -30s }
+  - clock: { node: leader, jump: -30s }
     for: 8s
   - healthy: 4s
   - faults:
-      - clock: { node: primary, jump: -30s }
-      - partition: { isolate: primary }
+      - clock: { node: leader, jump: -30s }
+      - partition: { isolate: leader }
     for: 10s
   - healthy: 5s                       # measures recovery
   - settle: 15s                       # final reads until all nodes agree

@@ -8,7 +8,7 @@ phases:
   - partition: { isolate: one }
     for: 12s
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 12s
   - healthy: 4s
   - settle: 15s

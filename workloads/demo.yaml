@@ -17,7 +17,7 @@ phases:
   - partition: { isolate: n3 }
     for: 8s
   - healthy: 2s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 8s
   - healthy: 2s
   - settle: 4s

@@ -15,13 +15,13 @@ timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: primary }   # the current leader
+  - partition: { isolate: leader }    # the current leader
     for: 30s
   - healthy: 15s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 30s
   - healthy: 15s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 30s
   - healthy: 15s
   - settle: 15s                       # final reads until all nodes agree

@@ -15,7 +15,7 @@ timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: primary }   # the current leader
+  - partition: { isolate: leader }    # the current leader
     for: 60s
   - healthy: 15s
   - settle: 15s                       # final reads until all nodes agree

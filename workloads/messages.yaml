@@ -11,7 +11,7 @@ rate: up to 10/s
 timeout: 2s
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 20s
   - healthy: 15s
   - settle: 60s

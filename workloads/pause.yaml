@@ -15,7 +15,7 @@ timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - pause: primary                    # the current leader
+  - pause: leader                     # the current leader
     for: 10s
   - healthy: 10s                      # measures recovery
   - settle: 15s                       # final reads until all nodes agree

@@ -14,10 +14,10 @@ timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 3s
-  - partition: { isolate: replica }   # a random follower
+  - partition: { isolate: follower }  # a random follower
     for: 12s
   - healthy: 4s
-  - partition: { isolate: primary }   # the current leader
+  - partition: { isolate: leader }    # the current leader
     for: 12s
   - healthy: 4s
   - settle: 15s                       # final reads until all nodes agree

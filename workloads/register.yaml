@@ -27,10 +27,10 @@ timeout: 1s
 
 phases:
   - healthy: 3s                       # baseline without faults
-  - partition: { isolate: replica }   # a random follower
+  - partition: { isolate: follower }  # a random follower
     for: 12s
   - healthy: 4s                       # the partition is healed
-  - partition: { isolate: primary }   # the current leader
+  - partition: { isolate: leader }    # the current leader
     for: 12s
   - healthy: 4s                       # measures recovery
   - settle: 15s                       # final reads until all nodes agree, at most 15 s

@@ -28,7 +28,7 @@ invariants:
   shift-covered: SELECT shift FROM rota GROUP BY shift HAVING count(CASE WHEN on_call THEN 1 END) = 0
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 3s
   - healthy: 2s
   - settle: 15s

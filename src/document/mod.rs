@@ -2,10 +2,11 @@
 //!
 //! Keys are kept in the order of the file and duplicates are kept too, so that whoever reads the
 //! tree can refuse them with the place of each. Anchors and aliases are resolved, to the place
-//! of the definition; merge keys (`<<`) are ordinary keys here.
+//! of the definition, and so are merge keys (`<<`).
 
 pub mod encoding;
 pub mod invisible;
+mod merge;
 pub mod mistakes;
 pub mod redact;
 mod render;
@@ -93,6 +94,14 @@ impl Node {
         }
     }
 
+    /// The entries, if it is a map.
+    pub(crate) fn as_map(&self) -> Option<&[Entry]> {
+        match &self.kind {
+            Kind::Map(entries) => Some(entries),
+            _ => None,
+        }
+    }
+
     /// The value without its places. A key that occurs twice keeps its last value.
     pub fn to_json(&self) -> serde_json::Value {
         use serde_json::Value;
@@ -150,6 +159,7 @@ pub fn parse(source: &Arc<Source>) -> Result<Node, Box<Mistake>> {
         Box::new(hidden().or_else(unquoted).unwrap_or(mistake))
     })?;
     extend_collections(&mut root, &source.text);
+    merge::apply(&mut root, &source.text);
     Ok(root)
 }
 

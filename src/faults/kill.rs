@@ -16,7 +16,7 @@ pub const KILL: Fault = Fault {
     name: "kill",
     about: "kills the node or one `process` (SIGKILL) and restarts it when the fault ends, on the same \
             data unless `wipe: true`",
-    example: "primary",
+    example: "leader",
     done: "down",
     options: &[PROCESS, WIPE],
     subject: None,

@@ -11,7 +11,16 @@ const PRIMARY: &str = "primary";
 /// One follower.
 const REPLICA: &str = "replica";
 /// All followers.
-const REPLICAS: &str = "replicas";
+pub(super) const REPLICAS: &str = "replicas";
+
+/// Each role as workloads write it, and as plans store it.
+pub(crate) const ROLE_SPELLINGS: [(&str, &str); 3] =
+    [("leader", PRIMARY), ("follower", REPLICA), ("followers", REPLICAS)];
+
+/// A keyword of a plan as the manual spells it.
+pub(crate) fn spelt(keyword: &str) -> &str {
+    ROLE_SPELLINGS.iter().find(|(_, stored)| *stored == keyword).map_or(keyword, |(word, _)| word)
+}
 
 /// Whether a word in a list of nodes stands for a role. A node of that name takes precedence.
 pub(crate) fn is_role(word: &str, cluster: &[Name]) -> bool {

@@ -1,35 +1,48 @@
-//! From the services that a fault names to their nodes. Pure.
+//! From the services and regions that a fault names to their nodes. Pure.
 
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::partition::shape::Partition;
+use super::resolve::REPLICAS;
 use super::{Choice, FaultSpec, FaultTarget, Topology};
 
 impl FaultSpec {
-    /// The fault with each service replaced by its nodes. Keywords and unknown words stay, and so does a
+    /// The fault with each word replaced by the nodes that `lookup` finds. Keywords and unknown words stay, and so does a
     /// service with several replicas as the `node` of a trigger or as a `bridge`.
-    pub(crate) fn with_services(&self, topology: &Topology) -> FaultSpec {
+    pub(crate) fn with_nodes(
+        &self,
+        topology: &Topology,
+        lookup: impl Fn(&str) -> Vec<Name>,
+    ) -> FaultSpec {
         let mut spec = self.clone();
         if let Some(Partition::IsolateNode(word)) = self.shape()
-            && let replicas @ [_, _, ..] = &topology.lookup(word)[..]
+            && lookup(word).len() > 1
         {
-            let others = topology.all().iter().filter(|node| !replicas.contains(node)).cloned();
-            let groups = [replicas.to_vec(), others.collect()];
-            spec.target = FaultTarget::Links(Partition::Groups(groups.into()));
+            spec.target =
+                FaultTarget::Links(Partition::Groups(vec![vec![word.clone()], Vec::new()]));
         }
         // Outside a list, each replica would become a group of its own.
         if let Some(Value::Array(groups)) = self.options.value("between") {
             let group = |group: &Value| match group.as_str() {
-                Some(word) if topology.lookup(word).len() > 1 => Value::from([word]),
+                Some(word) if lookup(word).len() > 1 || word == REPLICAS => Value::from([word]),
                 _ => group.clone(),
             };
             spec.options.set("between", groups.iter().map(group).collect());
         }
-        spec.map_names(|word| match topology.lookup(word) {
+        let mut spec = spec.map_names(|word| match lookup(word) {
             nodes if nodes.is_empty() => vec![word.into()],
             nodes => nodes,
-        })
+        });
+        // An empty second group stands for the nodes that are not isolated.
+        if let FaultTarget::Links(Partition::Groups(groups)) = &mut spec.target
+            && let [isolated, others] = &mut groups[..]
+            && others.is_empty()
+        {
+            others.extend(topology.all().iter().filter(|node| !isolated.contains(node)).cloned());
+            groups.retain(|group| !group.is_empty());
+        }
+        spec
     }
 
     /// The nodes that it selects by name.

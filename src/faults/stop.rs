@@ -16,7 +16,7 @@ pub const STOP: Fault = Fault {
     name: "stop",
     about: "shuts the node or one `process` down (SIGTERM) and restarts it when the fault ends, on the \
             same data unless `wipe: true`",
-    example: "primary",
+    example: "leader",
     done: "stopped",
     options: &[PROCESS, WIPE],
     subject: None,

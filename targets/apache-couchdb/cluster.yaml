@@ -8,7 +8,7 @@ primary: false
 failover-allowance: 6s
 repair-time: 10s
 settings:
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: AP
   says: "AP: multi-master replication, revisions"
@@ -93,6 +93,17 @@ http:
     empty: { pointer: /doc_count, equals: 0 }
     create: { method: PUT, url: "http://{address}/registers" }
     drop: { method: DELETE, url: "http://{address}/registers" }
+
+  cleanup:
+    first:
+      method: GET
+      url: http://{address}/registers/{key}
+      value: { pointer: /value }
+      missing: { status: 404, matches: '"(missing|deleted)"' }
+      take: { revision: /_rev }
+    method: DELETE
+    url: http://{address}/registers/{key}?rev={revision}
+    outdated: [404, 409]
 
   read:
     method: GET

@@ -12,17 +12,17 @@ max-value-size: 1MB  # a mutation has at most half a commit log segment
 warm-up: 10s                         # JIT warm-up
 primary: false
 settings:
-  n: [3, 4, 5, 7]                    # nodes; each is a replica
+  n: [3, 4, 5, 7, 3 to 9]            # nodes; each is a replica
   datacenters: [1, 2]                # 2: odd nodes are in dc1, even nodes in dc2
   read: [quorum, one, all, serial, local-quorum]   # read consistency level
   write: [quorum, one, all, serial, local-quorum]  # write consistency level; serial: a lightweight transaction
   hints: ["true", "false"]           # hinted handoff
-  gc-grace: [864000, 5]              # gc_grace_seconds of the registers: how long tombstones are kept
+  gc-grace: [864000, 5, 0 to 8640000]  # gc_grace_seconds of the registers: how long tombstones are kept
   columns: ["1", "2"]                # 2: each write sets two columns to the same value
   times: [microseconds, milliseconds]     # precision of client timestamps; the latest wins
 when:
   - { setting: { hints: "false" }, diverges: true, repair-time: 0s }
-  - { setting: { gc-grace: 5 }, diverges: true }  # hints expire with the tombstones
+  - { setting: { gc-grace: 0 to 5 }, diverges: true }  # hints expire with the tombstones
   - { setting: { columns: "2" }, operations: [read, write], requires: { write: [quorum, one, all, local-quorum] } }
   # Lightweight transactions are not ordered with plain writes.
   - { setting: { write: serial }, operations: [read, write, cas, delete], warm-up: 20s }

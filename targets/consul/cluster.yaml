@@ -8,7 +8,7 @@ failover-allowance: 6s
 max-value-size: 512KiB  # kv_max_value_size
 settings:
   read: [default, consistent, stale]   # default: served by the leader without a quorum check
-  n: [3, 4, 5, 7]                      # nodes
+  n: [3, 4, 5, 7, 3 to 9]              # nodes
 claim:
   verdict: CP
   says: "CP: Raft"

@@ -9,7 +9,7 @@ keeps-data: false                    # in memory, for speed
 failover-allowance: 1s
 warm-up: 3s                          # JIT warm-up
 settings:
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: AP
   says: "AP: multi-master replication, revisions"
@@ -111,6 +111,24 @@ version: |
 
 http:
   port: 5984
+
+  table:
+    inspect: { method: GET, url: "http://{address}/registers" }
+    missing: 404
+    empty: { pointer: /doc_count, equals: 0 }
+    create: { method: PUT, url: "http://{address}/registers" }
+    drop: { method: DELETE, url: "http://{address}/registers" }
+
+  cleanup:
+    first:
+      method: GET
+      url: http://{address}/registers/{key}
+      value: { pointer: /value }
+      missing: { status: 404, matches: '"(missing|deleted)"' }
+      take: { revision: /_rev }
+    method: DELETE
+    url: http://{address}/registers/{key}?rev={revision}
+    outdated: [404, 409]
 
   read:
     method: GET

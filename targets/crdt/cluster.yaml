@@ -10,7 +10,7 @@ warm-up: 3s                          # JIT warm-up
 settings:
   library: [yjs, automerge]
   merge: [library, last-write]       # last-write keeps the newest whole document, and loses updates
-  n: [3, 4, 5, 7]                    # nodes
+  n: [3, 4, 5, 7, 3 to 9]            # nodes
 claim:
   verdict: AP
   says: "AP: conflict-free replicated data types"

@@ -11,7 +11,7 @@ max-value-size: 255B  # one string of a TXT record
 keeps-data: false                    # in memory, for speed
 settings:
   read: [own, primary]          # own: query the client's node; primary: query the zone's primary
-  n: [3, 4, 5, 7]               # nodes
+  n: [3, 4, 5, 7, 3 to 9]       # nodes
 claim:
   verdict: AP
   says: "AP, eventual: an old address is better than none"

@@ -9,13 +9,15 @@ failover-allowance: 4s
 max-value-size: 700KiB  # a request has at most 1.5 MiB, and a cas has two values
 settings:
   read: [linearizable, serializable]
-  snapshot-count: [default, "1000", "100"]   # log entries between two Raft snapshots
-  catch-up-entries: ["5000", "10"]           # a follower that lags further receives a snapshot
-  compaction-batch: ["1000", "10"]           # revisions that a compaction deletes at a time
-  election-timeout: ["1000", "500"]          # milliseconds
-  n: [3, 4, 5, 7]                            # nodes
+  snapshot-count: [default, "1000", "100", 10 to 1000000]  # log entries between two Raft snapshots
+  catch-up-entries: ["5000", "10", 1 to 1000000]  # a follower that lags further receives a snapshot
+  compaction-batch: ["1000", "10", 1 to 1000000]  # revisions that a compaction deletes at a time
+  election-timeout: ["1000", "500", 500 to 10000]  # milliseconds
+  n: [3, 4, 5, 7, 1 to 9]                    # nodes
 when:
-  - setting: { snapshot-count: ["1000", "100"] }
+  - { setting: { election-timeout: 2001 to 4000 }, failover-allowance: 12s }
+  - { setting: { election-timeout: 4001 to 10000 }, failover-allowance: 30s }
+  - setting: { snapshot-count: 10 to 1000000 }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
 claim:
   verdict: CP

@@ -8,10 +8,10 @@ primary: false
 failover-allowance: 7s
 max-value-size: 16kB  # the column `value`
 settings:
-  wsrep-sync-wait: ["0", "3"]    # 3: reads and updates wait until earlier commits are applied
+  wsrep-sync-wait: ["0", "3", 0 to 15]  # 3: reads and updates wait until earlier commits are applied
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
-  flush: ["1", "0"]              # innodb-flush-log-at-trx-commit; 0: once a second
-  n: [3, 4, 5, 7]                # nodes
+  flush: ["1", "0", 0 to 2]      # innodb-flush-log-at-trx-commit; 0: once a second
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: CP
   says: "replicated synchronously CP (PC/EC)"

@@ -8,7 +8,7 @@ operations: [read, write, cas]
 failover-allowance: 30s
 warm-up: 15s                         # JIT warm-up
 settings:
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: CP
   says: "CP: one region server for each region, unavailable while it is down"
@@ -180,6 +180,23 @@ version: >
 
 http:
   port: 8080
+
+  table:
+    inspect: { method: GET, url: "http://{address}/registers/schema" }
+    missing: { status: 404, contains: TableNotFoundException }
+    scan:
+      method: GET
+      url: http://{address}/registers/*?limit=1
+      headers: { Accept: application/json }
+    empty: { present: /Row, absent: /Row/0 }
+    # Unlike PUT, POST never removes a column family.
+    create:
+      method: POST
+      url: http://{address}/registers/schema
+      body: { name: registers, ColumnSchema: [{ name: f, VERSIONS: "1" }] }
+    drop: { method: DELETE, url: "http://{address}/registers/schema" }
+
+  cleanup: { method: DELETE, url: "http://{address}/registers/{key}" }
 
   # The gateway also returns 404 for some failed reads. So each key is created before its first use
   # with the text `nothing yet`, and 404 counts as a failure.

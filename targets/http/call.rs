@@ -213,28 +213,11 @@ pub fn render_headers(
 fn read_body(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Body> {
     match section.take("body") {
         None => Some(Body::Empty),
-        Some(Json::String(text)) if has_json_object(text, scope) => {
-            mistakes.push(Mistake {
-                path: section.path("body"),
-                message: "the body is a string, in which the braces of JSON start placeholders"
-                    .to_string(),
-                accepted: "use a map, which is sent as JSON: `body: { value: \"{value}\" }`. In a \
-                           string, literal braces are `{{` and `}}`"
-                    .to_string(),
-            });
-            None
-        }
         Some(Json::String(text)) => {
             read_template(text, Place::Text, section.path("body"), scope, mistakes).map(Body::Text)
         }
         Some(tree) => Some(Body::Json(Tree::read(tree, &section.path("body"), scope, mistakes))),
     }
-}
-
-/// Whether the text is no template because a single brace opens a JSON object.
-fn has_json_object(text: &str, scope: &Scope) -> bool {
-    text.replace("{{", "").split('{').skip(1).any(|rest| rest.trim_start().starts_with('"'))
-        && Template::new(text, Place::Text, scope).is_err()
 }
 
 fn read_template(

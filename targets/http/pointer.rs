@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use super::condition::Answer;
 use super::filter::Place;
-use super::template::{Scope, Template};
+use super::template::{Scope, Template, is_placeholder};
 use crate::section::{Mistake, Section};
 
 const ACCEPTED: &str = "a JSON pointer (RFC 6901), such as /kvs/0/value or /{key}";
@@ -80,11 +80,6 @@ impl Pointer {
 /// Whether any braces enclose something like a placeholder. Others are part of a JSON key, as in
 /// `/up{job="db"}`.
 fn has_placeholder(text: &str) -> bool {
-    let is_syntax = |letter: char| letter.is_alphanumeric() || "-_|' ".contains(letter);
-    let is_placeholder = |inner: &str| {
-        let mut outside_quotes = inner.split('\'').step_by(2);
-        !inner.is_empty() && outside_quotes.all(|part| part.chars().all(is_syntax))
-    };
     text.split('{')
         .skip(1)
         .filter_map(|rest| rest.split_once('}'))

@@ -1,4 +1,4 @@
-//! Text with placeholders: `{key}`, `{value|base64}`, `{{` and `}}` for braces.
+//! Text with placeholders: `{key}`, `{value|base64}`, and [literal braces](braces).
 //!
 //! A template is compiled once. Settings and variables are known by then and become constants;
 //! what an operation brings (key, values, node) stays a slot that every request fills anew.
@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
 use super::filter::{FILTERS, Filter, Place, encode, parse_placeholder};
+use crate::braces::{self, Ambiguity};
 use crate::driver::Node;
 
 /// What a request fills in.
@@ -239,6 +240,20 @@ impl Template {
     /// # Errors
     /// One sentence per mistake: unknown name, unknown filter, a brace that is not closed.
     pub fn new(source: &str, place: Place, scope: &Scope) -> Result<Template, Vec<String>> {
+        Template::of_escaped(source, place, scope).or_else(|mistakes| {
+            // GraphQL's `{ value }` is a selection.
+            match braces::escape(source, |_, inner| inner == inner.trim() && is_placeholder(inner))
+            {
+                Ok(escaped) => Template::of_escaped(&escaped, place, scope),
+                Err(Ambiguity::Unmatched(_)) => Err(mistakes),
+                Err(Ambiguity::Mixed(_)) => {
+                    Err(vec![format!("`{source}` doubles only some of its literal braces")])
+                }
+            }
+        })
+    }
+
+    fn of_escaped(source: &str, place: Place, scope: &Scope) -> Result<Template, Vec<String>> {
         let mut template = Template { pieces: Vec::new(), place };
         let mut mistakes = Vec::new();
         let mut rest = source;
@@ -335,6 +350,13 @@ impl Template {
     }
 }
 
+/// Whether the text between two braces has the syntax of a placeholder.
+pub fn is_placeholder(inner: &str) -> bool {
+    let is_syntax = |letter: char| letter.is_alphanumeric() || "-_|' ".contains(letter);
+    let mut outside_quotes = inner.split('\'').step_by(2);
+    !inner.is_empty() && outside_quotes.all(|part| part.chars().all(is_syntax))
+}
+
 impl Part {
     fn slot(&self) -> Option<Slot> {
         match self {
@@ -398,6 +420,8 @@ mod tests {
 
     #[test]
     fn braces_and_constants() {
+        assert_eq!(render(r#"{"a":{"v":{value}}}"#, Place::Text), r#"{"a":{"v":7}}"#);
+        assert_eq!(render("{ put(v: {value}) { value } }", Place::Text), "{ put(v: 7) { value } }");
         assert_eq!(
             render(r#"{{"v":{value},"r":"{read}"}}"#, Place::Text),
             r#"{"v":7,"r":"quorum"}"#

@@ -14,7 +14,7 @@ settings:
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   queue: [skip-locked, compare-and-set]  # skip-locked: dequeue with SELECT ... SKIP LOCKED
   snapshot-isolation: ["OFF", "ON"]      # innodb_snapshot_isolation; on by default from 11.6.2
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: [AP, CP]
   says: "replicated asynchronously AP (PA/EL), synchronously CP (PC/EC)"

@@ -10,7 +10,7 @@ max-value-size: 1MB  # item_size_max
 keeps-data: false               # in memory only
 primary: false                  # the servers are independent
 settings:
-  n: [3, 4, 5, 7]                # nodes
+  n: [3, 4, 5, 7, 3 to 9]        # nodes
 claim:
   verdict: AP
   says: "availability, as a cache"

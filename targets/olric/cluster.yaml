@@ -12,9 +12,9 @@ keeps-data: false               # in memory only
 primary: false                  # each member owns some of the keys
 settings:
   quorum: ["1", "2", "3", "4"]  # read and write quorum
-  n: [3, 4, 5, 7]               # nodes
+  n: [3, 4, 5, 7, 3 to 9]       # nodes
 when:
-  - { setting: { quorum: "4" }, requires: { n: [4, 5, 7] } }
+  - { setting: { quorum: "4" }, requires: { n: 4 to 9 } }
 claim:
   verdict: AP
   says: "AP: a cache shared by its members; the last write wins"

@@ -72,7 +72,8 @@ fn read_settings(
     settings: &BTreeMap<String, String>,
     mut mistakes: Vec<Mistake>,
 ) -> Result<(bool, u32), Vec<Mistake>> {
-    let accepted = [("read", ["primary", "replica"].as_slice()), ("wait", ["0", "1"].as_slice())];
+    let replicas = ["0", "1", "2", "3", "4", "5", "6", "7", "8"];
+    let accepted = [("read", ["primary", "replica"].as_slice()), ("wait", replicas.as_slice())];
     login.require_password(driver, &mut mistakes);
     let [read, wait] = crate::choices(settings, accepted, mistakes)?;
     Ok((read == 1, wait as u32))

@@ -67,14 +67,13 @@ settings:
     - stale-cache
     - timer-lease
     - wall-clock-lease
-  n: [3, 5, 2]                       # nodes
+  n: [3, 5, 2, 2 to 7]               # nodes
   r: [2, 1, 3, 4, 5]                 # read quorum of mode quorum
   w: [2, 1, 3, 4, 5]                 # write quorum of mode quorum
   find-by: [address, name]           # how nodes address each other
   log: [quiet, requests]             # requests: log every client request in nodes/<node>/log
 when:
-  - { setting: { n: 5 }, nodes: 5 }
-  - { setting: { n: 2 }, nodes: 2 }
+  - { setting: { n: [2, 4 to 7] }, nodes: "{n}" }
   - { setting: { mode: single }, nodes: 1 }
   - { setting: { mode: [quorum, gossip-lww, abd, crdt, causal, session] }, operations: [read, write, replica-read, delete], primary: false }
   - { setting: { mode: siblings }, operations: [read, write, replica-read], primary: false }
@@ -140,10 +139,12 @@ when:
   - { setting: { bug: timer-lease }, requires: { mode: [majority] } }
   - { setting: { bug: wall-clock-lease }, requires: { mode: [majority] } }
   # A quorum cannot be larger than the cluster.
-  - { setting: { mode: quorum, r: 3 }, requires: { n: [3, 5] } }
-  - { setting: { mode: quorum, w: 3 }, requires: { n: [3, 5] } }
-  - { setting: { mode: quorum, r: [4, 5] }, requires: { n: 5 } }
-  - { setting: { mode: quorum, w: [4, 5] }, requires: { n: 5 } }
+  - { setting: { mode: quorum, r: 3 }, requires: { n: 3 to 7 } }
+  - { setting: { mode: quorum, w: 3 }, requires: { n: 3 to 7 } }
+  - { setting: { mode: quorum, r: 4 }, requires: { n: 4 to 7 } }
+  - { setting: { mode: quorum, r: 5 }, requires: { n: 5 to 7 } }
+  - { setting: { mode: quorum, w: 4 }, requires: { n: 4 to 7 } }
+  - { setting: { mode: quorum, w: 5 }, requires: { n: 5 to 7 } }
 lists:
   members: { each: "{node}={ip}:8000", join: "," }
 start: >

@@ -7,10 +7,12 @@ operations: [read, write, cas]
 failover-allowance: 5s
 settings:
   read: [weak, none, linearizable, strong]   # weak: served by the leader without a quorum check
-  snapshot-entries: ["8192", "50"]           # log entries that trigger a snapshot
-  snapshot-interval: [10s, 500ms]            # how often that is checked
-  election-timeout: [1s, 500ms]
-  n: [3, 4, 5, 7]                            # nodes
+  snapshot-entries: ["8192", "50", 10 to 1000000]  # log entries that trigger a snapshot
+  snapshot-interval: [10s, 500ms, 100ms to 1h]  # how often that is checked
+  election-timeout: [1s, 500ms, 500ms to 5s]
+  n: [3, 4, 5, 7, 3 to 9]                    # nodes
+when:
+  - { setting: { election-timeout: 1001ms to 5s }, failover-allowance: 25s }
 claim:
   verdict: CP
   says: "CP: Raft"

@@ -13,10 +13,10 @@ timeout: 1s
 
 phases:
   - healthy: 4s
-  - partition: { isolate: replica }
+  - partition: { isolate: follower }
     for: 12s
   - healthy: 2s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 12s
   - healthy: 2s
   - settle: 30s

@@ -13,8 +13,8 @@ timeout: 1s
 phases:
   - healthy: 2s
   - faults:
-      - { partition: { isolate: primary }, until: { event: write-elsewhere, plus: 2s } }
-      - { clock: { node: primary, jump: -60s }, until: others-end }
+      - { partition: { isolate: leader }, until: { event: write-elsewhere, plus: 2s } }
+      - { clock: { node: leader, jump: -60s }, until: others-end }
     roles: fixed
     for: 90s
   - healthy: 1s

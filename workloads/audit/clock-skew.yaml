@@ -12,10 +12,10 @@ timeout: 1s
 
 phases:
   - healthy: 2s
-  - clock: { node: replica, jump: -1s }
+  - clock: { node: follower, jump: -1s }
     for: 3s
   - healthy: 1s
-  - clock: { node: primary, jump: 1s }
+  - clock: { node: leader, jump: 1s }
     for: 3s
   - healthy: 2s
   - settle: 30s

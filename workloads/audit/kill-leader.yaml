@@ -16,7 +16,7 @@ phases:
   - repeat: 2
     phases:
       - faults:
-          - { kill: primary, until: { event: write-elsewhere, plus: 500ms } }
+          - { kill: leader, until: { event: write-elsewhere, plus: 500ms } }
         for: 90s
       - healthy: 1s
   - settle: 30s

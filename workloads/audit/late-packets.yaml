@@ -16,24 +16,24 @@ phases:
   - repeat: 4
     phases:
       - faults:
-          - { link: { to: primary, delay: 1750ms }, until: others-end }
-          - partition: { one-way: { from: [primary], to: [replicas] } }
+          - { link: { to: leader, delay: 1750ms }, until: others-end }
+          - partition: { one-way: { from: [leader], to: [followers] } }
             from: 200ms
             until: { event: write-elsewhere, plus: 1s }
         roles: fixed
         for: 90s
       - healthy: 1s
   - faults:
-      - { link: { to: primary, delay: 4s }, until: others-end }
-      - partition: { one-way: { from: [primary], to: [replicas] } }
+      - { link: { to: leader, delay: 4s }, until: others-end }
+      - partition: { one-way: { from: [leader], to: [followers] } }
         from: 200ms
         until: { event: write-elsewhere, plus: 1s }
     roles: fixed
     for: 90s
   - healthy: 1s
   - faults:
-      - { link: { to: primary, delay: 9s }, until: others-end }
-      - partition: { one-way: { from: [primary], to: [replicas] } }
+      - { link: { to: leader, delay: 9s }, until: others-end }
+      - partition: { one-way: { from: [leader], to: [followers] } }
         from: 200ms
         until: { event: write-elsewhere, plus: 1s }
     roles: fixed

@@ -19,7 +19,7 @@ phases:
   - repeat: 6
     phases:
       - faults:
-          - { link: { to: primary, delay: 250ms }, until: { event: others-end, plus: 1s } }
+          - { link: { to: leader, delay: 250ms }, until: { event: others-end, plus: 1s } }
           - { admin: transfer-leader, from: 1s }
         roles: fixed
         for: 90s

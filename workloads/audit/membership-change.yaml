@@ -13,7 +13,7 @@ timeout: 1s
 
 phases:
   - healthy: 2s
-  - member: { remove: replica }
+  - member: { remove: follower }
     for: 3s
   - healthy: 2s
   - settle: 30s

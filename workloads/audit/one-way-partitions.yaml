@@ -13,12 +13,12 @@ timeout: 1s
 phases:
   - healthy: 2s
   - faults:
-      - partition: { one-way: { from: [primary], to: [replicas] } }
+      - partition: { one-way: { from: [leader], to: [followers] } }
         until: { event: write-elsewhere, plus: 2s }
     for: 90s
   - healthy: 1s
   - faults:
-      - partition: { one-way: { from: [replicas], to: [primary] } }
+      - partition: { one-way: { from: [followers], to: [leader] } }
         until: { event: write-elsewhere, plus: 2s }
     for: 90s
   - healthy: 1s

@@ -12,7 +12,7 @@ timeout: 1s
 
 phases:
   - healthy: 2s
-  - partition: { bridge: replica }
+  - partition: { bridge: follower }
     for: 12s
   - healthy: 1s
   - settle: 30s

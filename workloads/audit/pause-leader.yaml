@@ -15,8 +15,8 @@ phases:
   - repeat: 2
     phases:
       - faults:
-          - { pause: primary, until: { event: write-elsewhere, plus: 500ms } }
-          - { partition: { isolate: primary }, until: { event: others-end, plus: 1500ms } }
+          - { pause: leader, until: { event: write-elsewhere, plus: 500ms } }
+          - { partition: { isolate: leader }, until: { event: others-end, plus: 1500ms } }
         roles: fixed
         for: 90s
       - healthy: 1s

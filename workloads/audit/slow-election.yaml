@@ -16,7 +16,7 @@ phases:
     phases:
       - faults:
           - { link: { delay: 100ms }, until: others-end }
-          - { partition: { isolate: primary }, from: 1s, until: write-elsewhere }
+          - { partition: { isolate: leader }, from: 1s, until: write-elsewhere }
         roles: fixed
         for: 90s
       - healthy: 1s

@@ -13,6 +13,6 @@ hold: 12s                             # shorter than the fault, so that writes r
 clients: 5                            # per node, without a rate limit
 phases:
   - healthy: 3s
-  - { disk: { node: primary, slow: 14s }, for: 15s }
+  - { disk: { node: leader, slow: 14s }, for: 15s }
   - healthy: 20s
 check: [linearizable]

@@ -15,7 +15,7 @@ phases:
   - repeat: 8
     phases:
       - faults:
-          - { link: { node: primary, delay: 200ms } }
+          - { link: { node: leader, delay: 200ms } }
           - { admin: transfer-leader, from: 1s }
         for: 3s
       - healthy: 1s

@@ -11,7 +11,7 @@ clients: 2
 rate: 15/s
 phases:
   - healthy: 2s
-  - partition: { one-way: { from: [primary], to: [replicas] } }
+  - partition: { one-way: { from: [leader], to: [followers] } }
     for: 12s
   - healthy: 5s
   - settle: 55s

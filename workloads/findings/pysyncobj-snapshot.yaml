@@ -13,7 +13,7 @@ phases:
   - healthy: 2s
   - repeat: 3
     phases:
-      - { partition: { isolate: primary }, for: 7s }
+      - { partition: { isolate: leader }, for: 7s }
       - healthy: 4s
   - settle: 10s
 check: [linearizable]

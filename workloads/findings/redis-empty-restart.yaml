@@ -12,7 +12,7 @@ clients: 2
 rate: 20/s
 phases:
   - healthy: 5s
-  - { kill: primary, for: 300ms }
+  - { kill: leader, for: 300ms }
   - healthy: 8s
   - settle: 10s
 check: [durable]

@@ -13,7 +13,7 @@ phases:
   - healthy: 3s
   - repeat: 4                         # the Raft log must still have room, but not SQLite's WAL
     phases:
-      - { disk: { node: replica, full: true }, for: 1s }
+      - { disk: { node: follower, full: true }, for: 1s }
       - healthy: 1500ms
   - settle: 10s
 check: [convergent]

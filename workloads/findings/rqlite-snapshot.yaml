@@ -11,7 +11,7 @@ clients: 2
 rate: 10/s
 phases:
   - healthy: 4s
-  - { power-cut: replica, for: 1s }
+  - { power-cut: follower, for: 1s }
   - healthy: 3s
   - settle: 10s
 check: [convergent]

@@ -8,7 +8,7 @@ promise: no item in the cart is lost, resurrected, duplicated or invented
 operations: { add: 4, re-add: 1, remove: 1, read: 5 }
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
   - settle: 10s

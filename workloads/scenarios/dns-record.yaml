@@ -6,7 +6,7 @@ adapt: true
 promise: a name resolves to its current address
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
   - settle: 10s

@@ -6,7 +6,7 @@ adapt: true
 promise: stock is never oversold
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
 check: [stock]

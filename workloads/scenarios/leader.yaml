@@ -8,7 +8,7 @@ keys: 30                              # one lock per job
 promise: no job has two leaders at once or a stale fencing token
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
   - settle: 10s

@@ -6,7 +6,7 @@ adapt: true
 promise: no two orders have the same number
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
   - settle: 10s

@@ -6,7 +6,7 @@ adapt: true
 promise: every access check sees the current permissions
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
   - settle: 10s

@@ -12,7 +12,7 @@ rate: up to 20/s
 
 phases:
   - healthy: 2s
-  - link: { node: primary, one-way: true, delay: 100ms, spare-clients: true }
+  - link: { node: leader, one-way: true, delay: 100ms, spare-clients: true }
     for: 6s
   - healthy: 1s
 check: [read-your-writes]

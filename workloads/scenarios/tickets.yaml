@@ -9,7 +9,7 @@ operations: { enqueue: 3, dequeue: 2 }
 keys: 20
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
   - settle: 10s

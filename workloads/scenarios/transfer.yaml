@@ -6,7 +6,7 @@ adapt: true
 promise: no money is lost or created, and no account is overdrawn
 phases:
   - healthy: 10s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
 check: [bank]

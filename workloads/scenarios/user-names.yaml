@@ -6,7 +6,7 @@ adapt: true
 promise: user names are unique
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
 check: [unique-ids]

@@ -7,7 +7,7 @@ adapt: true
 promise: withdrawals never exceed the balance
 phases:
   - healthy: 4s
-  - partition: { isolate: primary }
+  - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
 check: [stock]

@@ -145,7 +145,7 @@ pub(super) async fn connects(node: &Node) -> Check {
 /// Whether a read succeeds at the node.
 pub(super) async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node) -> Check {
     let name = format!("{} answers", node.name);
-    let read = Request { f: Function::Read, key: "splitbrain-doctor".into(), value: Value::Nil };
+    let read = Request { f: Function::Read, key: drivers::PROBE_KEY.into(), value: Value::Nil };
     let mend = "check that this is the client port of a healthy server, and that the target matches \
                 the database. For a login, set `user`, `password` and `tls` in a target file";
     match request(driver, cluster, node, &read).await {
@@ -176,7 +176,7 @@ pub(super) async fn request(
 /// Whether the node that leads can be told.
 pub async fn leads(driver: &dyn Driver, cluster: &Cluster) -> Check {
     let name = "primary";
-    let mend = "`isolate: primary` requires a leader";
+    let mend = "`isolate: leader` requires a leader";
     let late = format!("no response within {} s", PATIENCE.as_secs());
     match timeout(PATIENCE, driver.primary(cluster)).await.unwrap_or(Err(late)) {
         Ok(Some(primary)) => Check::ok(name, primary.to_string()),

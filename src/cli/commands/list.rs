@@ -157,10 +157,10 @@ const TIMED: Kind =
 const TIMING: [(&str, &str); 7] = [
     ("{ pause: one, from: 2s, for: 3s }", "starts 2s into the phase and lasts 3s"),
     ("{ restart: all, rolling: 2s }", "affects one node after the other"),
-    ("{ kill: replica, when: { log: TEXT } }", "starts when a node logs a line with this text"),
-    ("{ pause: primary, until: new-leader }", "ends when another node has become the leader"),
+    ("{ kill: follower, when: { log: TEXT } }", "starts when a node logs a line with this text"),
+    ("{ pause: leader, until: new-leader }", "ends when another node has become the leader"),
     (
-        "{ pause: primary, until: write-elsewhere }",
+        "{ pause: leader, until: write-elsewhere }",
         "ends when an unaffected node has acknowledged a write",
     ),
     ("{ pause: one, until: others-end }", "ends when the other faults of the phase have ended"),

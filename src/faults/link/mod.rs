@@ -53,7 +53,7 @@ pub const LINK: Fault = Fault {
         ("regions", "[frankfurt, virginia, tokyo]"),
         ("distances", "{ office: { shop: 8ms } }"),
         ("between", "[[n1], [n2, n3]]"),
-        ("to", "primary"),
+        ("to", "leader"),
         ("one-way", "true"),
         (SPARE_CLIENTS, "true"),
     ],
@@ -115,7 +115,7 @@ impl Injector for BadLinks {
         // The planner reports the unknown names among the affected nodes.
         let affected = if let Choice::Nodes(names) = nodes { &names[..] } else { &[] };
         let accepted =
-            format!("{}, primary, replica, replicas, clients", topology.words().join(", "));
+            format!("{}, leader, follower, followers, clients", topology.words().join(", "));
         let unknown: Vec<InvalidOption> = selection
             .names()
             .filter(|(option, name)| *option != "between" || name.as_str() != ALL)

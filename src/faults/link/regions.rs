@@ -68,6 +68,11 @@ impl Regions {
         self.names.is_empty()
     }
 
+    /// Whether the round-trip times of a region are built in.
+    pub(crate) fn is_published(name: &str) -> bool {
+        REGIONS.iter().any(|(region, _)| *region == name)
+    }
+
     /// The region of the node with this index.
     pub fn of(&self, node: usize) -> Option<&str> {
         self.names.get(node % self.names.len().max(1)).map(String::as_str)

@@ -99,7 +99,7 @@ pub fn names(value: &Value) -> Result<Vec<Name>, Refusal> {
     let names = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
     let names: Option<Vec<Name>> = names.iter().map(|name| name.as_str().map(Name::from)).collect();
     names.filter(|names| !names.is_empty()).ok_or_else(|| {
-        (format!("expected a node or a list of nodes, not {value}"), "`primary`, `[n1, n2]`".into())
+        (format!("expected a node or a list of nodes, not {value}"), "`leader`, `[n1, n2]`".into())
     })
 }
 
@@ -110,7 +110,7 @@ pub fn groups(value: &Value) -> Result<Vec<Vec<Name>>, Refusal> {
     let groups = value.as_array().ok_or_else(|| refusal("expected a list of node groups"))?;
     // It would be resolved to one group per follower.
     if groups.iter().any(|group| group.as_str() == Some("replicas")) {
-        return Err(("`replicas` must be in a list".into(), "`[[primary], [replicas]]`".into()));
+        return Err(("`followers` must be in a list".into(), "`[[leader], [followers]]`".into()));
     }
     let groups: Result<Vec<Vec<Name>>, Refusal> = groups.iter().map(names).collect();
     let groups = groups.ok().filter(|groups| groups.len() >= 2);

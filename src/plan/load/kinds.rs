@@ -41,7 +41,11 @@ impl Kind {
     /// other's.
     pub fn of(root: &Node, registry: &Registry) -> Option<Kind> {
         let Value::Map(entries) = &root.kind else { return None };
-        let of_workload = |name: &str| workload::FIELDS.iter().any(|(field, ..)| *field == name);
+        // A Compose file has a `name` too.
+        let of_workload = |name: &str| {
+            !workload::LABELS.contains(&name)
+                && workload::FIELDS.iter().any(|(field, ..)| *field == name)
+        };
         let of_target = |name: &str| {
             recipe::names().chain(attached::names()).any(|field| field == name)
                 || registry.drivers.contains(&name)

@@ -6,6 +6,8 @@ mod extension;
 mod files;
 mod input;
 pub mod kinds;
+mod node_count;
+pub mod planner;
 mod read;
 mod resolve;
 pub mod search_space;
@@ -25,7 +27,9 @@ use crate::plan::workload::expectations;
 use crate::plan::workload::maelstrom::MaelstromRun;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::command::UserCommand;
-use crate::spec::{Need, NodeSpec, RunRequest, RunSpec, TargetRef, TargetSpec, built_in};
+use crate::spec::{
+    Need, NodeSpec, RunRequest, RunSpec, TargetRef, TargetSpec, WorkloadSpec, built_in,
+};
 use input::{Read, open_recipe};
 
 /// Reads and checks everything; the error has all mistakes of both files and the command line.
@@ -75,6 +79,8 @@ pub(crate) enum Purpose {
     /// With its nodes, once it runs.
     Session(Option<Vec<NodeSpec>>),
     Run(Option<UserCommand>),
+    /// A run of this workload, which has no file.
+    Generated(Box<WorkloadSpec>, Option<UserCommand>),
     /// The workload may be [open](search_space::is_open).
     Hunt(Option<UserCommand>),
 }
@@ -117,10 +123,21 @@ pub(crate) fn load_for(
     registry: &Registry,
     purpose: Purpose,
 ) -> Result<Loaded, Mistakes> {
-    let (context, mut inputs) = read::files(request, registry, &purpose)?;
+    load_cached(request, registry, purpose, &planner::Cache::default())
+}
+
+fn load_cached(
+    request: &RunRequest,
+    registry: &Registry,
+    purpose: Purpose,
+    cache: &planner::Cache,
+) -> Result<Loaded, Mistakes> {
+    let (context, mut inputs) = read::files(request, registry, &purpose, cache)?;
     let (command, is_session) = match purpose {
         Purpose::Session(_) | Purpose::Faults(_) => (None, true),
-        Purpose::Run(command) | Purpose::Hunt(command) => (command, false),
+        Purpose::Run(command) | Purpose::Hunt(command) | Purpose::Generated(_, command) => {
+            (command, false)
+        }
     };
     let mut configured = read::configure(&context, &mut inputs);
     configured.cluster.has_command = command.is_some() || is_session;

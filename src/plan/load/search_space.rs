@@ -4,21 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use super::{Loaded, Purpose, load_for};
-use crate::document::mistakes::Mistakes;
+use super::Loaded;
 use crate::document::source::Source;
 use crate::document::{self, Kind, Node};
 use crate::faults::{FaultSpec, Trigger, TriggerEvent};
-use crate::plan::registry::Registry;
 use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
 use crate::plan::target::recipe::Condition;
 use crate::plan::target::resolve::holds;
 use crate::plan::workload::{self, Draft, adapt, data, phases};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::built_in::{AUDIT_PREFIX, WORKLOADS, is_for_services};
-use crate::spec::command::UserCommand;
 use crate::spec::data::Data;
-use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
+use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
 
 /// The default workload of `hunt`.
 pub(crate) const DEFAULT: &str = "hunt";
@@ -72,65 +69,66 @@ impl HuntInput {
     }
 }
 
-/// Like [`load_spec`](super::load_spec), but a workload file may omit `phases`. The phases of the default
-/// workload, and of the built-in ones that are named after a data type, are ignored. With a `command`, the
-/// default workload has no clients.
-pub(crate) fn load_for_hunt(
-    request: &RunRequest,
-    registry: &Registry,
-    command: Option<UserCommand>,
-) -> Result<HuntInput, Mistakes> {
-    let Loaded { mut plan, cluster, recipe, written } =
-        load_for(request, registry, Purpose::Hunt(command))?;
-    let Some(written) = written else { return Ok(HuntInput::Scheduled(Box::new(plan))) };
-    let workload = &mut plan.workload;
-    if !written.contains(&Subject::Checks) {
-        workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
-        workload.checks.extend(workload.data_type.stores_data().then_some(Check::Durable));
-    }
-    if plan.command.is_some() {
-        let healthy = |length| PhaseSpec::Healthy { length };
-        workload.phases.splice(..1, [healthy(COMMAND_SETUP), healthy(COMMAND_GRACE)]);
-        if request.workload == DEFAULT {
-            workload.clients = 0;
+impl From<Loaded> for HuntInput {
+    fn from(Loaded { mut plan, cluster, recipe, written }: Loaded) -> HuntInput {
+        let Some(written) = written else { return HuntInput::Scheduled(Box::new(plan)) };
+        let workload = &mut plan.workload;
+        if !written.contains(&Subject::Checks) {
+            workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
+            workload.checks.extend(workload.data_type.stores_data().then_some(Check::Durable));
         }
-    }
-    if workload.clients == 0 {
-        workload.checks.clear();
-    }
-    let is_attached = plan.target.is_attached();
-    if is_attached && !written.contains(&Subject::Rate) {
-        workload.rate = None;
-        adapt::default_rate::set_for_attached(workload, plan.target.nodes.database().len(), None);
-    }
-    let fixed = Fixed {
-        operations: written.contains(&Subject::Operations),
-        keys: written.contains(&Subject::Keys),
-        writes_per_key: written.contains(&Subject::WritesPerKey),
-        clients: written.contains(&Subject::Clients) || is_attached,
-        rate: written.contains(&Subject::Rate) || is_attached,
-    };
-    let mut stress = recipe.hunt.stress.clone();
-    for (name, _) in plan.request.set.iter().filter_map(|setting| setting.split_once('=')) {
-        stress.remove(name.trim());
-    }
-    let mut excluded = BTreeMap::new();
-    for entry in recipe.hunt.exclude.iter().filter(|it| holds(&it.setting, &plan.target.settings)) {
-        for fault in &entry.faults {
-            excluded.entry(fault.clone()).or_insert_with(|| entry.because.clone());
+        if plan.command.is_some() {
+            workload.phases.splice(..1, [COMMAND_SETUP, COMMAND_GRACE].map(PhaseSpec::healthy));
+            if plan.request.workload == DEFAULT {
+                workload.clients = 0;
+            }
         }
+        if workload.clients == 0 {
+            workload.checks.clear();
+        }
+        let is_attached = plan.target.is_attached();
+        if is_attached && !written.contains(&Subject::Rate) {
+            workload.rate = None;
+            adapt::default_rate::set_for_attached(
+                workload,
+                plan.target.nodes.database().len(),
+                None,
+            );
+        }
+        let fixed = Fixed {
+            operations: written.contains(&Subject::Operations),
+            keys: written.contains(&Subject::Keys),
+            writes_per_key: written.contains(&Subject::WritesPerKey),
+            clients: written.contains(&Subject::Clients) || is_attached,
+            rate: written.contains(&Subject::Rate) || is_attached,
+        };
+        let mut stress = recipe.hunt.stress.clone();
+        for (name, _) in plan.request.set.iter().filter_map(|setting| setting.split_once('=')) {
+            stress.remove(name.trim());
+        }
+        let mut excluded = BTreeMap::new();
+        for entry in
+            recipe.hunt.exclude.iter().filter(|it| holds(&it.setting, &plan.target.settings))
+        {
+            for fault in &entry.faults {
+                excluded.entry(fault.clone()).or_insert_with(|| entry.because.clone());
+            }
+        }
+        let max_value_size = recipe.max_value_size(&plan.target);
+        let truncatable = recipe.hunt.truncate.clone();
+        let space =
+            SearchSpace { plan, fixed, stress, excluded, truncatable, cluster, max_value_size };
+        HuntInput::Open(Box::new(space))
     }
-    let max_value_size = recipe.max_value_size(&plan.target);
-    let truncatable = recipe.hunt.truncate.clone();
-    let space = SearchSpace { plan, fixed, stress, excluded, truncatable, cluster, max_value_size };
-    Ok(HuntInput::Open(Box::new(space)))
 }
 
 /// Whether the hunt draws the schedule of this workload. `built_in` is its name if it is built in.
 pub(crate) fn is_open(root: &Node, built_in: Option<&str>) -> bool {
     match built_in {
         Some(name) => name == DEFAULT || crate::workload::find(name).is_some(),
-        None => matches!(root.kind, Kind::Map(_)) && root.entry("phases").is_none(),
+        None => {
+            matches!(root.kind, Kind::Map(_)) && workload::canonical(root).entry("phases").is_none()
+        }
     }
 }
 
@@ -154,21 +152,25 @@ pub(crate) fn written(draft: &Draft, is_built_in: bool) -> BTreeSet<Subject> {
     draft.places.keys().filter(|_| !is_built_in).cloned().collect()
 }
 
-/// One fault in the syntax of a workload, such as `kill: primary`.
+/// One fault in the syntax of a workload, with roles as plans store them: `kill: primary`.
 pub(crate) fn parse_fault(text: &str) -> Option<FaultSpec> {
     let source = Source::new("fault", format!("{{ {text} }}"));
     let reader = Reader::new(&source);
-    let read = phases::fault(&reader, &document::parse(&source).ok()?, &mut Draft::new("", 0))?;
+    let read = phases::fault(&reader, &document::parse(&source).ok()?)?;
     reader.into_mistakes().is_empty().then_some(read.spec)
 }
 
 /// The fault phases of the schedules of `audit` for database nodes, in their order.
 pub(crate) static AUDIT_PHASES: LazyLock<Vec<PhaseSpec>> = LazyLock::new(|| {
-    let names = WORKLOADS.iter().map(|(name, _)| name).filter(|it| it.starts_with(AUDIT_PREFIX));
-    let names = names.filter(|name| !is_for_services(name));
-    let drafts = names.filter_map(|name| workload::read_built_in(name, 0));
-    drafts.flat_map(|draft| draft.workload.phases).filter(PhaseSpec::is_fault).collect()
+    let names = WORKLOADS.iter().filter_map(|(name, _)| name.strip_prefix(AUDIT_PREFIX));
+    names.filter(|name| !is_for_services(name)).flat_map(audit_phases).collect()
 });
+
+/// The fault phases of one schedule of `audit`.
+pub(crate) fn audit_phases(schedule: &str) -> Vec<PhaseSpec> {
+    let draft = workload::read_built_in(&format!("{AUDIT_PREFIX}{schedule}"), 0);
+    draft.into_iter().flat_map(|draft| draft.workload.phases).filter(PhaseSpec::is_fault).collect()
+}
 
 /// Without clients, no write shows a failover. The faults that wait for one last for their whole phase.
 fn without_client_triggers(phase: &mut PhaseSpec) {
@@ -209,6 +211,27 @@ impl SearchSpace {
             workload.phases.iter_mut().for_each(without_client_triggers);
         }
         workload
+    }
+
+    /// The phase, or if it is about an unknown leader, a copy for each node in that role.
+    pub fn for_each_leader(&self, phase: &PhaseSpec) -> Vec<PhaseSpec> {
+        if !self.cluster.no_primary || !adapt::audit::is_about_leader(phase) {
+            return vec![phase.clone()];
+        }
+        let topology = self.plan.target.nodes.topology();
+        let mut turns = vec![phase.clone(); topology.selectable().len()];
+        for (turn, phase) in turns.iter_mut().enumerate() {
+            adapt::rotation::assign_turn(phase, turn, topology.selectable());
+        }
+        turns
+    }
+
+    /// How long an episode of the audit waits for a failover. `None` if no client can show one.
+    pub fn audit_limit(&self) -> Option<Duration> {
+        let may_fail_over = self.plan.target.traits.failover != Some(false)
+            && self.plan.target.nodes.database().len() > 1;
+        (may_fail_over && self.plan.workload.clients > 0)
+            .then(|| adapt::audit::limit(self.failover_allowance()))
     }
 
     /// Why the target does not accept these fault phases, if it does not.

@@ -6,6 +6,7 @@ use super::from_recipe;
 use crate::document::mistakes::Mistakes;
 use crate::document::{self, Node};
 use crate::plan::registry::Registry;
+use crate::plan::target::recipe::range::is_range;
 use crate::spec::{RunRequest, TargetRef};
 
 #[derive(Debug, PartialEq, Eq, Serialize)]
@@ -13,6 +14,9 @@ pub(crate) struct Setting {
     pub name: String,
     /// The default is the first.
     pub values: Vec<String>,
+    /// Further numbers that it takes, such as `1 to 9`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ranges: Vec<String>,
     /// The comment after it in the target file. Empty if there is none.
     pub about: String,
 }
@@ -27,7 +31,8 @@ pub(crate) fn load_settings(
         let root = document::parse(&reader.source).ok();
         let setting = |(name, values): (String, Vec<String>)| {
             let about = root.as_ref().and_then(|root| comment(&reader.source.text, root, &name));
-            Setting { name, values, about: about.unwrap_or_default().to_string() }
+            let (ranges, values) = values.into_iter().partition(|item| is_range(item));
+            Setting { name, values, ranges, about: about.unwrap_or_default().to_string() }
         };
         Some(recipe.settings.into_iter().map(setting).collect())
     })

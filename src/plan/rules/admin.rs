@@ -100,7 +100,7 @@ fn problem(
     if is_role(&to, nodes) {
         let is_follower = to == "replica" || to == "primary" && fault.timing.fixed_roles;
         let message = format!("`to: {to}` does not select one follower");
-        return (!is_follower).then(|| (TO, message, "`to: replica` or a node name".into()));
+        return (!is_follower).then(|| (TO, message, "`to: follower` or a node name".into()));
     }
     let is_known = nodes.iter().any(|node| node.as_str() == to);
     let known = nodes.iter().map(Name::as_str);

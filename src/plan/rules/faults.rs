@@ -69,7 +69,7 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         problems.add(
             subject.clone(),
             format!(
-                "{} has no known leader, so `primary` and `replica` cannot be chosen",
+                "{} has no known leader, so `leader` and `follower` cannot be chosen",
                 cluster.description
             ),
             format!("use `{key}: one` or a node name{}", explicit_forms(cluster)),

@@ -9,7 +9,7 @@ pub mod expectations;
 mod faults;
 mod load;
 mod nodes;
-pub mod partitions;
+mod partitions;
 mod timing;
 
 use std::time::Duration;

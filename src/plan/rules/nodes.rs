@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Name;
 
 use super::faults::invalid_options;
 use super::{Problems, Subject, count, partitions};
-use crate::faults::{Choice, FaultSpec, FaultTarget, NodeRole, Roles, Topology, is_role};
+use crate::faults::{Choice, FaultSpec, FaultTarget, NodeRole, Roles, Topology, is_role, spelt};
 use crate::sandbox::hosts::is_clients;
 use crate::support::duration;
 use crate::support::names::instead_of;
@@ -41,7 +41,7 @@ pub fn check(
             problem.message +=
                 &format!(" if {} is the leader", roles.primary.as_deref().unwrap_or(""));
             problem.accepted =
-                "use roles (`primary`, `replica`, `replicas`) that fit any leader, or only node names"
+                "use roles (`leader`, `follower`, `followers`) that fit any leader, or only node names"
                     .into();
         }
         // `replicas` shifts the positions of the names.
@@ -86,7 +86,7 @@ fn resolved(
             && topology.lookup(node).is_empty()
         {
             let subject = Subject::Option(place.0, place.1, key.into());
-            unknown(subject, node, &["primary", "replica"], topology, &mut problems);
+            unknown(subject, node, &["leader", "follower"], topology, &mut problems);
         }
     }
     problems
@@ -115,7 +115,13 @@ pub(super) fn unknown(
     }
     let names = topology.words();
     let known = keywords.iter().copied().chain(names.iter().map(String::as_str));
-    problems.add(subject, message, instead_of(word, known));
+    let mut accepted = instead_of(word, known);
+    if let Some(Ok(number @ 1..)) = word.strip_prefix('n').map(str::parse::<u8>)
+        && topology.services().is_empty()
+    {
+        accepted += &format!(". It requires at least `nodes: {number}`");
+    }
+    problems.add(subject, message, accepted);
 }
 
 /// Validates the nodes that a fault selects.
@@ -134,7 +140,7 @@ fn selection(
                 || is_clients(node, nodes) && fault.names_clients(nodes)
         };
         for node in names.iter().filter(|node| !is_known(node)) {
-            let keywords = Choice::WORDS.map(|(word, _)| word);
+            let keywords = Choice::WORDS.map(|(word, _)| spelt(word));
             unknown(subject.clone(), node, &keywords, topology, problems);
         }
         for job in names.iter().filter(|node| topology.role(node) == Some(NodeRole::Job)) {
@@ -146,7 +152,7 @@ fn selection(
             problems.add(subject.clone(), message, "remove the duplicate");
         }
     } else if choice.pick(nodes, nodes.first()).is_empty() {
-        let word = choice.word();
+        let word = spelt(choice.word());
         let message = format!("`{name}: {word}` selects no node in a cluster of {}", count(nodes));
         problems.add(subject.clone(), message, format!("use `{name}: one`"));
     }

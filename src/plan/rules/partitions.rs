@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use splitbrain_checkers::history::Name;
 
 use super::nodes::unknown;
-use super::{Cluster, Problems, Subject, count};
+use super::{Problems, Subject, count};
 use crate::faults::{FaultSpec, Topology};
 use crate::sandbox::hosts::is_clients;
 use crate::spec::Partition;
@@ -54,10 +54,10 @@ pub(super) fn check(
     }
     let words: &[&str] = match partition {
         Partition::IsolateNode(_) if no_primary => &["one"],
-        Partition::IsolateNode(_) => &["one", "primary", "replica"],
+        Partition::IsolateNode(_) => &["one", "leader", "follower"],
         _ if no_primary => &[],
-        Partition::Bridge(_) => &["primary", "replica"],
-        _ => &["primary", "replica", "replicas"],
+        Partition::Bridge(_) => &["leader", "follower"],
+        _ => &["leader", "follower", "followers"],
     };
     let before = problems.0.len();
     for (position, name) in partition.names().into_iter().enumerate() {
@@ -83,24 +83,6 @@ pub(super) fn check(
     {
         problems.add(subject, error.to_string(), "see `splitbrain list faults` for examples");
     }
-}
-
-/// What cuts off several nodes together, of which `isolate` takes one.
-pub fn instead_of_isolating(several: &[Name], cluster: &Cluster) -> String {
-    let three = || (1..=3).map(|number| Name::from(format!("n{number}"))).collect();
-    let nodes = cluster.nodes.as_ref().map_or_else(three, |nodes| nodes.all().to_vec());
-    let of_services =
-        cluster.nodes.iter().flat_map(|it| several.iter().map(|name| it.lookup(name)));
-    let several: Vec<Name> = of_services.flatten().chain(several.iter().cloned()).collect();
-    let (cut_off, others): (Vec<&str>, Vec<&str>) = nodes
-        .iter()
-        .map(|node| &**node)
-        .partition(|node| several.iter().any(|name| **name == **node));
-    if cut_off.len() < 2 || others.is_empty() {
-        return "a single node".to_string();
-    }
-    let (cut_off, others) = (cut_off.join(", "), others.join(", "));
-    format!("use `groups: [[{cut_off}], [{others}]]` to isolate several nodes")
 }
 
 /// Each of `nodes` has to be in exactly one of at least two groups.

@@ -8,7 +8,7 @@ use crate::faults::Choice;
 use crate::faults::admin::TRANSFER_LEADER;
 use crate::plan::rules::admin::Declared;
 use crate::plan::yaml::fields::{Field, Reader, Schema};
-use crate::plan::yaml::shape::Shape;
+use crate::plan::yaml::shape::{Shape, names};
 use crate::spec::admin::SUCCESSOR;
 
 pub const FIELD: Field = (
@@ -17,11 +17,21 @@ pub const FIELD: Field = (
     Shape::Named(&Shape::Either(&[Shape::Text, Shape::Fields(&LONG_FORM)])),
 );
 
+/// The words for `node`, each with its position in [`Choice::WORDS`].
+fn node_words() -> Vec<(&'static str, usize)> {
+    let keywords = Choice::WORDS.into_iter().enumerate();
+    let mut words: Vec<_> = keywords
+        .flat_map(|(at, (word, _))| [(crate::faults::spelt(word), at), (word, at)])
+        .collect();
+    words.dedup();
+    words
+}
+
 const LONG_FORM: Schema = Schema {
     what: "an admin operation",
     fields: &[
         ("command", "storectl --at {ip} compact", Shape::Text),
-        ("node", "all", Shape::Word(|| Choice::WORDS.map(|(word, _)| word).to_vec())),
+        ("node", "all", Shape::Word(|| names(&node_words()))),
     ],
 };
 
@@ -60,11 +70,9 @@ fn operation(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Operati
     let (mut command, mut node) = (&entry.value, None);
     if let Kind::Map(_) = &entry.value.kind {
         let fields = reader.fields(&entry.value, &entry.key_bytes, &LONG_FORM)?;
-        let positions: Vec<(&str, usize)> =
-            Choice::WORDS.iter().map(|(word, _)| *word).zip(0..).collect();
         node = fields
             .get("node")
-            .and_then(|node| reader.word(&node.value, "default node", &positions))
+            .and_then(|node| reader.word(&node.value, "default node", &node_words()))
             .map(|position| Choice::WORDS[position].1.clone());
         command = &fields.require("command")?.value;
     }

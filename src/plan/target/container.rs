@@ -8,7 +8,7 @@ use crate::image::{is_reference, signal_number};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values::boolean;
-use crate::spec::{ContainerSpec, ImageRef, ImageSource, Mount, MountSource};
+use crate::spec::{ContainerSpec, ImageRef, ImageSource, Mount, MountSource, quoted};
 
 const WORDS: Shape = Shape::List(&Shape::Text);
 
@@ -24,8 +24,7 @@ pub const VOLUMES: Field =
 pub const TMPFS: Field = ("tmpfs", "[/tmp]", Shape::List(&Shape::Text));
 
 /// The fields that mean nothing without [`IMAGE`].
-const OVERRIDES: [Field; 8] =
-    [ENTRYPOINT, COMMAND, RUN_AS, WORKING_DIR, STOP_SIGNAL, INIT, VOLUMES, TMPFS];
+const OVERRIDES: [Field; 7] = [ENTRYPOINT, COMMAND, WORKING_DIR, STOP_SIGNAL, INIT, VOLUMES, TMPFS];
 /// The suffixes by which a missing file is told from an image's name.
 const ARCHIVES: [&str; 4] = [".tar", ".tar.gz", ".tgz", ".tar.zst"];
 
@@ -99,6 +98,23 @@ impl Settings {
             volumes: self.volumes.or(below.volumes),
             tmpfs: self.tmpfs.or(below.tmpfs),
         }
+    }
+
+    /// Applies `run-as` to a command on the host. A nested user namespace gives the sandbox's root that
+    /// name, so the user owns the node's files and needs no subordinate IDs.
+    pub(crate) fn as_user(&self, command: String, values: &Values) -> String {
+        let Some(user) = self.user.as_ref().filter(|_| !self.has_image()) else { return command };
+        let user = user.fill(values);
+        let (user, group) = match user.split_once(':') {
+            Some((user, group)) => (quoted(user), quoted(group)),
+            None => {
+                (quoted(&user), format!("\"$(id -g {0} 2>/dev/null || echo {0})\"", quoted(&user)))
+            }
+        };
+        format!(
+            "exec unshare --user --map-user={user} --map-group={group} sh -c {}",
+            quoted(&command)
+        )
     }
 
     /// `None` without an image. Relative paths start in `folder`.
@@ -192,12 +208,7 @@ pub fn words(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<Tem
     if let Kind::List(items) = &node.kind {
         return Vec::from_iter(items.iter().map(word)).into_iter().collect();
     }
-    word(node)?;
-    let text = if let Kind::Text(text) = &node.kind {
-        text.clone()
-    } else {
-        reader.text(node, what, "")?
-    };
+    let text = word(node)?.escaped();
     let Some(words) = shlex::split(&text) else {
         let message = format!("{what} has an unclosed quote");
         reader.refuse(&node.bytes, message, "close it, or write a list of arguments");
@@ -225,8 +236,7 @@ fn signal(reader: &Reader, node: &Node) -> Option<String> {
 }
 
 fn volume(reader: &Reader, node: &Node, names: &[String]) -> Option<Volume> {
-    Template::read(reader, node, "a volume", Scope::Piece, names)?;
-    let text = reader.text(node, "a volume", "data:/data")?;
+    let text = Template::read(reader, node, "a volume", Scope::Piece, names)?.escaped();
     let (source, target, mode) = match text.split(':').collect::<Vec<_>>()[..] {
         [target] => (None, target, "rw"),
         [source, target] => (Some(source), target, "rw"),

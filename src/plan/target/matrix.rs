@@ -10,7 +10,7 @@ use splitbrain_checkers::verdict::Kind as Verdict;
 
 use splitbrain_checkers::transactions::Model as Level;
 
-use super::recipe::condition;
+use super::recipe::choices;
 use crate::document::{Entry, Kind, Node};
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
@@ -238,7 +238,7 @@ fn one_value_each(
     entry: &Entry,
     settings: &BTreeMap<String, Vec<String>>,
 ) -> Option<BTreeMap<String, String>> {
-    let chosen = condition(reader, entry, settings)?;
+    let chosen = choices(reader, entry, settings)?;
     if let Kind::Map(entries) = &entry.value.kind {
         for entry in entries.iter().filter(|entry| matches!(entry.value.kind, Kind::List(_))) {
             let message = format!("a `matrix` row has several values for `{}`", entry.key);

@@ -12,7 +12,7 @@ use crate::plan::yaml::shape::Shape;
 use crate::spec::NodeRole;
 use crate::support::names::instead_of;
 
-pub const FIELD: Field = ("storage", "[[pd], [tikv0, tikv1, tikv2]]", Shape::Any);
+pub const FIELD: Field = ("storage", "[[pd0, pd1, pd2], [tikv0, tikv1, tikv2]]", Shape::Any);
 
 /// The drivers whose protocol a front end speaks, and the names of such front ends.
 const DRIVERS: [&str; 2] = ["mongodb", "mysql"];
@@ -93,10 +93,10 @@ pub(crate) fn recognise(driver: &str, candidates: &[Candidate]) -> Storage {
     else {
         return Storage::new();
     };
-    let is_known = front.mentions(&FRONT_ENDS);
+    let is_known = front.is_front_end();
     let is_single = nodes(with_role(NodeRole::Database)) == 1;
     let is_related = |other: &&Candidate| match is_known {
-        true => other.publisher() == front.publisher() && !other.mentions(&FRONT_ENDS),
+        true => other.publisher() == front.publisher() && !other.is_front_end(),
         false => is_single && other.image == front.image,
     };
     let mut groups = BTreeMap::<&str, Vec<&Candidate>>::new();
@@ -124,7 +124,7 @@ fn nodes<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> u64 {
 }
 
 impl Candidate {
-    fn of(service: &ServiceRecipe) -> Candidate {
+    pub(super) fn of(service: &ServiceRecipe) -> Candidate {
         let container = match &service.launch {
             Launch::Compose(server) => server.container.as_ref(),
             Launch::Layer(_) => None,
@@ -138,6 +138,10 @@ impl Candidate {
             image: container.map(|it| it.image.source.to_string()).unwrap_or_default(),
             command: Vec::from_iter(words.map(String::as_str)).join(" "),
         }
+    }
+
+    pub(super) fn is_front_end(&self) -> bool {
+        self.mentions(&FRONT_ENDS)
     }
 
     /// Whether one of the names is a word of the service's or the image's name, or a program in the command.
@@ -158,10 +162,14 @@ impl Candidate {
         split.map_or(&self.image, |(publisher, _)| publisher)
     }
 
-    /// The value of mongod's `--replSet`.
     fn replica_set(&self) -> Option<&str> {
-        let (_, rest) = self.command.split_once("--replSet")?;
-        rest.trim_start_matches('=').split_whitespace().next()
+        self.option("--replSet")
+    }
+
+    /// The value of an option in the command.
+    pub(super) fn option(&self, name: &str) -> Option<&str> {
+        let words = self.command.split_whitespace().flat_map(|word| word.split('='));
+        words.skip_while(|word| *word != name).nth(1)
     }
 }
 

@@ -20,7 +20,10 @@ fn with_flags(workload: &str, latency: Option<&str>, expect: &[&str]) -> Result<
     let request = RunRequest {
         workload: workload.into(),
         target: "store".into(),
-        latency: latency.map(Into::into),
+        overrides: crate::spec::Overrides {
+            latency: latency.map(Into::into),
+            ..Default::default()
+        },
         expect: expect.iter().map(ToString::to_string).collect(),
         ..RunRequest::default()
     };
@@ -72,8 +75,8 @@ fn a_guessed_fault_gets_one_error_with_the_right_form() {
     for (fault, hint) in [
         ("kill,pause", "--fault kill --fault pause"),
         ("link: { loss: 0.1 }", "`10%` or `0.1%`"),
-        ("link: { latency: 5ms }", "`delay`"),
-        ("load: { cpu: 50% }", "`processor`"),
+        ("link: { lag: 5ms }", "`delay`"),
+        ("load: { ram: 50% }", "`memory`"),
     ] {
         let errors = errors(fault);
         assert!(errors.contains(hint) && !errors.contains("requires"), "{errors}");

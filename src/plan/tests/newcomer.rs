@@ -1,10 +1,32 @@
 //! What people write who begin: one cause is one mistake, and what has an obvious meaning is taken.
 
+mod examples;
+mod spellings;
+mod targets;
 mod vocabulary;
 
 use super::super::{Mistakes, load_spec};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
+use crate::cli::commands::with_registry;
 use crate::spec::RunRequest;
+
+/// Plans with the real targets and drivers. A `target` of several lines is the text of a file.
+fn plan(workload: &str, target: &str, set: &[&str]) -> Result<super::RunSpec, Mistakes> {
+    let directory = tempfile::tempdir().unwrap();
+    let file = |name: &str, text: &str| {
+        std::fs::write(directory.path().join(name), text).unwrap();
+        directory.path().join(name).display().to_string()
+    };
+    let target = if target.contains('\n') { file("t.yaml", target) } else { target.into() };
+    let request = RunRequest {
+        workload: file("w.yaml", workload),
+        target: target.into(),
+        set: set.iter().map(ToString::to_string).collect(),
+        seed: Some(1),
+        ..RunRequest::default()
+    };
+    with_registry(|registry| Ok(load_spec(&request, registry))).unwrap()
+}
 
 #[track_caller]
 fn only(mistakes: Result<super::RunSpec, Mistakes>) -> (String, String) {
@@ -18,10 +40,8 @@ fn only(mistakes: Result<super::RunSpec, Mistakes>) -> (String, String) {
 fn one_cause_is_one_mistake() {
     let partition = "partition: { isolate: one }\n    for: 8s";
     for (part, instead) in [
-        (partition, "partition: { isolate: one, for: 8s }"),
         (partition, "partition: { isolate: one, for: 8s }\n    for: 8s"),
         (partition, "faults: [{ partition: { isolate: one }, for: 8s }]"),
-        (partition, "isolate: one\n    for: 8s"),
         ("keys: 10", "kyes: 10"),
         ("keys: 10", "keys:\u{a0}10"),
         ("keys: 10", "\u{feff}keys: 10"),
@@ -111,5 +131,6 @@ fn an_unsupported_operation_leads_to_the_setting_that_supports_it() {
     let target = with(TARGET, "lists:", when);
     let (message, accepted) = only(load_texts(WORKLOAD, &target, &["read=serializable"], None));
     assert!(message.starts_with("t (read=serializable) "), "{message}");
-    assert_eq!(accepted, "use `--set read=linearizable`, which supports it");
+    let example = "Example: `operations: { read: 5, write: 3, cas: 2 }`";
+    assert_eq!(accepted, format!("use `--set read=linearizable`, which supports it. {example}"));
 }

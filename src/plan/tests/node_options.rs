@@ -97,7 +97,7 @@ fn faults_that_follow_each_other_or_compose_are_accepted() {
 fn invalid_options_are_rejected() {
     for (phase, message) in [
         ("kill: { node: n1, process: agnet }", "has no process `agnet`"),
-        ("stutter: { node: n1, process: [agent] }", "must be the name of one process"),
+        ("stutter: { node: n1, process: [agent] }", "`process` must be a string, not a list"),
         ("kill: { node: n1, wipe: all }", "`wipe` must be a boolean"),
         ("stop: { node: n1, wipe: true, process: agent }", "cannot be combined with `process`"),
         ("power-cut: { node: n1, wipe: true, keep: 5% }", "cannot be combined with `keep`"),

@@ -144,9 +144,12 @@ fn every_recipe_of_the_repository_loads() {
         assert!(mistakes.is_empty(), "{mistakes}");
         let line = Reader::new(&Source::new("command line", ""));
         for (name, values) in &recipe.settings {
-            for value in values {
+            for value in values
+                .iter()
+                .flat_map(|it| recipe::range::bounds(it).map_or(vec![it.as_str()], Vec::from))
+            {
                 let settings = recipe.choose([(&line, &[(format!("{name}={value}"), 0..0)][..])]);
-                assert_eq!(settings[name], *value);
+                assert_eq!(settings[name], value);
                 let target = recipe.resolve("target", settings).expect("complete");
                 assert!(!target.nodes.all().is_empty());
             }

@@ -141,7 +141,6 @@ fn invalid_schedules_get_one_error_at_their_place() {
         ("{ healthy: 1s, roles: fixed }", "does not support `roles`", "roles"),
         ("{ kill: one, roles: firm, for: 1s }", "unknown value of `roles`", "firm"),
         ("{ faults: [{ kill: one }], when: new-leader, for: 1s }", "support `when`", "when"),
-        ("{ partition: { isolate: one, for: 3s } }", "cannot be inside `partition`", "for"),
         ("{ partition: minority, from: 3s, for: 3s }", "would start after 3s", "partition"),
         ("{ partition: minority, rolling: 1s, for: 3s }", "support `rolling`", "1s"),
         ("{ partition: minority, node: n1, for: 3s }", "support `node`", "node"),

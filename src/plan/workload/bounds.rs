@@ -1,57 +1,95 @@
-//! A check with a bound. `eventual: { within: 5s }` stands for the check and the limit `agreed<=5s`.
+//! Limits that are written as maps: `p99: 100ms`, `agreed: { within: 5s }`, `available: { majority: 99% }`.
 
-use super::Draft;
-use crate::document::{Entry, Kind, Node};
-use crate::plan::rules::Subject;
-use crate::plan::yaml::fields::{Reader, Schema};
-use crate::plan::yaml::shape::Shape;
-use crate::spec::Check;
-use crate::support::duration;
+use std::cmp::Ordering;
 
-const WITHIN: Schema = Schema { what: "a bound", fields: &[("within", "5s", Shape::Text)] };
+use super::{Draft, expectations};
+use crate::document::Entry;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::expect::{FIGURES, Figure, Unit};
+use crate::support::names::canonical;
 
-pub const BOUNDED: Schema = Schema {
-    what: "a check",
-    fields: &[
-        ("convergent", "{ within: 5s }", Shape::Fields(&WITHIN)),
-        ("eventual", "{ within: 5s }", Shape::Fields(&WITHIN)),
-    ],
-};
+pub const SIGNS: [char; 5] = ['<', '>', '=', '≤', '≥'];
+/// The heading of the percentiles.
+pub const LATENCY: &str = "latency";
 
-/// Whether an item of `check` is anything but an attempt at `{ isolation: LEVEL }`.
-pub fn is_bounded(entries: &[Entry]) -> bool {
-    matches!(entries, [entry] if strsim::osa_distance(&entry.key, "isolation") > 2 && !entry.key.starts_with("isolation"))
+/// Each is a key, or the prefix of a metric as in `max-outage`.
+const COMPARISONS: [(&str, &str); 8] = [
+    ("within", "<="),
+    ("max", "<="),
+    ("at-most", "<="),
+    ("under", "<"),
+    ("below", "<"),
+    ("min", ">="),
+    ("at-least", ">="),
+    ("above", ">"),
+];
+
+/// What the keys above a value say about it.
+#[derive(Clone)]
+struct Limit<'a> {
+    metric: &'a str,
+    /// Nodes, sides, classes of operations and windows.
+    parts: Vec<&'a str>,
+    sign: Option<&'static str>,
 }
 
-pub fn read(
-    reader: &Reader,
-    entry: &Entry,
-    known: &[(&str, Check)],
-    draft: &mut Draft,
-) -> Option<Check> {
-    let name = Node { bytes: entry.key_bytes.clone(), kind: Kind::Text(entry.key.clone()) };
-    let limit = match &*entry.key {
-        "latency" => "p95<100ms",
-        _ => match reader.word(&name, "check", known)? {
-            check if check.is_of_agreement() => {
-                return within(reader, entry, draft).map(|()| check);
-            }
-            Check::Available => "uptime>=99%",
-            Check::Durable => "lost=0",
-            _ => "stale<1%",
-        },
-    };
-    let accepted =
-        format!("use a limit, such as `expect: [\"{limit}\"]`. See `splitbrain list metrics`");
-    reader.refuse(&entry.key_bytes, format!("`check` takes no bound on `{}`", entry.key), accepted);
-    None
+fn figure(word: &str) -> Option<&'static Figure> {
+    let name = canonical(word, &FIGURES.map(|figure| figure.name))?;
+    FIGURES.iter().find(|figure| figure.name == name)
 }
 
-fn within(reader: &Reader, entry: &Entry, draft: &mut Draft) -> Option<()> {
-    let value = &reader.fields(&entry.value, &entry.key_bytes, &WITHIN)?.require("within")?.value;
-    let limit = format!("agreed<={}", duration::format(reader.duration(value, "within", "5s")?));
-    let limit = super::expectations::parse(reader, &value.bytes, &limit)?;
-    draft.put(Subject::Expectation(draft.workload.expect.len()), &value.bytes);
-    draft.workload.expect.push(limit);
-    Some(())
+pub fn is_metric(word: &str) -> bool {
+    figure(word).is_some()
+}
+
+/// Adds the limits that the value of `entry` puts on a metric.
+pub fn read(reader: &Reader, metric: &str, entry: &Entry, draft: &mut Draft) -> Option<()> {
+    let prefixed = COMPARISONS.iter().find_map(|(word, sign)| {
+        Some((metric.strip_prefix(word)?.strip_prefix(['-', '_'])?, Some(*sign)))
+    });
+    let (metric, sign) = prefixed.unwrap_or((metric, None));
+    Limit { metric, sign, parts: Vec::new() }.read(reader, entry, draft)
+}
+
+impl<'a> Limit<'a> {
+    fn read(&self, reader: &Reader, entry: &'a Entry, draft: &mut Draft) -> Option<()> {
+        let Some(entries) = entry.value.as_map().filter(|it| !it.is_empty()) else {
+            let example = match figure(self.metric).map(|figure| &figure.unit) {
+                Some(Unit::Share) => "99%",
+                Some(Unit::Count | Unit::Ratio) => "0",
+                _ => "5s",
+            };
+            let bound = reader.text(&entry.value, &format!("`{}`", entry.key), example)?;
+            return expectations::push(reader, &entry.value.bytes, &self.text(bound.trim()), draft);
+        };
+        let read = entries.iter().map(|entry| self.with(&entry.key).read(reader, entry, draft));
+        Vec::from_iter(read).into_iter().collect()
+    }
+
+    fn with(&self, key: &'a str) -> Limit<'a> {
+        let mut limit = self.clone();
+        match COMPARISONS.iter().find(|(word, _)| *word == key.replace('_', "-")) {
+            Some((_, sign)) => limit.sign = Some(sign),
+            None if is_metric(key) && [LATENCY, key].contains(&self.metric) => limit.metric = key,
+            None => limit.parts.push(key),
+        }
+        limit
+    }
+
+    /// Without a comparison, the bound is the worst value that passes.
+    fn text(&self, bound: &str) -> String {
+        let figure = figure(self.metric);
+        let sign = match self.sign {
+            Some(sign) => sign,
+            None if bound.starts_with(SIGNS) => "",
+            None if figure.is_some_and(|figure| figure.worse == Ordering::Less) => ">=",
+            None if bound == "0" => "=",
+            None => "<=",
+        };
+        let name = figure.map_or(self.metric, |figure| figure.name);
+        match &self.parts[..] {
+            [] => format!("{name}{sign}{bound}"),
+            parts => format!("{name}({}){sign}{bound}", parts.join(",")),
+        }
+    }
 }

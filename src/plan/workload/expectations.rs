@@ -1,9 +1,8 @@
-//! Reads `expect` of a workload, and `--expect`, which adds to it.
+//! Parses the verdicts and limits of a workload, and `--expect`, which adds to them.
 
 use std::ops::Range;
 
 use super::Draft;
-use crate::document::Entry;
 use crate::document::mistakes::Mistakes;
 use crate::document::source::Source;
 use crate::plan::rules::{Cluster, Subject, Unclear, expectations};
@@ -14,27 +13,15 @@ use crate::spec::{RunSpec, WorkloadSpec};
 /// What was written on the command line, with its places.
 type Written = [(String, Range<usize>)];
 
-/// Reads `expect`; mistakes are with the reader.
-pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) {
-    let example = "[CP, \"writes-back<2s\"]";
-    for item in reader.list(&entry.value, "expect", example).unwrap_or(&[]) {
-        if ["convergent", "eventual"].iter().any(|check| item.entry(check).is_some()) {
-            reader.refuse(
-                &item.bytes,
-                "`expect` takes no checks",
-                "move it to `check`, or use a limit such as `agreed<5s`",
-            );
-            continue;
-        }
-        let Some(written) = reader.text(item, "expect", "CP") else { continue };
-        if let Some(expectation) = parse(reader, &item.bytes, &written) {
-            draft.put(Subject::Expectation(draft.workload.expect.len()), &item.bytes);
-            draft.workload.expect.push(expectation);
-        }
-    }
+/// Adds a verdict or a limit of the workload file.
+pub fn push(reader: &Reader, bytes: &Range<usize>, written: &str, draft: &mut Draft) -> Option<()> {
+    let expectation = parse(reader, bytes, written)?;
+    draft.put(Subject::Expectation(draft.workload.expect.len()), bytes);
+    draft.workload.expect.push(expectation);
+    Some(())
 }
 
-pub(super) fn parse(reader: &Reader, bytes: &Range<usize>, written: &str) -> Option<Expectation> {
+fn parse(reader: &Reader, bytes: &Range<usize>, written: &str) -> Option<Expectation> {
     match written.parse() {
         Ok(expectation) => Some(expectation),
         Err(NotExpected { message, accepted }) => {

@@ -1,4 +1,4 @@
-//! One fault in a workload: `kill: primary`, `partition: { isolate: one }`,
+//! One fault in a workload: `kill: leader`, `partition: { isolate: one }`,
 //! `run: { command: ..., undo: ..., node: n1 }`.
 //!
 //! Its options may stand inside or beside it, its timing only beside it. [`rules`](crate::plan::rules) validates
@@ -10,7 +10,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::partition::{self, NODES, names};
-use super::{Draft, is_word, timing};
+use super::{is_word, timing};
 use crate::document::{Entry, Kind};
 use crate::faults::partition::PARTITION;
 use crate::faults::{Choice, Fault, FaultSpec, KINDS, Options};
@@ -20,6 +20,10 @@ use crate::spec::PhaseSpec;
 
 /// Selects the nodes of a fault whose value is something else.
 pub const NODE: Field = ("node", "one", NODES);
+/// Inside `link`: the nodes whose outgoing packets are affected.
+const FROM: Field = ("from", "n1", NODES);
+/// The options that take one value or a list.
+const LISTS: [&str; 2] = ["port", "to"];
 
 /// A fault with the positions of its parts.
 #[derive(Clone)]
@@ -36,7 +40,7 @@ pub struct Read {
 /// The field that names a kind of fault.
 pub fn field(kind: &'static Fault) -> Field<'static> {
     let inside = Box::leak(Box::new(Schema { what: kind.name, fields: inside(kind).leak() }));
-    let scalar = if is_partition(kind) { partition::WORD } else { NODES };
+    let scalar = if is_partition(kind) { partition::SHORT } else { NODES };
     (kind.name, kind.example, Shape::Either(vec![scalar, Shape::Fields(inside)].leak()))
 }
 
@@ -56,9 +60,10 @@ fn options(kind: &Fault) -> Vec<Field<'static>> {
 }
 
 /// The fields that the map of a fault may have.
-fn inside(kind: &Fault) -> Vec<Field<'static>> {
+pub fn inside(kind: &Fault) -> Vec<Field<'static>> {
     match is_partition(kind) {
         true => [&partition::SHAPES[..], &options(kind)[..]].concat(),
+        false if kind.name == "link" => [&options(kind)[..], &[NODE, FROM]].concat(),
         false => [&options(kind)[..], &[NODE]].concat(),
     }
 }
@@ -76,13 +81,7 @@ pub fn phase_of(mut read: Vec<Read>, length: Duration) -> (PhaseSpec, Vec<Read>)
 }
 
 /// Reads the fault that `entry` names, with the `fields` beside it. `lasts` is the field for its duration.
-pub fn read(
-    reader: &Reader,
-    fields: &Fields,
-    entry: &Entry,
-    lasts: &str,
-    draft: &mut Draft,
-) -> Option<Read> {
+pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, lasts: &str) -> Option<Read> {
     let kind = crate::faults::fault(&entry.key)?;
     let own = inside(kind);
     let what = if is_partition(kind) { "a partition" } else { kind.name };
@@ -91,7 +90,7 @@ pub fn read(
         Values { reader, kind, nodes: None, options: Options::default(), places: vec![] };
     let mut shape = None;
     if is_partition(kind) {
-        shape = Some(partition::read(reader, entry, &schema, draft)?);
+        shape = Some(partition::read(reader, entry, &schema)?);
     } else if let Kind::Map(entries) = &entry.value.kind {
         reader.fields(&entry.value, &entry.key_bytes, &schema)?;
         // If every option is unknown, "requires an option" would only repeat that error.
@@ -119,6 +118,9 @@ pub fn read(
         }
         values.set(&option.key, option)?;
     }
+    if let Some(from) = entry.value.entry(FROM.0).filter(|_| accepted.contains(&FROM.0)) {
+        values.direct(from)?;
+    }
     let Values { nodes, options, mut places, .. } = values;
     let (mut spec, names) = match shape {
         Some((shape, names)) => (FaultSpec::partition(shape), names),
@@ -144,7 +146,7 @@ struct Values<'a> {
 
 impl Values<'_> {
     fn set(&mut self, name: &str, entry: &Entry) -> Option<()> {
-        if name == NODE.0 {
+        if name == NODE.0 || name == FROM.0 {
             return self.select(entry);
         }
         let mut value = entry.value.to_json();
@@ -153,8 +155,30 @@ impl Values<'_> {
             self.select(entry)?;
             value = Value::Bool(true);
         }
+        if let Some((_, example)) = self.kind.options.iter().find(|it| it.0 == entry.key) {
+            self.reader.set_example(entry, example);
+            // A node fault would read a list as a missing option, and inject nothing for it.
+            let is_scalar = !example.starts_with(['[', '{']) && !LISTS.contains(&name);
+            if is_scalar && (value.is_array() || value.is_object()) {
+                self.reader.text(&entry.value, &format!("`{name}`"), example)?;
+            }
+        }
         self.options.set(name, value);
         self.places.push((name.into(), entry.value.bytes.clone()));
+        Some(())
+    }
+
+    /// Limits a link fault to the packets that the selected nodes send. `to` alone already does.
+    fn direct(&mut self, from: &Entry) -> Option<()> {
+        let options = &mut self.options;
+        if options.value("between").is_some() || options.value("one-way") == Some(&false.into()) {
+            let accepted = "use `from` and `to` for one direction, or only `between` for both";
+            self.reader.refuse(&from.key_bytes, "`from` selects one direction", accepted);
+            return None;
+        }
+        if options.value("to").is_none() && self.nodes != Some(Choice::All) {
+            options.set("one-way", true.into());
+        }
         Some(())
     }
 

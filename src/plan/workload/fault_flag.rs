@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::fault::{self, Read};
-use super::{Draft, phases};
+use super::{Draft, phases, selectors};
 use crate::document;
 use crate::document::source::Source;
-use crate::faults::{Choice, FaultTarget};
+use crate::faults::{Choice, FaultTarget, KINDS, Topology};
 use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{Check, cap_phases};
+use crate::support::names::canonical;
 
 /// What was written on the command line, with its places.
 type Written = [(String, Range<usize>)];
@@ -56,7 +57,10 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
         let reader = Reader::new(&source);
         match document::parse(&source) {
             Ok(tree) => {
-                phases::fault(&reader, &tree, draft).into_iter().for_each(|read| keep(read, bytes));
+                if let Some(mut fault) = phases::fault(&reader, &tree) {
+                    selectors::resolve(&mut fault.spec, &draft.topology);
+                    keep(fault, bytes);
+                }
             }
             Err(mistake) => line.note(*mistake),
         }
@@ -68,7 +72,8 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
     for (number, phase) in phases.filter(|(_, phase)| phase.is_fault()) {
         let fixed_roles = phase.has_fixed_roles();
         read.iter_mut().for_each(|read| read.spec.timing.fixed_roles = fixed_roles);
-        let (replaced, read) = fault::phase_of(read.clone(), phase.length());
+        let (mut replaced, read) = fault::phase_of(read.clone(), phase.length());
+        replaced.set_rate(phase.rate());
         *phase = replaced;
         places.0.extend(read.into_iter().enumerate().map(|(at, read)| ((number, at), read.bytes)));
         has_fault = true;
@@ -85,8 +90,11 @@ pub fn put(line: &Reader, written: &Written, draft: &mut Draft, leaderless: bool
 
 /// The fault of that name, as its example has it.
 pub fn by_name(name: &str) -> Option<Read> {
-    let fault = crate::faults::fault(name)?;
+    let names: Vec<&str> = KINDS.iter().map(|kind| kind.name).collect();
+    let fault = crate::faults::fault(canonical(name, &names)?)?;
     let source = Source::new("example", format!("{}: {}", fault.name, fault.example));
     let tree = document::parse(&source).ok()?;
-    phases::fault(&Reader::new(&source), &tree, &mut Draft::new("", 0))
+    let mut read = phases::fault(&Reader::new(&source), &tree)?;
+    selectors::resolve(&mut read.spec, &Topology::default());
+    Some(read)
 }

@@ -5,6 +5,7 @@
 
 pub mod adapt;
 mod bounds;
+mod checks;
 pub mod data;
 pub mod draw;
 pub mod expectations;
@@ -13,33 +14,36 @@ pub mod fault_flag;
 pub mod load;
 pub mod maelstrom;
 pub mod network;
+mod operations;
 pub mod own_target;
 pub mod partition;
 pub mod phases;
 mod random;
+pub mod regions;
 mod repeat;
 pub mod replay;
+mod selectors;
 pub mod services;
+mod spelling;
 pub mod sql;
 pub mod timing;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Function, Name};
-use splitbrain_checkers::transactions::Level;
+use splitbrain_checkers::history::Function;
 
 use crate::document::source::Source;
 use crate::document::{self, Entry, Kind, Node};
-use crate::plan::rules::{Subject, Unclear};
+use crate::faults::Topology;
+use crate::plan::rules::{MOST_NODES, Subject, Unclear};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::replication;
 use crate::plan::yaml::shape::{Shape, names};
 use crate::plan::yaml::values;
-use crate::spec::{Check, PhaseSpec, RatePolicy, WorkloadSpec, built_in, cap_phases};
-use crate::support::names::instead_of;
-use crate::workload::{AUTO_WRITES_PER_KEY, DataType, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
+use crate::spec::{PhaseSpec, RatePolicy, WorkloadSpec, built_in};
+use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
 use adapt::mode::{self, Mode};
 use data::DataFields;
 use own_target::{CONTROL, OwnTargets};
@@ -56,10 +60,13 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 /// The value of `writes-per-key` that retires keys around each fault.
 pub const AUTO: &str = "auto";
 
+/// The fields that are only for people.
+pub const LABELS: [&str; 2] = ["name", "description"];
+
 /// The fields with an example of each.
-pub const FIELDS: [Field; 28] = [
+pub const FIELDS: [Field; 32] = [
     ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
-    ("operations", "{ read: 5, write: 3, cas: 2 }", Shape::Named(&Shape::Count)),
+    operations::FIELD,
     ("keys", "10", Shape::Count),
     ("writes-per-key", "50", Shape::Either(&[Shape::Count, Shape::Word(|| vec![AUTO])])),
     ("transaction", "{ length: 1..4, reads: 50% }", Shape::Fields(&TRANSACTION)),
@@ -77,17 +84,11 @@ pub const FIELDS: [Field; 28] = [
     ),
     ("await-recovery", "true", Shape::Boolean),
     network::FIELD,
-    (
-        "check",
-        "[linearizable, convergent, available]",
-        Shape::List(&Shape::Either(&[
-            Shape::Word(every_check),
-            Shape::Fields(&ISOLATION),
-            Shape::Fields(&bounds::BOUNDED),
-        ])),
-    ),
+    regions::FIELD,
+    ("nodes", "5", Shape::Count),
+    checks::CHECK,
     ("promise", "no seat is sold twice", Shape::Text),
-    ("expect", "[CP, \"writes-back<2s\"]", Shape::List(&Shape::Text)),
+    checks::EXPECT,
     mode::FIELD,
     maelstrom::FIELD,
     replication::ASSUME,
@@ -98,6 +99,8 @@ pub const FIELDS: [Field; 28] = [
     sql::SETUP,
     sql::TRANSACTIONS,
     sql::INVARIANTS,
+    (LABELS[0], "leader-crash", Shape::Text),
+    (LABELS[1], "The leader crashes twice.", Shape::Text),
 ];
 const TRANSACTION: Schema = Schema {
     what: "a transaction",
@@ -109,26 +112,7 @@ const TRANSACTION: Schema = Schema {
 };
 /// Whether an append is a transaction of its own.
 const APPENDS: [(&str, bool); 2] = [("mixed", false), ("alone", true)];
-const ISOLATION: Schema = Schema {
-    what: "a check",
-    fields: &[(
-        "isolation",
-        "serializable",
-        Shape::Word(|| Level::all().map(Level::name).collect()),
-    )],
-};
 const WORKLOAD: Schema = Schema { what: "a workload", fields: &FIELDS };
-
-/// The checks of all data types.
-fn every_check() -> Vec<&'static str> {
-    let mut checks: Vec<&str> = Vec::new();
-    for (name, _) in REGISTRY.iter().flat_map(|&it| Check::applicable(it, it.properties())) {
-        if !checks.contains(&name) {
-            checks.push(name);
-        }
-    }
-    checks
-}
 
 /// A workload as far as it could be read. It is complete if its reader has no mistakes.
 pub struct Draft {
@@ -141,8 +125,11 @@ pub struct Draft {
     pub data: DataFields,
     /// Where each part was written.
     pub places: BTreeMap<Subject, Range<usize>>,
-    /// Where one node was to be isolated and several are named: which, and where.
-    pub isolated_together: Vec<(Range<usize>, Vec<Name>)>,
+    /// The size of the cluster that it asks for, and where.
+    pub nodes: Option<(u64, Range<usize>)>,
+    pub placements: Vec<regions::Placement>,
+    /// The names that take precedence over [`selectors`].
+    pub(crate) topology: Topology,
     /// Parts that could not be read; rules that need them have to wait.
     pub unclear: Unclear,
     /// The file has no `type`, so it runs no clients.
@@ -183,7 +170,9 @@ impl Draft {
             maelstrom: None,
             data: DataFields::default(),
             places: BTreeMap::new(),
-            isolated_together: Vec::new(),
+            nodes: None,
+            placements: Vec::new(),
+            topology: Topology::default(),
             unclear: Unclear { operations: true, phases: true, checks: true },
             is_untyped: false,
             unrotated: None,
@@ -210,9 +199,15 @@ impl Draft {
     }
 }
 
+/// The workload with the schema's names for its fields.
+pub fn canonical(root: &Node) -> Node {
+    spelling::names(root, &FIELDS.map(|(name, ..)| name))
+}
+
 /// Reads a workload, with what the seed draws of its schedule; mistakes are with the reader.
 pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     let mut draft = Draft::new(name, seed);
+    let root = &canonical(root);
     let head = root.bytes.start..root.bytes.start;
     let Some(fields) = reader.fields(root, &head, &WORKLOAD) else {
         return draft;
@@ -221,7 +216,8 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     draft.is_untyped = fields.all().iter().all(is_of_schedule);
     if !draft.is_untyped
         && let Some(entry) = fields.require("type")
-        && let Some(data_type) = reader.word(&entry.value, "type", &types)
+        && let Some(data_type) =
+            reader.word(&spelling::names(&entry.value, &names(&types)), "type", &types)
     {
         draft.workload.data_type = data_type;
         draft.put(Subject::Type, &entry.value.bytes);
@@ -233,8 +229,11 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         draft.workload.promise = reader.text(&entry.value, "promise", fields.example("promise"));
     }
     match fields.get("operations") {
-        Some(entry) => operations(reader, entry, &mut draft),
+        Some(entry) => operations::read(reader, entry, &mut draft),
         None => draft.use_default_operations(),
+    }
+    for entry in LABELS.iter().filter_map(|name| fields.get(name)) {
+        reader.text(&entry.value, &entry.key, fields.example(&entry.key));
     }
     numbers(reader, &fields, &mut draft);
     if draft.is_untyped {
@@ -247,16 +246,14 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         phases::read(reader, entry, &mut draft);
         sql::add_final_checks(&mut draft);
     }
+    if draft.adapts() {
+        // It was written for any target, so its `leader` is never a service of that name.
+        draft.resolve_selectors(Topology::default());
+    }
     if fields.get("keys").is_none() && fields.get("writes-per-key").is_none() {
         default_retirement(&mut draft.workload);
     }
-    match fields.get("check") {
-        Some(entry) => checks(reader, entry, &mut draft),
-        None => usual_checks(&mut draft),
-    }
-    if let Some(entry) = fields.get("expect") {
-        expectations::read(reader, entry, &mut draft);
-    }
+    checks::read(reader, &fields, &mut draft);
     draft.workload.await_recovery =
         values::boolean(reader, &fields, "await-recovery").unwrap_or(false);
     mode::check(reader, &fields, &draft);
@@ -276,6 +273,7 @@ fn is_of_schedule(entry: &Entry) -> bool {
         ("phases" | "network" | "await-recovery" | "adapt" | "target" | "set" | "control", _) => {
             true
         }
+        ("nodes" | "regions" | "name" | "description", _) => true,
         ("clients", _) => entry.value.to_json() == 0,
         ("check", Kind::List(checks)) => checks.is_empty(),
         _ => false,
@@ -306,38 +304,12 @@ fn reject_fields_of_other_types(reader: &Reader, fields: &Fields, draft: &Draft)
     }
 }
 
-fn operations(reader: &Reader, entry: &Entry, draft: &mut Draft) {
-    draft.put(Subject::Operations, &entry.key_bytes);
-    let data_type = draft.workload.data_type;
-    let known = data_type.operation_names();
-    let Some(entries) = reader.entries(&entry.value, "operations", &known) else {
-        return;
-    };
-    let mut complete = true;
-    for operation in entries {
-        if !known.contains(&operation.key.as_str()) {
-            reader.refuse(
-                &operation.key_bytes,
-                format!("unknown operation `{}` for `type: {}`", operation.key, data_type.name),
-                instead_of(&operation.key, known.iter().copied()),
-            );
-            complete = false;
-            continue;
-        }
-        let what = format!("the weight of `{}`", operation.key);
-        let Some(weight) = reader.count(&operation.value, &what, MOST_WEIGHT.into(), "3") else {
-            complete = false;
-            continue;
-        };
-        let function = Function::from_name(&operation.key);
-        draft.put(Subject::Operation(function.clone()), &operation.key_bytes);
-        draft.workload.operations.insert(function, weight as u32);
-    }
-    draft.unclear.operations = !complete;
-}
-
-/// Keys, clients and rate; for how long a lock is held and an answer awaited.
+/// Nodes, keys, clients and rate; for how long a lock is held and an answer awaited.
 fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
+    if let Some(Entry { value, .. }) = fields.get("nodes") {
+        let count = reader.count(value, "the number of nodes", MOST_NODES, "5");
+        draft.nodes = count.map(|count| (count, value.bytes.clone()));
+    }
     if let Some(entry) = fields.get("keys") {
         draft.put(Subject::Keys, &entry.value.bytes);
         if let Some(keys) = reader.count(&entry.value, "the number of keys", 1_000_000, "10") {
@@ -353,6 +325,11 @@ fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
         };
     }
     match fields.get("clients") {
+        Some(Entry { value, .. }) if value.as_map().is_some() => {
+            let accepted = "use `clients: 5` for the clients per node. Beside it, `routing: per-request` \
+                            moves them between nodes, and `rate: 20/s` paces each";
+            reader.refuse(&value.bytes, "`clients` must be a whole number, not a map", accepted);
+        }
         Some(entry) => {
             draft.put(Subject::Clients, &entry.value.bytes);
             let clients =
@@ -414,84 +391,6 @@ fn default_retirement(workload: &mut WorkloadSpec) {
     if workload.data_type.can_hide_loss() && workload.phases.iter().any(PhaseSpec::is_settle) {
         workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
     }
-}
-
-/// Everything that can be judged with these phases.
-fn usual_checks(draft: &mut Draft) {
-    let is_durable = draft.workload.is_durable_by_default();
-    let data_type = draft.workload.data_type;
-    let phases = &draft.workload.phases;
-    let settles = phases.iter().any(PhaseSpec::is_settle);
-    // With other faults, a partition that is too short to judge must not make the run unknown.
-    let faults = phases.iter().filter(|phase| phase.is_fault()).count();
-    let has_cap_result = faults > 0 && cap_phases(phases).len() == faults;
-    let is_usual = |check: &Check| match check {
-        Check::Linearizable => true,
-        Check::Convergent => settles,
-        Check::Available => has_cap_result,
-        Check::Model(name) => *name == data_type.model,
-        Check::Durable => is_durable,
-        Check::Isolation(_) => false,
-    };
-    let checks =
-        Check::applicable(data_type, data_type.properties()).into_iter().map(|(_, check)| check);
-    draft.workload.checks = checks.filter(is_usual).collect();
-    draft.unclear.checks = draft.unclear.phases;
-}
-
-fn checks(reader: &Reader, entry: &Entry, draft: &mut Draft) {
-    draft.put(Subject::Checks, &entry.key_bytes);
-    // Whether no checks will do depends on the command line.
-    if matches!(&entry.value.kind, Kind::List(items) if items.is_empty()) {
-        draft.unclear.checks = false;
-        return;
-    }
-    let Some(items) = reader.list(&entry.value, "check", "[linearizable, convergent, available]")
-    else {
-        return;
-    };
-    let mut seen = BTreeSet::new();
-    let mut complete = true;
-    let data_type = draft.workload.data_type;
-    let known = Check::applicable(data_type, data_type.properties());
-    for item in items {
-        let check = match &item.kind {
-            Kind::Map(entries) if bounds::is_bounded(entries) => {
-                bounds::read(reader, &entries[0], &known, draft)
-            }
-            Kind::Map(_) => isolation(reader, item, draft.workload.data_type),
-            _ => reader.word(item, "check", &known),
-        };
-        match check {
-            Some(check) if seen.insert(check) => {
-                draft.put(Subject::Check(check), &item.bytes);
-                draft.workload.checks.push(check);
-            }
-            Some(check) => reader.refuse(
-                &item.bytes,
-                format!("duplicate check `{}`", check.as_str()),
-                "remove one of the two",
-            ),
-            None => complete = false,
-        }
-    }
-    draft.unclear.checks = !complete;
-}
-
-/// `{ isolation: serializable }`, of transactions.
-fn isolation(reader: &Reader, item: &Node, data_type: &DataType) -> Option<Check> {
-    let fields = reader.fields(item, &item.bytes, &ISOLATION)?;
-    let entry = fields.require("isolation")?;
-    if !data_type.functions().any(|f| f.as_str() == "txn") {
-        let message = format!(
-            "`isolation` requires transactions, which `type: {}` does not have",
-            data_type.name
-        );
-        reader.refuse(&entry.key_bytes, message, "use `type: list-append`, or remove the check");
-        return None;
-    }
-    let known: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();
-    reader.word(&entry.value, "isolation", &known).map(Check::of_level)
 }
 
 /// How long clients run: all phases but the settling.

@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
-use super::Draft;
-use crate::faults::{BaselineNetwork, FaultSpec, InvalidOption};
+use super::{Draft, regions, spelling};
+use crate::document::Entry;
+use crate::faults::{BaselineNetwork, FaultSpec, InvalidOption, Regions};
 use crate::plan::arguments::Arguments;
 use crate::plan::rules::{self, Cluster, Subject};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::spec::expect::{self, Expectation};
-use crate::spec::{Check, PhaseSpec, cap_phases, spans_phase};
+use crate::spec::{Check, Override, PhaseSpec, cap_phases, spans_phase};
 use crate::support::duration;
 
 pub const FIELD: Field =
@@ -18,7 +19,7 @@ pub const FIELD: Field =
 const NETWORK: Schema = Schema {
     what: "`network`",
     fields: &[
-        ("regions", "[virginia, frankfurt, tokyo]", Shape::Any),
+        ("regions", "[virginia, frankfurt, tokyo]", regions::SHAPE),
         ("distances", "{ office: { shop: 8ms } }", Shape::Any),
         (DELAY, "50ms", Shape::Text),
         ("jitter", "5ms", Shape::Text),
@@ -26,18 +27,37 @@ const NETWORK: Schema = Schema {
 };
 const DELAY: &str = "delay";
 
+/// Reads `network`, whose `regions` may also stand beside it.
 pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
-    let Some(entry) = fields.get(FIELD.0) else { return };
-    let Some(fields) = reader.fields(&entry.value, &entry.key_bytes, &NETWORK) else { return };
+    let (inside, beside) = (fields.get(FIELD.0), fields.get(regions::FIELD.0));
+    let Some(head) = inside.or(beside).map(|entry| &entry.key_bytes) else { return };
+    let inside = inside.map(|it| spelling::names(&it.value, &NETWORK.names().collect::<Vec<_>>()));
+    let inside = inside.as_ref().and_then(|node| reader.fields(node, head, &NETWORK));
+    let get = |name: &str| inside.as_ref()?.get(name);
+    if let Some((_, second)) = get(regions::FIELD.0).zip(beside) {
+        return reader.refuse(
+            &second.key_bytes,
+            "`network` already has `regions`",
+            "remove one of the two",
+        );
+    }
+    let options: Vec<&Entry> = NETWORK.names().filter_map(get).chain(beside).collect();
     let mut network = BaselineNetwork::default();
-    for option in NETWORK.names().filter_map(|name| fields.get(name)) {
-        network.0.set(&option.key, option.value.to_json());
+    for option in &options {
+        if option.key != regions::FIELD.0 || option.value.as_map().is_none() {
+            network.0.set(&option.key, option.value.to_json());
+            continue;
+        }
+        let names = regions::read(reader, option, draft);
+        if get("distances").is_some() || names.iter().any(|name| Regions::is_published(name)) {
+            network.0.put(&option.key, &names);
+        }
     }
     for InvalidOption { option, message, accepted } in network.validate() {
-        let bytes = fields.get(option).map_or(&entry.key_bytes, |it| &it.value.bytes);
+        let bytes = options.iter().find(|it| it.key == option).map_or(head, |it| &it.value.bytes);
         reader.refuse(bytes, message, accepted);
     }
-    draft.put(Subject::Network, &entry.key_bytes);
+    draft.put(Subject::Network, head);
     draft.workload.network = network;
 }
 
@@ -51,7 +71,7 @@ pub fn adapt(line: &Reader, arguments: &Arguments, draft: &mut Draft, cluster: &
             lift_regions(draft, expect::verdicts(&expected).next().is_some());
         }
     }
-    let Some((written, bytes)) = &arguments.latency else { return };
+    let Some((written, bytes)) = arguments.overrides.get(&Override::Latency) else { return };
     if let Some(why) = rules::network_rejection(cluster) {
         return line.refuse(bytes, format!("`--latency` {why}"), rules::INSTEAD_OF_NETWORK);
     }
@@ -79,7 +99,7 @@ fn lift_regions(draft: &mut Draft, expects_verdict: bool) {
         let others = phase.faults().iter().filter(|fault| placement(fault).is_none());
         match others.cloned().collect::<Vec<_>>() {
             others if others.is_empty() && phase.is_fault() => {
-                phase = PhaseSpec::Healthy { length: phase.length() };
+                phase = phase.without_faults();
             }
             others => phase.set_faults(others),
         }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use splitbrain_checkers::history::Name;
 
-use super::{Draft, is_word};
+use super::{is_word, spelling};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::rules::MOST_NODES;
 use crate::plan::yaml::fields::{Field, Reader, Schema};
@@ -16,8 +16,8 @@ use crate::support::names::hint;
 /// The partitions that a workload can ask for, with what each cuts.
 pub const CUTS: [(&str, &str); 12] = [
     ("partition: { isolate: one }", "isolates a random node"),
-    ("partition: { isolate: primary }", "isolates the current leader"),
-    ("partition: { isolate: replica }", "isolates a random follower"),
+    ("partition: { isolate: leader }", "isolates the current leader"),
+    ("partition: { isolate: follower }", "isolates a random follower"),
     ("partition: { isolate: NODE }", "isolates the named node"),
     (
         "partition: minority",
@@ -44,10 +44,18 @@ pub const CUTS: [(&str, &str); 12] = [
     ),
 ];
 
-pub const WORD: Shape = Shape::Word(|| shape::names(&WORDS));
+/// A word, or a list of groups.
+pub const SHORT: Shape = Shape::Either(&[
+    Shape::Word(|| [&shape::names(&WORDS)[..], &ISOLATED].concat()),
+    Shape::List(&NODES),
+]);
+
+/// The words for which `isolate` can be omitted.
+const ISOLATED: [&str; 5] = ["one", "leader", "follower", "primary", "replica"];
 
 /// Partitions that are one word.
-const WORDS: [(&str, Partition); 3] = [
+const WORDS: [(&str, Partition); 4] = [
+    ("halves", Partition::HalvesRandom),
     ("minority", Partition::Minority),
     ("ring", Partition::Ring),
     ("majorities-ring", Partition::MajoritiesRing),
@@ -59,7 +67,7 @@ const BETWEEN: &str = "[[n1], [n2]]";
 pub const NODES: Shape = Shape::List(&Shape::Text);
 
 pub const SHAPES: [Field; 6] = [
-    ("isolate", "one", Shape::Text),
+    ("isolate", "one", NODES),
     ("halves", "random", Shape::Word(|| vec!["random"])),
     ("groups", "[[n1], [n2, n3]]", Shape::Either(&[Shape::Count, Shape::List(&NODES)])),
     ("bridge", "n3", Shape::Text),
@@ -67,7 +75,7 @@ pub const SHAPES: [Field; 6] = [
     ("between", BETWEEN, Shape::List(&NODES)),
 ];
 
-const PARTITIONS: &str = "one of: { isolate: one|primary|replica|NODE }, minority, \
+const PARTITIONS: &str = "one of: { isolate: one|leader|follower|NODE }, minority, \
                           { halves: random }, { groups: 3 }, { groups: [[n1], [n2, n3]] }, \
                           { bridge: NODE }, ring, majorities-ring, { one-way: { from: [n1], to: [n2] } }, \
                           { between: [[n1], [n2]] }";
@@ -89,23 +97,18 @@ fn shape_keys() -> impl Iterator<Item = &'static str> {
     SHAPES.into_iter().map(|(name, ..)| name)
 }
 
-/// A `for` that stands inside `partition` instead of beside it.
-pub fn misplaced_length(partition: &Entry) -> Option<&Entry> {
-    let Kind::Map(entries) = &partition.value.kind else { return None };
-    entries.iter().find(|entry| entry.key == "for")
-}
-
 /// Reads the shape. `schema` also has the options, which the caller reads.
-pub fn read(reader: &Reader, entry: &Entry, schema: &Schema, draft: &mut Draft) -> Option<Located> {
-    let mut node = entry.value.clone();
-    if let Some(length) = misplaced_length(entry) {
-        let value = reader.source.text[length.value.bytes.clone()].trim();
-        let accepted = format!("move `for: {value}` to the same level as `partition`");
-        reader.refuse(&length.key_bytes, "`for` cannot be inside `partition`", accepted);
-    }
+pub fn read(reader: &Reader, entry: &Entry, schema: &Schema) -> Option<Located> {
+    let as_shape = |key: &str| shape(reader, &Entry { key: key.into(), ..entry.clone() });
+    let mut node = match &entry.value.kind {
+        Kind::List(_) => return as_shape("groups"),
+        Kind::Text(word) if ISOLATED.contains(&&**word) => return as_shape("isolate"),
+        Kind::Text(_) => spelling::names(&entry.value, &shape::names(&WORDS)),
+        _ => entry.value.clone(),
+    };
     if let Kind::Map(entries) = &mut node.kind {
         let is_option = |key: &str| !is_shape(key) && schema.names().any(|name| name == key);
-        entries.retain(|entry| entry.key != "for" && !is_option(&entry.key));
+        entries.retain(|entry| !is_option(&entry.key));
     }
     let node = &node;
     if let Some((_, known)) = WORDS.into_iter().find(|(word, _)| is_word(node, word)) {
@@ -114,13 +117,13 @@ pub fn read(reader: &Reader, entry: &Entry, schema: &Schema, draft: &mut Draft) 
     let Kind::Map(entries) = &node.kind else {
         let message = match &node.kind {
             Kind::Text(word) => format!("unknown partition `{word}`"),
-            _ => format!("a partition must be a name or a map, not {}", node.describe()),
+            _ => format!("a partition must be a name, a list or a map, not {}", node.describe()),
         };
         let hint = node.as_text().and_then(|word| hint(word, &shape::names(&WORDS)));
         reader.refuse(&node.bytes, message, hint.as_deref().unwrap_or(PARTITIONS));
         return None;
     };
-    let is_word = |entry: &&Entry| WORDS.iter().any(|(word, _)| entry.key == *word);
+    let is_word = |entry: &&Entry| is_shape(&entry.key) && shape_keys().all(|key| key != entry.key);
     if let Some(Entry { key, key_bytes, .. }) = entries.iter().find(is_word) {
         reader.refuse(
             key_bytes,
@@ -130,8 +133,8 @@ pub fn read(reader: &Reader, entry: &Entry, schema: &Schema, draft: &mut Draft) 
         return None;
     }
     if let Some(several) = several_isolated(entries) {
-        draft.isolated_together.push((entries[0].value.bytes.clone(), several));
-        return None;
+        // The planner fills the empty group with the other nodes.
+        return Some((Partition::Groups(vec![several, Vec::new()]), Vec::new()));
     }
     reader.fields(node, &entry.key_bytes, schema)?;
     match entries.iter().filter(|entry| is_shape(&entry.key)).collect::<Vec<_>>()[..] {
@@ -159,7 +162,7 @@ fn several_isolated(entries: &[Entry]) -> Option<Vec<Name>> {
     let mut names: Vec<&str> = match &first.value.kind {
         _ if first.key != "isolate" => return None,
         Kind::Text(text) => text.split([',', ' ']).filter(|name| !name.is_empty()).collect(),
-        Kind::List(items) => items.iter().filter_map(Node::as_text).collect(),
+        Kind::List(items) => items.iter().map(Node::as_text).collect::<Option<_>>()?,
         _ => return None,
     };
     if others.iter().any(|entry| entry.value.kind != Kind::Null) {
@@ -184,13 +187,7 @@ fn shape(reader: &Reader, entry: &Entry) -> Option<Located> {
             let (name, places) = one(reader.text(node, "isolate", "one")?.into());
             Some((Partition::IsolateNode(name), places))
         }
-        "halves" if matches!(node.kind, Kind::List(_)) => {
-            let accepted =
-                "use `halves: random`, or name the nodes with `groups: [[n1], [n2, n3]]`";
-            reader.refuse(&node.bytes, "`halves` does not take a list of nodes", accepted);
-            None
-        }
-        "halves" => {
+        "halves" if !matches!(node.kind, Kind::List(_)) => {
             reader.word(node, "value of `halves`", &[("random", ())])?;
             Some((Partition::HalvesRandom, Vec::new()))
         }
@@ -198,7 +195,7 @@ fn shape(reader: &Reader, entry: &Entry) -> Option<Located> {
             let count = reader.count(node, "the number of groups", MOST_NODES, "3")?;
             Some((Partition::GroupsRandom(count as usize), Vec::new()))
         }
-        "groups" => {
+        "groups" | "halves" => {
             let (groups, places): (Vec<_>, Vec<_>) = reader
                 .list(node, "groups", "[[n1], [n2, n3]]")?
                 .iter()

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::fault::{self, Read};
 use super::random::{self, RANDOM};
-use super::{Draft, load, partition, repeat, timing};
+use super::{Draft, load, repeat, spelling, timing};
 use crate::document::{Entry, Kind, Node};
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
@@ -19,7 +19,7 @@ use crate::spec::PhaseSpec;
 const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } }, \
                           { partition: { one-way: { from: [n2], to: [n3] } } }]";
 
-const GROUP: &str = "[{ kill: primary, for: 3s }, { healthy: 2s }]";
+const GROUP: &str = "[{ kill: leader, for: 3s }, { healthy: 2s }]";
 
 /// What a workload holds several of, by name.
 pub static PARTS: [(&str, &LazyLock<Schema<'static>>); 2] = [("phase", &PHASE), ("fault", &FAULT)];
@@ -66,7 +66,7 @@ fn kinds() -> impl Iterator<Item = &'static str> {
     own.chain(other_kinds().map(|fault| fault.name))
 }
 
-fn is_kind(name: &str) -> bool {
+pub fn is_kind(name: &str) -> bool {
     kinds().any(|kind| kind == name)
 }
 
@@ -80,7 +80,7 @@ pub fn read(reader: &Reader, entry: &Entry, draft: &mut Draft) {
 /// Reads every phase of a list; `None` if any has an error.
 fn list(reader: &Reader, entry: &Entry, example: &str, draft: &mut Draft) -> Option<()> {
     let mut complete = true;
-    for item in reader.list(&entry.value, "phases", example)? {
+    for item in &spelling::steps(reader.list(&entry.value, "phases", example)?, &PHASE) {
         complete &= phase(reader, item, draft).is_some();
     }
     complete.then_some(())
@@ -94,13 +94,6 @@ fn phase(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<()> {
         let example = PHASE.fields.iter().find(|(name, ..)| name == word).map_or("", |f| f.1);
         let message = format!("the phase `{word}` has no value");
         reader.refuse(&item.bytes, message, format!("add one, for example `{word}: {example}`"));
-        return None;
-    }
-    if let Some(shape) = shape_beside(item) {
-        let message = format!("`{}` must be inside `partition`", shape.key);
-        let example = reader.source.text[shape.value.bytes.clone()].trim();
-        let accepted = format!("use `partition: {{ {}: {example} }}`", shape.key);
-        reader.refuse(&shape.key_bytes, message, accepted);
         return None;
     }
     let (item, rate) = &load::split_phase(item);
@@ -132,9 +125,9 @@ fn append(reader: &Reader, fields: &Fields, kind: &Entry, draft: &mut Draft) -> 
     }
     let number = draft.workload.phases.len();
     let (phase, read) = match kind.key.as_str() {
-        "healthy" => (PhaseSpec::Healthy { length: own_length(reader, fields, kind)? }, Vec::new()),
+        "healthy" => (PhaseSpec::healthy(own_length(reader, fields, kind)?), Vec::new()),
         "settle" => (PhaseSpec::Settle { limit: own_length(reader, fields, kind)? }, Vec::new()),
-        _ => self::faults(reader, fields, kind, draft)?,
+        _ => self::faults(reader, fields, kind)?,
     };
     draft.put(Subject::Phase(number), &kind.key_bytes);
     for (position, fault) in read.into_iter().enumerate() {
@@ -165,13 +158,6 @@ fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
     let message = format!("`{}` does not support `{}`", kind.key, other.key);
     reader.refuse(&other.key_bytes, message, advice);
     None
-}
-
-/// What says how a partition looks, if it stands where `partition` should.
-fn shape_beside(item: &Node) -> Option<&Entry> {
-    let Kind::Map(entries) = &item.kind else { return None };
-    let has_kind = entries.iter().any(|entry| is_kind(&entry.key));
-    entries.iter().find(|entry| partition::is_shape(&entry.key)).filter(|_| !has_kind)
 }
 
 /// The one field that says what kind of phase or fault it is.
@@ -214,12 +200,18 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
     }
 }
 
-/// The hint for an option that stands without its fault, as in `- delay: 100ms`.
+/// The hint for an option that stands without its fault, as in `- jump: 30s`.
 fn for_option(reader: &Reader, fields: &Fields) -> Option<String> {
     fields.all().iter().find_map(|Entry { key, value, .. }| {
-        let kind = other_kinds().find(|kind| kind.options.iter().any(|(name, _)| name == key))?;
-        let value = reader.source.text[value.bytes.clone()].trim();
-        Some(format!("use it as an option of a fault: `{}: {{ {key}: {value} }}`", kind.name))
+        let mut options = other_kinds().flat_map(|it| it.options.iter().map(move |o| (it, o)));
+        let (kind, (_, example)) = options.find(|(_, (name, _))| name == key)?;
+        let text = reader.source.text[value.bytes.clone()].trim();
+        // A flag has no other value, so `wipe: n1` names a node.
+        let inside = match *example == "true" && !matches!(value.kind, Kind::Bool(_)) {
+            true => format!("node: {text}, {key}: true"),
+            false => format!("{key}: {text}"),
+        };
+        Some(format!("use it as an option of a fault: `{}: {{ {inside} }}`", kind.name))
     })
 }
 
@@ -255,23 +247,14 @@ fn fault_length(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<Durati
 }
 
 /// A phase of one fault or of several at once.
-fn faults(
-    reader: &Reader,
-    fields: &Fields,
-    kind: &Entry,
-    draft: &mut Draft,
-) -> Option<(PhaseSpec, Vec<Read>)> {
-    let is_inside = kind.key == PARTITION.name && partition::misplaced_length(kind).is_some();
-    let length = match fields.get("for") {
-        None if is_inside => None,
-        _ => fault_length(reader, fields, kind),
-    };
+fn faults(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<(PhaseSpec, Vec<Read>)> {
+    let length = fault_length(reader, fields, kind);
     let read: Vec<Option<Read>> = match kind.key.as_str() {
         "faults" => {
             let items = reader.list(&kind.value, "faults", fields.example("faults"))?;
-            items.iter().map(|item| fault(reader, item, draft)).collect()
+            items.iter().map(|item| fault(reader, item)).collect()
         }
-        _ => vec![fault::read(reader, fields, kind, "after", draft)],
+        _ => vec![fault::read(reader, fields, kind, "after")],
     };
     let roles = fields
         .get("roles")
@@ -283,8 +266,9 @@ fn faults(
 }
 
 /// One item of `faults:`, or a fault of the command line.
-pub fn fault(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<Read> {
+pub fn fault(reader: &Reader, item: &Node) -> Option<Read> {
+    let item = &spelling::phase(item, &FAULT);
     let fields = reader.fields(item, &item.bytes, &FAULT)?;
     let kind = kind(reader, item, &fields, "fault")?;
-    fault::read(reader, &fields, kind, "for", draft)
+    fault::read(reader, &fields, kind, "for")
 }

@@ -40,7 +40,7 @@ pub fn read(
     reader: &Reader,
     kind: &Entry,
     total: Duration,
-    draft: &mut Draft,
+    draft: &Draft,
 ) -> Option<Vec<PhaseSpec>> {
     let fields = reader.fields(&kind.value, &kind.key_bytes, &RANDOM)?;
     let range = |name| {
@@ -50,8 +50,7 @@ pub fn read(
     let (each, rest) = (range("each"), range("rest"));
     let faults = fields.require("faults")?;
     let items = reader.list(&faults.value, "faults", fields.example("faults"))?;
-    let choices: Vec<Option<Choices>> =
-        items.iter().map(|item| choices(reader, item, draft)).collect();
+    let choices: Vec<Option<Choices>> = items.iter().map(|item| choices(reader, item)).collect();
     let choices = choices.into_iter().collect::<Option<Vec<Choices>>>()?;
     let (each, rest) = (each?, rest?);
     let least = *rest.end() + *each.end() + *rest.start();
@@ -82,30 +81,30 @@ fn draw(
     loop {
         let (pause, lasts) = (length(rest, random), length(each, random));
         if pause + lasts + *rest.start() > left {
-            phases.push(PhaseSpec::Healthy { length: left });
+            phases.push(PhaseSpec::healthy(left));
             return phases;
         }
         let drawn = choices.choose(random).and_then(|choices| choices.choose(random));
-        phases.push(PhaseSpec::Healthy { length: pause });
+        phases.push(PhaseSpec::healthy(pause));
         phases.push(PhaseSpec::of_faults(drawn.cloned(), lasts));
         left -= pause + lasts;
     }
 }
 
 /// What an item of `faults` stands for. By a word alone never more than a minority is hit.
-fn choices(reader: &Reader, item: &Node, draft: &mut Draft) -> Option<Choices> {
+fn choices(reader: &Reader, item: &Node) -> Option<Choices> {
     let Kind::Text(word) = &item.kind else {
-        return Some(vec![phases::fault(reader, item, draft)?.spec]);
+        return Some(vec![phases::fault(reader, item)?.spec]);
     };
-    if word == "partition" {
-        let cuts = [Partition::IsolateOne, Partition::HalvesRandom];
-        return Some(cuts.map(FaultSpec::partition).into());
-    }
     let Some(mut fault) = fault_flag::by_name(word) else {
         let message = format!("unknown fault `{word}`");
         reader.refuse(&item.bytes, message, rules::instead_of_fault(word));
         return None;
     };
+    if fault.spec.shape().is_some() {
+        let cuts = [Partition::IsolateOne, Partition::HalvesRandom];
+        return Some(cuts.map(FaultSpec::partition).into());
+    }
     fault.spec.target = FaultTarget::Nodes(Choice::One);
     Some(vec![fault.spec])
 }

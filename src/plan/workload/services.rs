@@ -9,12 +9,18 @@ use crate::plan::workload::Draft;
 use crate::spec::{Check, cap_phases};
 use crate::workload::REGISTRY;
 
-/// Replaces the services in all faults with their nodes, so that later stages see only node names.
+/// Replaces the services and regions in all faults with their nodes, so that later stages see only node names.
 pub fn name_nodes(draft: &mut Draft, cluster: &Cluster) {
     let Some(topology) = &cluster.nodes else { return };
+    let regions = super::regions::members(draft, topology);
+    let lookup = |word: &str| match topology.lookup(word) {
+        nodes if nodes.is_empty() => regions.get(word).cloned().unwrap_or_default(),
+        nodes => nodes,
+    };
     let count = |fault: &FaultSpec| fault.shape().map_or(0, |shape| shape.names().len());
     for (number, phase) in draft.workload.phases.iter_mut().enumerate() {
-        let name = |it: &FaultSpec| it.with_services(topology).with_client_pause(topology.all());
+        let name =
+            |it: &FaultSpec| it.with_nodes(topology, lookup).with_client_pause(topology.all());
         let named: Vec<_> = phase.faults().iter().map(name).collect();
         for (position, (old, new)) in phase.faults().iter().zip(&named).enumerate() {
             // Replicas shift the positions of the names, so an error points at the whole fault.

@@ -7,6 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::examples::Examples;
 use super::shape::Shape;
 use crate::document::mistakes::Mistake;
 use crate::document::source::{Place, Source};
@@ -38,6 +39,7 @@ impl<'a> Schema<'a> {
 pub struct Reader {
     pub source: Arc<Source>,
     mistakes: RefCell<Vec<Mistake>>,
+    examples: RefCell<Examples>,
 }
 
 /// A map whose fields have been checked against a [`Schema`].
@@ -51,7 +53,16 @@ pub struct Fields<'a> {
 
 impl Reader {
     pub fn new(source: &Arc<Source>) -> Reader {
-        Reader { source: Arc::clone(source), mistakes: RefCell::default() }
+        Reader {
+            source: Arc::clone(source),
+            mistakes: RefCell::default(),
+            examples: RefCell::default(),
+        }
+    }
+
+    /// Replaces the schema's example of a field whose values depend on another field.
+    pub fn set_example(&self, entry: &Entry, example: &str) {
+        self.examples.borrow_mut().add(entry, &entry.key, example);
     }
 
     pub fn into_mistakes(self) -> Vec<Mistake> {
@@ -75,7 +86,7 @@ impl Reader {
         self.note(hidden.flatten().unwrap_or_else(|| Mistake {
             place,
             message: message.into(),
-            accepted: accepted.into(),
+            accepted: self.examples.borrow().extend(accepted.into(), bytes),
         }));
     }
 
@@ -109,7 +120,10 @@ impl Reader {
     ) -> Option<Fields<'a>> {
         let entries = self.entries(node, schema.what, &schema.names().collect::<Vec<_>>())?;
         for entry in entries {
-            if !schema.names().any(|name| name == entry.key) {
+            let known = schema.names().find(|name| *name == entry.key);
+            let meant = known.or_else(|| nearest(&entry.key, schema.names())).unwrap_or_default();
+            self.examples.borrow_mut().add(entry, meant, schema.example(meant));
+            if known.is_none() {
                 self.refuse(
                     &entry.key_bytes,
                     format!("unknown field `{}` in {}", entry.key, schema.what),

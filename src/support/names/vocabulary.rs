@@ -24,11 +24,15 @@ struct Scope {
     entries: Vec<Entry>,
 }
 
-/// `words` and `means` are separated by spaces.
+/// `words`, `aliases` and `means` are separated by spaces.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Entry {
+    #[serde(default)]
     words: String,
+    /// Words that a workload may use for the first valid name in `means`.
+    #[serde(default)]
+    aliases: String,
     #[serde(default)]
     means: String,
     /// Replaces the list of `means` in the hint. `WORD` stands for what was written.
@@ -54,7 +58,23 @@ fn scopes<'a>(known: &'a [&str]) -> impl Iterator<Item = &'static Scope> + 'a {
 fn words<'a>(known: &'a [&str]) -> impl Iterator<Item = (&'static str, &'static Entry)> + 'a {
     let entries = scopes(known).flat_map(|scope| &scope.entries);
     let valid = entries.filter(|entry| entry.means.is_empty() || !entry.names(known).is_empty());
-    valid.flat_map(|entry| entry.words.split_whitespace().map(move |word| (word, entry)))
+    valid.flat_map(|entry| {
+        let words = entry.words.split_whitespace().chain(entry.aliases.split_whitespace());
+        words.map(move |word| (word, entry))
+    })
+}
+
+/// The valid name that a word certainly means: the same in another notation, or one that has it as an alias.
+pub fn canonical<'a>(word: &str, known: &[&'a str]) -> Option<&'a str> {
+    if let Some(name) = known.iter().find(|name| **name == word) {
+        return Some(name);
+    }
+    // `kill:n1` lacks a space, and `-kill` is a broken list item.
+    let word = Some(fold(word)).filter(|_| !word.contains(':') && !word.starts_with('-'))?;
+    let is_alias = |entry: &&Entry| entry.aliases.split_whitespace().any(|it| fold(it) == word);
+    let mut entries = scopes(known).flat_map(|scope| &scope.entries).filter(is_alias);
+    let same = known.iter().copied().find(|name| fold(name) == word);
+    same.or_else(|| entries.find_map(|entry| entry.names(known).first().copied()))
 }
 
 /// The entry of a word or of its singular.
@@ -82,7 +102,7 @@ mod tests {
     #[test]
     fn every_entry_gives_names_or_an_instruction() {
         for scope in SCOPES.iter() {
-            for Entry { words, means, advice } in &scope.entries {
+            for Entry { words, means, advice, .. } in &scope.entries {
                 let Some(accepted) = advice.clone() else {
                     assert!(!means.is_empty(), "{words}");
                     continue;

@@ -6,8 +6,8 @@ settings:
   # The second value of each of these two patches the library at run time.
   journal: [unsynced, synced]
   snapshot-chunks: [commit, wait]     # whether an incomplete snapshot advances the commit index
-  compact-after: ["5000", "300"]      # log entries
-  ballast: ["0", "1000000"]           # bytes of other state, so that a snapshot has several chunks
+  compact-after: ["5000", "300", 10 to 1000000]  # log entries
+  ballast: ["0", "1000000", 0 to 10000000]  # bytes of other state, so that a snapshot has several chunks
 hunt:
   stress: { compact-after: "300", ballast: "1000000" }
 needs:

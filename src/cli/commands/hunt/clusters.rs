@@ -1,31 +1,31 @@
-//! Writes cases as workload files that name their target.
+//! Turns cases into plans, and into workload files that name their target.
 
 use std::collections::BTreeMap;
 
 use crate::campaign::hunt::Case;
-use crate::cli::commands::loading::with_registry;
-use crate::plan::maelstrom::{names_workload, workload_setting};
-use crate::plan::{Registry, load_target_spec, workload_yaml};
-use crate::spec::{RunSpec, TargetRef, WorkloadSpec};
+use crate::cli::commands::loading::registry;
+use crate::plan::maelstrom::settings_for_file;
+use crate::plan::{Mistakes, Planner, load_target_spec, workload_yaml};
+use crate::spec::{Overrides, RunRequest, RunSpec, TargetRef, WorkloadSpec, fail_fast};
 
 /// The target of a hunt, with its settings for each number of nodes.
-pub struct Clusters {
+pub struct Clusters<'a> {
+    planner: &'a Planner,
     target: TargetRef,
     set: BTreeMap<usize, Vec<String>>,
+    overrides: Overrides,
     await_recovery: bool,
+    /// Whether a run may stop at its first failure.
+    pub may_fail_fast: bool,
 }
 
-impl Clusters {
+impl<'a> Clusters<'a> {
     /// The number of nodes can shrink if it is the value of a setting, and a smaller value gives that
     /// many nodes.
-    pub fn of(plan: &RunSpec, is_drawn: bool) -> Clusters {
+    pub fn of(planner: &'a Planner, plan: &RunSpec, is_drawn: bool) -> Clusters<'a> {
         let RunSpec { request, target, .. } = plan;
         let count = Case::of(plan).nodes.len();
-        let mut given = request.set.clone();
-        // The name of a built-in workload selects a program's RPCs, but a written case has another name.
-        if target.is_maelstrom() && !names_workload(&given) {
-            given.extend(target.settings.get("workload").map(|name| workload_setting(name)));
-        }
+        let given = settings_for_file(plan);
         let mut set = BTreeMap::from([(count, given.clone())]);
         let is_number = |(_, value): &(&String, &String)| value.parse() == Ok(count);
         for (name, _) in target.settings.iter().filter(is_number) {
@@ -34,19 +34,23 @@ impl Clusters {
             let others: Vec<String> = given.iter().filter(is_other).cloned().collect();
             for fewer in 1..count {
                 let settings = [others.clone(), vec![format!("{name}={fewer}")]].concat();
-                let cluster = |registry: &Registry| {
-                    Ok(load_target_spec(&request.target, &settings, registry).ok())
-                };
-                let cluster = with_registry(cluster).ok().flatten();
-                if cluster
-                    .is_some_and(|cluster| cluster.nodes.topology().selectable().len() == fewer)
-                {
+                let cluster = load_target_spec(&request.target, &settings, &registry());
+                if cluster.is_ok_and(|it| it.nodes.topology().selectable().len() == fewer) {
                     set.insert(fewer, settings);
                 }
             }
         }
         let await_recovery = is_drawn || plan.workload.await_recovery;
-        Clusters { target: plan.absolute_target(std::path::absolute), set, await_recovery }
+        // The next command would begin before an existing cluster has recovered. Clients wait for that.
+        let must_recover = target.is_attached() && plan.command.is_some();
+        Clusters {
+            planner,
+            target: plan.absolute_target(std::path::absolute),
+            set,
+            overrides: request.overrides.without_field(),
+            await_recovery,
+            may_fail_fast: !must_recover && fail_fast::applies(plan),
+        }
     }
 
     /// The numbers of nodes, ascending.
@@ -59,11 +63,35 @@ impl Clusters {
         self.set.get(&case.nodes.len()).into_iter().flatten().chain(&case.stress).cloned().collect()
     }
 
+    /// The run of a case. `name` is that of its workload, and so of its results directory.
+    pub fn plan(&self, case: &Case, name: &str, seed: u64) -> Result<RunSpec, Mistakes> {
+        let request = RunRequest {
+            workload: name.into(),
+            target: self.target.clone(),
+            set: self.settings(case),
+            seed: Some(seed),
+            overrides: self.overrides.clone(),
+            ..RunRequest::default()
+        };
+        self.planner.plan_generated(&request, &self.workload(case)).map(|plan| self.for_hunt(plan))
+    }
+
+    /// The run of a workload that has its own schedule.
+    pub fn plan_scheduled(&self, request: &RunRequest) -> Result<RunSpec, Mistakes> {
+        self.planner.plan(request).map(|plan| self.for_hunt(plan))
+    }
+
     /// Each line of `about` becomes a comment.
     pub fn written(&self, case: &Case, about: &str) -> String {
-        let workload =
-            WorkloadSpec { await_recovery: self.await_recovery, ..case.workload.clone() };
-        workload_yaml(&workload, &self.target, &self.settings(case), about)
+        workload_yaml(&self.workload(case), &self.target, &self.settings(case), about)
+    }
+
+    fn for_hunt(&self, plan: RunSpec) -> RunSpec {
+        RunSpec { for_hunt: true, fail_fast: self.may_fail_fast, ..plan }
+    }
+
+    fn workload(&self, case: &Case) -> WorkloadSpec {
+        WorkloadSpec { await_recovery: self.await_recovery, ..case.workload.clone() }
     }
 }
 
@@ -71,7 +99,6 @@ impl Clusters {
 mod tests {
     use super::*;
     use crate::plan::load_spec;
-    use crate::spec::RunRequest;
 
     #[test]
     fn a_cluster_can_be_smaller_where_a_setting_is_its_number_of_nodes() {
@@ -79,12 +106,12 @@ mod tests {
             let set = set.iter().map(|set| set.to_string()).collect();
             let (workload, target) = ("hunt".into(), target.into());
             let request = RunRequest { workload, target, set, ..RunRequest::default() };
-            let plan = with_registry(|registry| load_spec(&request, registry)).expect("it fits");
-            Clusters::of(&plan, false).set
+            let plan = load_spec(&request, &registry()).expect("it fits");
+            Clusters::of(&Planner::new(registry(), None), &plan, false).set
         };
         let bug = "bug=stale-cache";
         let reference = sizes("reference", &["n=5", bug]);
-        assert_eq!(reference.keys().copied().collect::<Vec<_>>(), [2, 3, 5]);
+        assert_eq!(reference.keys().copied().collect::<Vec<_>>(), [2, 3, 4, 5]);
         assert_eq!(reference[&2], [bug, "n=2"]);
         assert_eq!(sizes("redis", &[]).into_keys().collect::<Vec<_>>(), [6]);
     }
@@ -94,13 +121,17 @@ mod tests {
         let load = |workload: &str, target: &str| {
             let (workload, target) = (workload.into(), target.into());
             let request = RunRequest { workload, target, ..RunRequest::default() };
-            with_registry(|registry| load_spec(&request, registry)).expect("it is valid")
+            load_spec(&request, &registry()).expect("it is valid")
         };
         for name in ["broadcast", "g-set", "lin-kv"] {
             let plan = load(name, "maelstrom --node /bin/sh");
             let case = Case::of(&plan);
             let file = tempfile::NamedTempFile::new().unwrap();
-            std::fs::write(&file, Clusters::of(&plan, false).written(&case, "")).unwrap();
+            std::fs::write(
+                &file,
+                Clusters::of(&Planner::new(registry(), None), &plan, false).written(&case, ""),
+            )
+            .unwrap();
             let replayed = load(file.path().to_str().unwrap(), "");
             assert_eq!(replayed.target.settings, plan.target.settings, "{name}");
         }

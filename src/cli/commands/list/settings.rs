@@ -17,7 +17,8 @@ pub(super) fn lines(target: &str, settings: &[Setting], columns: usize) -> Vec<S
     let heading =
         format!("settings of {target} (`--set NAME=VALUE`; the first value is the default):");
     let mut lines = wrap_beside("", 0, &heading, columns);
-    for Setting { name, values, about } in settings {
+    for Setting { name, values, ranges, about } in settings {
+        let values = [&values[..], &ranges[..]].concat();
         lines.extend(wrap_beside(&format!("{name:width$}"), width, &values.join(", "), columns));
         if !about.is_empty() {
             lines.extend(wrap_beside(&" ".repeat(width + 2), width + 2, about, columns));

@@ -39,7 +39,7 @@ pub struct PlanArguments {
     /// Run the workload's control: the target or settings with which it should pass
     #[arg(long)]
     pub control: bool,
-    /// Replace the workload's faults, for example with 'kill: primary' (see `splitbrain list
+    /// Replace the workload's faults, for example with 'kill: leader' (see `splitbrain list
     /// faults`). If repeated, the faults are injected together
     #[arg(long, value_name = "FAULT")]
     pub fault: Vec<String>,

@@ -71,7 +71,7 @@ pub struct ControlArguments {
 #[derive(Debug, Args)]
 #[non_exhaustive]
 pub struct InjectArguments {
-    /// A fault as in a workload, such as 'kill: primary' (see `splitbrain list faults`). With `for`,
+    /// A fault as in a workload, such as 'kill: leader' (see `splitbrain list faults`). With `for`,
     /// it is reverted after that time: '{ pause: n1, for: 5s }'
     pub fault: String,
     #[command(flatten)]

@@ -6,6 +6,7 @@ use std::ops::Range;
 use crate::document::Node;
 use crate::faults::restart::Settings;
 use crate::plan::rules::MOST_NODES;
+use crate::plan::target::recipe::range;
 use crate::plan::yaml::fields::{Fields, Reader};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,7 +55,10 @@ impl NodeCount {
     }
 
     pub fn validate_values(reader: &Reader, bytes: &Range<usize>, name: &str, values: &[String]) {
-        for value in values.iter().filter(|value| parse(value).is_none()) {
+        let is_valid = |item: &str| {
+            range::bounds(item).unwrap_or([item; 2]).iter().all(|it| parse(it).is_some())
+        };
+        for value in values.iter().filter(|value| !is_valid(value)) {
             let message = format!("`{name}` is the number of nodes, but has the value `{value}`");
             reader.refuse(bytes, message, format!("whole numbers from 1 to {MOST_NODES}"));
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::settings::{Condition, condition, texts};
+use super::settings::{Condition, choices, condition, texts};
 use crate::document::{Entry, Node};
 use crate::faults;
 use crate::plan::rules::instead_of_fault;
@@ -58,7 +58,7 @@ pub fn read(reader: &Reader, entry: &Entry, settings: &Settings) -> HuntSection 
     let Some(fields) = reader.fields(&entry.value, &entry.key_bytes, &SECTION) else {
         return HuntSection::default();
     };
-    let stress = fields.get("stress").and_then(|entry| condition(reader, entry, settings));
+    let stress = fields.get("stress").and_then(|entry| choices(reader, entry, settings));
     let items = fields
         .get("exclude")
         .and_then(|entry| reader.list(&entry.value, "exclude", fields.example("exclude")));

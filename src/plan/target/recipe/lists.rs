@@ -49,9 +49,9 @@ pub fn read(reader: &Reader, fields: &Fields, recipe: &mut Recipe) -> Vec<String
         }
         all.push(list.key.clone());
         let Some(fields) = reader.fields(&list.value, &list.key_bytes, &LIST) else { continue };
-        let each = fields.require("each").and_then(|entry| {
-            Template::read(reader, &entry.value, "each", Scope::Piece, &settings)
-        });
+        let each = fields
+            .require("each")
+            .and_then(|entry| Template::read(reader, &entry.value, "each", Scope::Item, &settings));
         let join = fields.require("join").and_then(|entry| match &entry.value.kind {
             Kind::Text(text) if text.is_empty() => Some(String::new()),
             _ => reader.text(&entry.value, "join", "\",\""),

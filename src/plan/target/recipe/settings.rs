@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use super::range;
 use crate::document::{Entry, Kind, Node};
 use crate::plan::target::template::is_reserved;
 use crate::plan::yaml::fields::Reader;
@@ -21,10 +22,15 @@ pub fn read(reader: &Reader, entry: &Entry) -> BTreeMap<String, Vec<String>> {
         }
         let what = format!("the value list of the setting `{}`", setting.key);
         let values = texts(reader, &setting.value, &what, "[linearizable, serializable]");
-        for (value, bytes) in &values {
-            if value.contains(['{', '}', '=']) || value.contains(char::is_whitespace) {
-                let message = format!("invalid setting value `{value}`");
-                reader.refuse(bytes, message, "a word without spaces, braces or `=`");
+        for (position, (value, bytes)) in values.iter().enumerate() {
+            if let Some([least, _]) = range::bounds(value) {
+                if position == 0 {
+                    let accepted = format!("add the default before it: `[{least}, {value}]`");
+                    reader.refuse(bytes, "a range cannot be the default of a setting", accepted);
+                }
+            } else if value.contains(['{', '}', '=']) || value.contains(char::is_whitespace) {
+                let accepted = "a word without spaces, braces or `=`, or a range such as `1 to 9`";
+                reader.refuse(bytes, format!("invalid setting value `{value}`"), accepted);
             }
         }
         settings.insert(setting.key.clone(), values.into_iter().map(|(value, _)| value).collect());
@@ -74,11 +80,21 @@ pub fn texts(
     texts
 }
 
-/// Settings with one value or a list of values each.
-pub fn condition(
+/// Settings, each with the values and ranges that match.
+pub fn condition(reader: &Reader, entry: &Entry, settings: &Condition) -> Option<Condition> {
+    selection(reader, entry, settings, range::covers)
+}
+
+/// Settings, each with the values to run with.
+pub fn choices(reader: &Reader, entry: &Entry, settings: &Condition) -> Option<Condition> {
+    selection(reader, entry, settings, range::allows)
+}
+
+fn selection(
     reader: &Reader,
     entry: &Entry,
-    settings: &BTreeMap<String, Vec<String>>,
+    settings: &Condition,
+    is_valid: fn(&[String], &str) -> bool,
 ) -> Option<Condition> {
     let mut condition = BTreeMap::new();
     let entries = reader.entries(&entry.value, &entry.key, &["NAME: VALUE"])?;
@@ -105,9 +121,9 @@ pub fn condition(
                 .collect(),
         };
         for (value, bytes) in &values {
-            if !known.contains(value) {
-                let message = format!("unknown value `{value}` for the setting `{}`", entry.key);
-                reader.refuse(bytes, message, instead_of(value, known.iter().map(String::as_str)));
+            if !is_valid(known, value) {
+                let (message, accepted) = range::rejection(&entry.key, known, value);
+                reader.refuse(bytes, message, accepted);
             }
         }
         condition.insert(entry.key.clone(), values.into_iter().map(|(value, _)| value).collect());

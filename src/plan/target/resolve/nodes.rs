@@ -116,13 +116,19 @@ impl Recipe {
                 String::new()
             }
         };
+        let as_user = |command| layer.container.as_user(command, values);
+        let members = layer.members.as_ref().map(|members| {
+            let mut members = membership(members, &start, values);
+            members.start = as_user(members.start);
+            members
+        });
         let process = |(name, start): &(String, Template)| Process {
             name: name.clone(),
-            start: start.fill(values),
+            start: as_user(start.fill(values)),
         };
         Some(ServerSpec {
-            members: layer.members.as_ref().map(|members| membership(members, &start, values)),
-            start,
+            members,
+            start: as_user(start),
             container,
             recover: layer.recover.as_ref().map(|recover| recover.fill(values)),
             beside: layer.beside.iter().flatten().map(process).collect(),

@@ -7,6 +7,7 @@ use splitbrain_checkers::history::Name;
 
 use crate::faults::restart::Settings;
 use crate::plan::target::recipe::{Omitted, Recipe};
+use crate::plan::target::services::Launch;
 use crate::plan::target::template::{self, SECOND_IP, TARGET_DIR, Template, Values};
 use crate::sandbox::{HostPath, data_paths, second_ip_of};
 use crate::spec::admin::Commands;
@@ -65,10 +66,30 @@ impl Recipe {
                 Omitted::Own => own.map(|own| own.ip),
             });
             let members = listed.clone().filter(|member| Some(member.ip) != omitted);
-            let pieces = members.map(|member| list.each.fill(&member.values(&common)));
+            let pieces = members.map(|member| {
+                let mut values = member.values(&common);
+                if list.each.uses(template::DATA) {
+                    // The run would fill in the directory of the node that uses the list.
+                    values.named.insert(template::DATA.into(), self.data_of(member, settings));
+                }
+                list.each.fill(&values)
+            });
             values.named.insert(name.clone(), pieces.collect::<Vec<_>>().join(&list.join));
         }
         values
+    }
+
+    /// The path of a member's data directory, as its own processes see it.
+    fn data_of(&self, member: &Member, settings: &Settings) -> String {
+        let has_image = match self.service_of(member).map(|service| &service.launch) {
+            None => self.effective(settings).container.has_image(),
+            Some(Launch::Layer(layer)) => layer.container.has_image(),
+            Some(Launch::Compose(_)) => true,
+        };
+        match has_image {
+            true => format!("/{}", data_paths::CONTAINER_DATA),
+            false => data_paths::data_of(&member.name).display().to_string(),
+        }
     }
 
     /// The placeholders of each member. Its lists cover the replicas of its service.

@@ -39,16 +39,14 @@ fn fields_and_values_of_a_workload() {
     let cases = [
         ("nemesis: { type: partition }", "use `phases`"),
         ("nemisis: kill", "use `phases`"),
+        ("clients: { count: 6, sticky: false }", "`routing: per-request`"),
+        ("initial_balance: 100", "5 accounts that open with 20"),
         ("stages: []", "use `phases`"),
         ("concurrency: 10", "use `clients`"),
         ("vus: 10", "use `clients`"),
         ("num_clients: 10", "`clients`"),
         ("time-limit: 60s", "`--time 60s`"),
         ("timeLimit: 60s", "`--time 60s`"),
-        ("nodes: 5", "`--set n=5`"),
-        ("thresholds: [lost=0]", "`expect`"),
-        ("checker: linearizable", "`check`"),
-        ("check: [eventually-consistent]", "did you mean `eventual`?"),
         ("check: [linear]", "did you mean `linearizable`?"),
         ("check: [serializable]", "`{ isolation: serializable }`"),
         ("check: [linearizable, perf]", "remove it"),
@@ -60,7 +58,6 @@ fn fields_and_values_of_a_workload() {
         ("expect: [p90<200ms]", "`p95`"),
         ("expect: [http_req_failed<0.01]", "`uptime>=99%`"),
         ("expect: [downtime<1s]", "`outage`"),
-        ("expect: [linearizable]", "use `check`"),
     ];
     check(&cases, |line, file| run(&file(&format!("{WORKLOAD}{line}")), "reference"));
 }
@@ -68,32 +65,23 @@ fn fields_and_values_of_a_workload() {
 #[test]
 fn phases_and_faults() {
     let cases = [
-        ("{ partition: { isolate: one }, duration: 10s }", "`for`"),
-        ("{ healthy: 1s, comment: a }", "remove it"),
-        ("{ heal: 5s }", "use `healthy`"),
         ("heal", "use `healthy`"),
-        ("{ sleep: 5s }", "`healthy`"),
-        ("{ crash: n1, for: 5s }", "`kill`"),
         ("{ kill-leader: true, for: 5s }", "`kill`"),
         ("{ faults: [{ pod-kill: n1 }], for: 5s }", "`kill`"),
-        ("{ random: { faults: [crash] }, for: 1m }", "`kill`"),
-        ("{ latency: 100ms, for: 5s }", "`link: { delay: 100ms }`"),
-        ("{ delay: 200ms, for: 5s }", "`link: { delay: 200ms }`"),
-        ("{ link: { loss: 1%, bandwidth: 1Mbit/s }, for: 5s }", "`rate`"),
+        ("{ random: { faults: [die] }, for: 1m }", "`kill`"),
+        ("{ wipe: n2, for: 5s }", "`kill: { node: n2, wipe: true }`"),
+        ("{ wipe: true, for: 5s }", "`kill: { wipe: true }`"),
         ("{ clock: { jump: 1s, period: 1s }, for: 5s }", "`every`"),
         ("{ pause: 5s, for: 5s }", "`for: 5s`"),
-        ("{ partition: halves, for: 5s }", "`partition: { halves: random }`"),
-        ("{ partition: primaries, for: 5s }", "`partition: { isolate: primary }`"),
-        ("{ partition: { isolate: leader }, for: 5s }", "did you mean `primary`?"),
-        ("{ partition: { isolate: minority }, for: 5s }", "`partition: minority`"),
+        ("{ partition: primaries, for: 5s }", "`partition: { isolate: leader }`"),
+        ("{ partition: { isolate: master }, for: 5s }", "did you mean `leader`?"),
         ("{ weather: 5s }", "`splitbrain list faults`"),
     ];
     let workload = |phase: &str| format!("type: register\nphases: [{phase}, {{ settle: 5s }}]");
     check(&cases, |phase, file| run(&file(&workload(phase)), "reference"));
-    check(
-        &[("crash", "`kill`"), ("crash: n1", "`kill`"), ("netsplit", "`partition")],
-        |fault, _| RunRequest { fault: vec![fault.into()], ..run("register", "reference") },
-    );
+    check(&[("die", "`kill`"), ("die: n1", "`kill`"), ("netsplit", "`partition")], |fault, _| {
+        RunRequest { fault: vec![fault.into()], ..run("register", "reference") }
+    });
 }
 
 #[test]
@@ -116,8 +104,6 @@ fn the_section_of_the_http_driver() {
     let cases = [
         ("methd: PUT, url: 'http://{ip}/{key}/{value}'", "did you mean `method`?"),
         ("method: PUT, uri: 'http://{ip}/{key}/{value}'", "did you mean `url`?"),
-        (r#"method: PUT, url: 'http://{ip}/{key}', body: '{"value": {value}}'"#, "use a map"),
-        (r#"method: PUT, url: 'http://{ip}/', body: '[{ "{key}": "{value}" }]'"#, "use a map"),
         ("method: PUT, url: 'http://{ip}/{key}', body: '{valu}'", "key, value"),
     ];
     let target = "driver: http\nnodes: 3\nstart: exec store\nhttp:\n  \

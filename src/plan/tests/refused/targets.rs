@@ -29,7 +29,7 @@ pub const TARGETS: &[Case] = &[
     // Placeholders
     ("{data}", "{date}", 13, 26, "unknown placeholder `{date}` in start", "`data`"),
     ("{data}", "{", 13, 26, "invalid placeholder `{", "`{{`"),
-    ("{node}={ip}", "{data}={ip}", 12, 21, "unknown placeholder `{data}` in each", "node, index"),
+    ("{node}={ip}", "{flags}={ip}", 12, 21, "unknown placeholder `{flags}` in each", "node, index"),
     ("{node}={ip}", "{members}", 12, 21, "unknown placeholder `{members}`", "node, index"),
     ("members: {", "mode: {", 12, 3, "`mode` is already the name of a setting", "another name"),
     ("start:", "version: v {ip}\nstart:", 13, 12, "unknown placeholder `{ip}`", "`{first-ip}`"),

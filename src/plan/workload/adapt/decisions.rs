@@ -99,6 +99,7 @@ fn has_roles(workload: &WorkloadSpec) -> bool {
 /// Whether `--fault` would select a node by its role on a target with a leader.
 fn flags_have_roles(plan: &RunSpec) -> bool {
     let mut draft = Draft { workload: plan.workload.clone(), ..Draft::new("", plan.seed) };
+    draft.topology = plan.target.nodes.topology();
     let faults: Vec<_> = plan.request.fault.iter().map(|text| (text.clone(), 0..0)).collect();
     fault_flag::put(&Reader::new(&Source::new("--fault", "")), &faults, &mut draft, false);
     has_roles(&draft.workload)

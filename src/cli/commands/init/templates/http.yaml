@@ -20,7 +20,7 @@ http:
     body: "{new}"
     mismatch: 412                # the key had another value
     fail: 503
-  # Optional: finds the leader, so that faults can name `primary` and `replica`.
+  # Optional: finds the leader, so that faults can name `leader` and `follower`.
   primary: { method: GET, url: "http://{address}/role", contains: leader }
   # If followers redirect writes to the leader:
   # leader: { redirect: 307 }

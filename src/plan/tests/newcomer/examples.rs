@@ -1,0 +1,125 @@
+//! Every example in the schemas plans, and an invalid value of its field gets an example in the hint.
+
+use serde_json::{Value, json};
+
+use super::plan;
+use crate::plan::Mistakes;
+use crate::plan::load::kinds::Kind;
+use crate::plan::output::schema::schema;
+use crate::plan::target::layer::LAYER;
+
+/// Files that have what some fields require, by kind.
+const CONTEXTS: &str = include_str!("contexts.yaml");
+
+/// Their examples stand for the user's own files, variables, checksums and versions.
+const EXTERNAL: [&str; 13] = [
+    "compose", "env-file", "profiles", "without", "programs", "tls", "password", "conda", "go",
+    "maven", "npm", "pypi", "upgrade",
+];
+
+/// A field, by the keys above it. `*` stands for a free name.
+struct Field<'a> {
+    path: Vec<&'a str>,
+    example: &'a Value,
+}
+
+fn collect<'a>(schema: &'a Value, path: &[&'a str], fields: &mut Vec<Field<'a>>) {
+    for (name, property) in schema["properties"].as_object().into_iter().flatten() {
+        let path = [path, &[name.as_str()]].concat();
+        // A target's `when` and `services` repeat the fields of its top level.
+        let is_repeated = path.iter().any(|it| ["when", "services"].contains(it))
+            && LAYER.iter().any(|it| it.0 == name);
+        if let Some(example) = property["examples"].get(0)
+            && !is_repeated
+            && !EXTERNAL.contains(&&**name)
+        {
+            collect(property, &path, fields);
+            fields.push(Field { path, example });
+        }
+    }
+    schema["anyOf"].as_array().into_iter().flatten().for_each(|it| collect(it, path, fields));
+    if let Some(named) = schema.get("additionalProperties") {
+        collect(named, &[path, &["*"]].concat(), fields);
+    }
+}
+
+/// The file with a value for the field, if it has the map around it. Of a list, the last item counts.
+fn put(file: &Value, path: &[&str], value: &Value) -> Option<Value> {
+    fn map(value: &mut Value) -> Option<&mut serde_json::Map<String, Value>> {
+        if value.is_array() {
+            value.as_array_mut()?.last_mut()?.as_object_mut()
+        } else {
+            value.as_object_mut()
+        }
+    }
+    let (mut file, (name, parents)) = (file.clone(), path.split_last()?);
+    let parent = parents.iter().try_fold(map(&mut file)?, |parent, key| match *key {
+        "*" => map(parent.values_mut().next()?),
+        key => map(parent.get_mut(key)?),
+    })?;
+    parent.insert(name.to_string(), value.clone());
+    Some(file)
+}
+
+/// A file in which an example plans becomes a context for the fields inside that example.
+fn check(schema: &Value, contexts: &str, load: impl Fn(&Value) -> Option<Mistakes>) {
+    let all: Value = serde_yaml::from_str(CONTEXTS).unwrap();
+    let mut contexts = all[contexts].as_array().unwrap().clone();
+    let mut fields = Vec::new();
+    collect(schema, &[], &mut fields);
+    fields.sort_by_key(|field| field.path.len());
+    assert!(fields.len() > 20);
+    let mut failures = String::new();
+    for Field { path, example } in fields {
+        let mut files = contexts.iter().filter_map(|it| put(it, &path, example));
+        let first = files.clone().next();
+        let Some(file) = files.find(|it| load(it).is_none()) else {
+            let error = first.and_then(|it| Some(load(&it)?.iter().next()?.message.clone()));
+            failures += &format!("{path:?}: {example} does not plan: {error:?}\n");
+            continue;
+        };
+        let errors = load(&put(&file, &path, &json!([[[{}]]])).unwrap()).unwrap_or_default();
+        let hints: Vec<&String> = errors.iter().map(|it| &it.accepted).collect();
+        let is_example = |code: &str| {
+            code.starts_with(&format!("{}: ", path[path.len() - 1]))
+                || example == code
+                || serde_yaml::from_str::<Value>(code).is_ok_and(|it| it == *example)
+        };
+        // The example of `check` depends on the type, and that of `access` on the kind of target.
+        if !hints.iter().any(|hint| {
+            hint.split('`').any(|it| is_example(it) || ["[linearizable]", "local"].contains(&it))
+        }) {
+            failures += &format!("{path:?}: no example in {hints:?}\n");
+        }
+        contexts.extend((example.is_object() || example.is_array()).then_some(file));
+    }
+    assert!(failures.is_empty(), "{failures}");
+}
+
+const TARGET: &str =
+    "extends: etcd\nnames: true\nsettings: { version: [1, 2.10.23] }\nflags: '{version}'";
+
+#[test]
+fn of_a_workload() {
+    check(&schema(Kind::Workload, &[]), "workloads", |file| {
+        plan(&format!("{file:#}"), "", &[]).err()
+    });
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn of_a_phase() {
+    check(&schema(Kind::Workload, &[])["definitions"]["phase"], "phases", |phase| {
+        let end = if phase.get("settle").is_some() { "" } else { ", { settle: 5s }" };
+        plan(&format!("type: register\nphases: [{{ healthy: 1s }}, {phase}{end}]"), TARGET, &[])
+            .err()
+    });
+}
+
+#[test]
+fn of_a_target() {
+    check(&schema(Kind::Target, &[])["else"], "targets", |file| {
+        plan("type: register\nadapt: true\nphases: [{ healthy: 9s }]", &format!("{file:#}"), &[])
+            .err()
+    });
+}

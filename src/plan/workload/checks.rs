@@ -1,0 +1,242 @@
+//! Reads `check` and `expect`. Both take checks, CAP verdicts and limits, as a list or as a map.
+
+use std::ops::Range;
+
+use splitbrain_checkers::transactions::Level;
+
+use super::{Draft, bounds, expectations};
+use crate::document::{Entry, Kind};
+use crate::plan::rules::Subject;
+use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
+use crate::plan::yaml::shape::Shape;
+use crate::spec::expect::Expectation;
+use crate::spec::{Check, PhaseSpec, cap_phases};
+use crate::support::names::{canonical, instead_of, misspelt};
+use crate::workload::REGISTRY;
+
+pub const CHECK: Field = (
+    "check",
+    "[linearizable, convergent, available]",
+    Shape::List(&Shape::Either(&[Shape::Word(every_check), Shape::Fields(&COMMON), MAP])),
+);
+pub const EXPECT: Field =
+    ("expect", "[CP, \"writes-back<2s\"]", Shape::List(&Shape::Either(&[Shape::Text, MAP])));
+
+const MAP: Shape = Shape::Named(&Shape::Any);
+const ISOLATION: &str = "isolation";
+/// The keys whose values are items again, as in `cap: CP`.
+const HEADINGS: [&str; 3] = ["cap", "verdict", "consistency"];
+const WITHIN: Shape =
+    Shape::Fields(&Schema { what: "a bound", fields: &[("within", "5s", Shape::Text)] });
+/// The maps that editors complete.
+const COMMON: Schema = Schema {
+    what: "a check",
+    fields: &[
+        (ISOLATION, "serializable", Shape::Word(|| Level::all().map(Level::name).collect())),
+        ("convergent", "{ within: 5s }", WITHIN),
+        ("eventual", "{ within: 5s }", WITHIN),
+        ("available", "99%", Shape::Text),
+        (bounds::LATENCY, "{ p99: 100ms }", Shape::Named(&Shape::Text)),
+    ],
+};
+
+/// The checks of all data types.
+fn every_check() -> Vec<&'static str> {
+    let mut checks: Vec<&str> = Vec::new();
+    for (name, _) in REGISTRY.iter().flat_map(|&it| Check::applicable(it, it.properties())) {
+        if !checks.contains(&name) {
+            checks.push(name);
+        }
+    }
+    checks
+}
+
+pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
+    let data_type = draft.workload.data_type;
+    let known = Check::applicable(data_type, data_type.properties());
+    let mut items = Items { reader, draft, known, is_expect: false };
+    match fields.get(CHECK.0) {
+        None => usual_checks(items.draft),
+        // Whether no checks will do depends on the command line.
+        Some(entry) if entry.value.kind == Kind::List(Vec::new()) => {
+            items.draft.put(Subject::Checks, &entry.key_bytes);
+            items.draft.unclear.checks = false;
+        }
+        Some(entry) => {
+            let own =
+                if data_type.is_one_copy { Check::Linearizable.as_str() } else { data_type.model };
+            let example = format!("[{own}]");
+            reader.set_example(entry, &example);
+            let is_complete = items.list(entry, &example).is_some();
+            items.draft.unclear.checks = !is_complete;
+            match is_complete && items.draft.workload.checks.is_empty() {
+                true => usual_checks(items.draft),
+                false => items.draft.put(Subject::Checks, &entry.key_bytes),
+            }
+        }
+    }
+    if let Some(entry) = fields.get(EXPECT.0) {
+        items.is_expect = true;
+        items.list(entry, EXPECT.1);
+    }
+}
+
+/// Everything that can be judged with these phases.
+fn usual_checks(draft: &mut Draft) {
+    let is_durable = draft.workload.is_durable_by_default();
+    let data_type = draft.workload.data_type;
+    let phases = &draft.workload.phases;
+    let settles = phases.iter().any(PhaseSpec::is_settle);
+    // With other faults, a partition that is too short to judge must not make the run unknown.
+    let faults = phases.iter().filter(|phase| phase.is_fault()).count();
+    let has_cap_result = faults > 0 && cap_phases(phases).len() == faults;
+    let is_usual = |check: &Check| match check {
+        Check::Linearizable => true,
+        Check::Convergent => settles,
+        Check::Available => has_cap_result,
+        Check::Model(name) => *name == data_type.model,
+        Check::Durable => is_durable,
+        Check::Isolation(_) => false,
+    };
+    let checks =
+        Check::applicable(data_type, data_type.properties()).into_iter().map(|(_, check)| check);
+    draft.workload.checks = checks.filter(is_usual).collect();
+    draft.unclear.checks = draft.unclear.phases;
+}
+
+/// Adds the items of one field to the draft. The methods return `None` after an error.
+struct Items<'a> {
+    reader: &'a Reader,
+    draft: &'a mut Draft,
+    /// The checks of the data type.
+    known: Vec<(&'static str, Check)>,
+    is_expect: bool,
+}
+
+impl Items<'_> {
+    fn list(&mut self, entry: &Entry, example: &str) -> Option<()> {
+        let reader = self.reader;
+        let items = reader.list(&entry.value, &entry.key, example)?;
+        let mut is_complete = true;
+        for (at, item) in items.iter().enumerate() {
+            if item.as_map().is_some_and(|entries| !entries.is_empty()) {
+                for entry in reader.entries(item, &entry.key, &[])? {
+                    is_complete &= self.entry(entry).is_some();
+                }
+                continue;
+            }
+            match reader.text(item, &entry.key, example) {
+                Some(word)
+                    if !self.is_expect && items[..at].iter().any(|it| it.kind == item.kind) =>
+                {
+                    reader.refuse(
+                        &item.bytes,
+                        format!("duplicate check `{word}`"),
+                        "remove one of the two",
+                    );
+                }
+                word => is_complete &= word.and_then(|it| self.word(&it, &item.bytes)).is_some(),
+            }
+        }
+        is_complete.then_some(())
+    }
+
+    fn names(&self) -> Vec<&'static str> {
+        self.known.iter().map(|(name, _)| *name).collect()
+    }
+
+    fn has_transactions(&self) -> bool {
+        self.draft.workload.data_type.functions().any(|f| f.as_str() == "txn")
+    }
+
+    fn find(&self, word: &str) -> Option<Check> {
+        let name = canonical(word, &self.names());
+        let own = self.known.iter().find(|(known, _)| Some(*known) == name).map(|(_, it)| *it);
+        let level = Level::all().find(|level| level.name() == word && self.has_transactions());
+        own.or(level.map(Check::of_level))
+    }
+
+    fn add(&mut self, check: Check, bytes: &Range<usize>) {
+        // Adaptation may drop default checks, but not one that was asked for.
+        self.draft.places.entry(Subject::Checks).or_insert_with(|| bytes.clone());
+        self.draft.put(Subject::Check(check), bytes);
+        if !self.draft.workload.checks.contains(&check) {
+            self.draft.workload.checks.push(check);
+        }
+    }
+
+    fn word(&mut self, word: &str, bytes: &Range<usize>) -> Option<()> {
+        let is_expectation = word.contains(bounds::SIGNS) || word.parse::<Expectation>().is_ok();
+        match self.find(word) {
+            Some(check) if !(is_expectation && self.is_expect) => self.add(check, bytes),
+            None if !is_expectation && !self.is_expect => return self.unknown(word, bytes),
+            _ => expectations::push(self.reader, bytes, word, self.draft)?,
+        }
+        Some(())
+    }
+
+    fn unknown(&self, word: &str, bytes: &Range<usize>) -> Option<()> {
+        self.reader.refuse(
+            bytes,
+            format!("unknown check `{word}`"),
+            instead_of(word, self.names()),
+        );
+        None
+    }
+
+    fn entry(&mut self, entry: &Entry) -> Option<()> {
+        let (Entry { key, key_bytes, value }, reader) = (entry, self.reader);
+        if let Some((_, example, _)) = COMMON.fields.iter().find(|(name, ..)| name == key) {
+            reader.set_example(entry, example);
+        }
+        let reject = |message: String, accepted: &str| {
+            reader.refuse(key_bytes, message, accepted);
+            None
+        };
+        let has_partition = self.draft.workload.phases.iter().any(PhaseSpec::has_partition);
+        let metric = match (self.find(key), &value.kind) {
+            _ if key == ISOLATION => return self.isolation(entry),
+            _ if HEADINGS.contains(&&**key) => return self.list(entry, "CP"),
+            (_, Kind::Bool(true)) => return self.word(key, key_bytes),
+            (_, Kind::Text(text)) if text == "pass" => return self.word(key, key_bytes),
+            (_, Kind::Bool(false)) => {
+                let accepted = "remove it. A verdict such as `expect: AP` excuses what it implies";
+                return reject(format!("`{key}` cannot be `false`"), accepted);
+            }
+            (Some(Check::Available), _) if has_partition => "available",
+            (Some(Check::Available), _) => "uptime",
+            (Some(check), _) => {
+                self.add(check, key_bytes);
+                match check {
+                    Check::Durable => "lost",
+                    _ if check.is_of_agreement() => "agreed",
+                    _ => {
+                        let accepted = "use a limit, such as `expect: [\"stale<1%\"]`. See `splitbrain list metrics`";
+                        return reject(format!("`{key}` takes no bound"), accepted);
+                    }
+                }
+            }
+            _ if key.starts_with(ISOLATION) || misspelt(key, [ISOLATION]).is_some() => {
+                return reject(format!("unknown check `{key}`"), "did you mean `isolation`?");
+            }
+            _ if !bounds::is_metric(key) && misspelt(key, self.names()).is_some() => {
+                return self.unknown(key, key_bytes);
+            }
+            _ => key,
+        };
+        bounds::read(reader, metric, entry, self.draft)
+    }
+
+    fn isolation(&mut self, Entry { key_bytes, value, .. }: &Entry) -> Option<()> {
+        if !self.has_transactions() {
+            let name = self.draft.workload.data_type.name;
+            let message =
+                format!("`isolation` requires transactions, which `type: {name}` does not have");
+            self.reader.refuse(key_bytes, message, "use `type: list-append`, or remove the check");
+            return None;
+        }
+        let levels: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();
+        self.add(Check::of_level(self.reader.word(value, ISOLATION, &levels)?), key_bytes);
+        Some(())
+    }
+}

@@ -1,0 +1,38 @@
+//! Adds the schema's example of a field to the hint of an error in that field.
+
+use std::ops::Range;
+
+use crate::document::Entry;
+
+struct Example {
+    /// The key and the value of the field, which an alias separates.
+    places: [Range<usize>; 2],
+    name: String,
+    value: String,
+}
+
+/// Of the fields that have been read so far.
+#[derive(Default)]
+pub struct Examples(Vec<Example>);
+
+impl Examples {
+    /// An empty `value` means that the entry has no example.
+    pub fn add(&mut self, entry: &Entry, name: &str, value: &str) {
+        let places = [entry.key_bytes.clone(), entry.value.bytes.clone()];
+        self.0.push(Example { places, name: name.into(), value: value.into() });
+    }
+
+    /// The hint with the example of the innermost field at `bytes`, unless it shows one already.
+    pub fn extend(&self, hint: String, bytes: &Range<usize>) -> String {
+        let places = self.0.iter().rev().flat_map(|it| it.places.iter().map(move |at| (at, it)));
+        let around = places.filter(|(at, _)| at.start <= bytes.start && bytes.end <= at.end);
+        let innermost = around.min_by_key(|(at, _)| at.len()).filter(|_| *bytes != (0..0));
+        let Some((_, Example { name, value, .. })) = innermost else { return hint };
+        let is_shown = hint.contains(&format!("`{value}`")) || hint.contains(&format!("`{name}: "));
+        if is_shown || value.is_empty() {
+            return hint;
+        }
+        let stop = if hint.ends_with(['?', '.']) { "" } else { "." };
+        format!("{hint}{stop} Example: `{name}: {value}`")
+    }
+}
