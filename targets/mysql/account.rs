@@ -32,8 +32,14 @@ impl Account {
     /// Everything that does not fit.
     pub fn read(config: &serde_json::Value) -> Result<Account, Vec<Mistake>> {
         let mut mistakes = Vec::new();
-        let example = "{ user: NAME, password: { env: NAME }, database: NAME }";
-        let Some(mut section) = Section::of_driver("mysql", config, example, &mut mistakes) else {
+        if config.is_null() {
+            return Err(vec![Mistake {
+                path: Vec::new(),
+                message: "`driver: mysql` requires a login".into(),
+                accepted: "add `user: NAME` and, if it has one, `password: { env: NAME }`".into(),
+            }]);
+        }
+        let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes) else {
             return Err(mistakes);
         };
         let login = Login::take(&mut section, &mut mistakes);

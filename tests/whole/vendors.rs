@@ -33,8 +33,7 @@ fn run(scene: &Scene, file: &str, fields: &str, variables: &str, flags: &[&str])
 #[ignore = "long: make test-all"]
 fn nats_serves_stale_reads() {
     let scene = Scene::new();
-    let run =
-        run(&scene, "nats", "service: [red, green, blue], user: app, password: example", "", &[]);
+    let run = run(&scene, "nats", "user: app, password: example", "", &[]);
     // Reads fail until the servers close their routes to the isolated one, which takes longer at a lower rate.
     assert!(["neither", "mixed"].contains(&run.kind()), "{}", run.story());
 }
@@ -43,7 +42,7 @@ fn nats_serves_stale_reads() {
 #[ignore = "long: make test-all"]
 fn cassandra_with_quorums_is_cp() {
     let scene = Scene::new();
-    let run = run(&scene, "cassandra", "service: [cassandra1, cassandra2, cassandra3]", "", &[]);
+    let run = run(&scene, "cassandra", "", "", &[]);
     assert_eq!(run.kind(), "CP", "{}", run.story());
 }
 
@@ -51,7 +50,7 @@ fn cassandra_with_quorums_is_cp() {
 #[ignore = "long: make test-all"]
 fn mongodb_with_one_replica_set_is_cp() {
     let scene = Scene::new();
-    let run = run(&scene, "mongodb", "service: [mongo1, mongo2, mongo3]", "", &LINEARIZABLE);
+    let run = run(&scene, "mongodb", "", "", &LINEARIZABLE);
     assert_eq!((run.kind(), run.exit), ("CP", 0), "{}", run.story());
 }
 
@@ -59,7 +58,7 @@ fn mongodb_with_one_replica_set_is_cp() {
 #[ignore = "long: make test-all"]
 fn mongodb_with_one_router_is_cp() {
     let scene = Scene::new();
-    let run = run(&scene, "mongodb-sharded", "service: router", "", &LINEARIZABLE);
+    let run = run(&scene, "mongodb-sharded", "", "", &LINEARIZABLE);
     assert_eq!((run.kind(), run.exit), ("CP", 0), "{}", run.story());
 }
 
@@ -67,14 +66,13 @@ fn mongodb_with_one_router_is_cp() {
 #[ignore = "long: make test-all"]
 fn mongodb_with_two_routers_is_cp() {
     let scene = Scene::new();
-    let run = run(&scene, "mongodb-sharded", "service: router", "ROUTERS=2", &LINEARIZABLE);
+    let run = run(&scene, "mongodb-sharded", "", "ROUTERS=2", &LINEARIZABLE);
     assert_eq!((run.kind(), run.exit), ("CP", 0), "{}", run.story());
 }
 
 /// Whether `plan register` accepts the target, and its output on one line. Each service is
 /// `NAME IMAGE REPLICAS [COMMAND]`.
 fn plan(services: &[&str], fields: &str, set: &[&str]) -> (bool, String) {
-    let directory = tempfile::tempdir().unwrap();
     let mut compose = String::from("services:\n");
     for service in services {
         let words = Vec::from_iter(service.split(' '));
@@ -82,6 +80,11 @@ fn plan(services: &[&str], fields: &str, set: &[&str]) -> (bool, String) {
         compose +=
             &format!("  {name}: {{ image: {image}, scale: {scale}, command: {command:?} }}\n");
     }
+    plan_file(&compose, fields, set)
+}
+
+fn plan_file(compose: &str, fields: &str, set: &[&str]) -> (bool, String) {
+    let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("compose.yaml"), compose).unwrap();
     fs::write(directory.path().join("t.yaml"), format!("{{ compose: compose.yaml, {fields} }}"))
         .unwrap();
@@ -94,7 +97,7 @@ fn plan(services: &[&str], fields: &str, set: &[&str]) -> (bool, String) {
         .args(set.iter().flat_map(|it| ["--set", it]));
     let output = command.output().unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    (output.status.success(), Vec::from_iter(printed.split_whitespace()).join(" "))
+    (output.status.success(), Vec::from_iter(printed.replace('│', "").split_whitespace()).join(" "))
 }
 
 #[test]
@@ -116,6 +119,72 @@ fn a_driver_has_its_settings_and_their_rules() {
         assert!(
             accepted == is_accepted && printed.contains(expected),
             "{fields} {set:?}: {printed}"
+        );
+    }
+}
+
+#[test]
+fn the_database_is_recognised_by_its_name() {
+    for (driver, services, expected) in [
+        (
+            "nats",
+            &["a nats:2 1 -n a", "b nats:1 1 -n b", "box nats-box 1", "web app 3"][..],
+            "a, b",
+        ),
+        (
+            "cassandra",
+            &["cassandra1 x 1", "cassandra2 y 2", "cassandra3 x 0"],
+            "cassandra1, cassandra2",
+        ),
+        ("etcd", &["kv x 3 /bin/etcd", "etcd-gateway x 1 etcd gateway"], "kv"),
+        ("redis", &["a redis 1", "b redis 2 redis-server", "c redis 3 redis-sentinel"], "a, b"),
+        (
+            "mongodb",
+            &[
+                "a mongo 2",
+                "b mongo 1 --port=27018",
+                "rs-init mongo 1 mongosh",
+                "ui mongo-express 1",
+            ],
+            "a, b:27018",
+        ),
+        ("mongodb", &["a mongo 2 mongos", "b mongo 3 mongod --replSet b"], "a"),
+        ("mysql, user: root", &["db a/tidb 2", "kv a/tikv 3", "ui a/tidb-vision 1"], "db:4000"),
+    ] {
+        let (accepted, printed) = plan(services, &format!("driver: {driver}"), &[]);
+        assert!(
+            accepted && printed.contains(&format!("connects to {expected} failover")),
+            "{printed}"
+        );
+    }
+}
+
+#[test]
+fn one_published_port_selects_all_peers_but_no_proxy() {
+    let compose = "services:
+      a: { image: own, ports: ['1:9042'] }
+      b: { image: own }
+      front: { image: haproxy, expose: [9042] }
+      web: { image: web, ports: ['9042:80'] }";
+    let (accepted, printed) = plan_file(compose, "driver: cassandra", &[]);
+    assert!(accepted && printed.contains("connects to a, b failover"), "{printed}");
+}
+
+#[test]
+fn a_doubtful_selection_is_the_only_error() {
+    for (driver, services, expected) in [
+        ("etcd", ["a x 1", "b x 3"], "none is named after `etcd` or declares port 2379"),
+        ("redis", ["a redis 3", "b valkey 3"], "`a` and `b` both match `redis`"),
+        ("redis", ["a redis 3", "b redis 1 sh seed.sh"], "one or several of a, b"),
+        ("redis, service: c", ["a redis 3", "b x 1"], "unknown service `c`"),
+        ("cassandra", ["a x 1", "b x 3"], "one or several of a, b"),
+        ("rdis", ["a redis 3", "b x 1"], "`rdis`"),
+        ("mysql", ["a mysql 3", "b x 1"], "add `user: NAME`"),
+    ] {
+        let (accepted, printed) = plan(&services, &format!("driver: {driver}"), &[]);
+        assert!(
+            !accepted && printed.contains(expected) && printed.contains(" 1 error;"),
+            "{printed}"
         );
     }
 }

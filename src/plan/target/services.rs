@@ -1,5 +1,6 @@
 //! The services of a target, whether its own `services` or a Compose file describes them.
 
+mod database;
 mod file;
 mod port;
 #[cfg(test)]
@@ -13,7 +14,7 @@ use splitbrain_checkers::history::Name;
 
 use super::compose::{self, Request, Selection};
 use super::layer::Layer;
-use super::recipe::texts;
+use super::recipe::{Recipe, texts};
 use super::storage::Storage;
 use crate::document::mistakes::Mistake;
 use crate::document::source::Place;
@@ -114,6 +115,7 @@ pub fn has_field(name: &str) -> bool {
 pub fn read(
     reader: &Reader,
     fields: &Fields,
+    recipe: &Recipe,
     names: &[String],
     without: &[(String, Place)],
 ) -> Services {
@@ -131,9 +133,11 @@ pub fn read(
         (None, None) => return Services::default(),
     };
     let Some(mut services) = services else { return Services::default() };
-    services.attach_driver(reader, fields);
+    services.attach_driver(reader, fields, recipe);
     services.validate(reader, &reader.place(&entry.key_bytes));
-    services
+    // After an error in the selection, the services must not pass for a target without a driver.
+    let has_database = services.all.iter().any(|it| it.role == NodeRole::Database);
+    if has_database || recipe.is_driverless { services } else { Services::default() }
 }
 
 /// Reads the Compose file that `reader` has open, as `docker compose` does in its directory.
@@ -226,41 +230,6 @@ impl Services {
                 Launch::Compose(server) => &mut server.errors,
             };
             own.extend_from_slice(patterns);
-        }
-    }
-
-    /// Makes the services that `service` names the driver's.
-    fn attach_driver(&mut self, reader: &Reader, fields: &Fields) {
-        let all = self.names().collect::<Vec<_>>().join(", ");
-        let entry = match (fields.get("driver"), fields.get("service"), &mut self.all[..]) {
-            (None, None, _) | (_, _, []) => return,
-            (Some(_), Some(entry), _) => entry,
-            (Some(_), None, [only]) => return only.role = NodeRole::Database,
-            (Some(driver), None, _) => {
-                let accepted = format!("add `service` with one or several of {all}");
-                let message = "the target does not say which service the driver connects to";
-                return reader.refuse(&driver.key_bytes, message, accepted);
-            }
-            (None, Some(entry), _) => {
-                let accepted = "add `driver`, or remove `service`";
-                return reader.refuse(&entry.key_bytes, "`service` requires a driver", accepted);
-            }
-        };
-        for (text, bytes) in texts(reader, &entry.value, "service", "db") {
-            let (name, port) = text.split_once(':').map_or((&*text, None), |(a, b)| (a, Some(b)));
-            let accepted = instead_of(name, self.names());
-            let Some(service) = self.all.iter_mut().find(|service| *service.name == *name) else {
-                reader.refuse(&bytes, format!("unknown service `{name}`"), accepted);
-                continue;
-            };
-            service.client_port = port.and_then(|port| port.parse().ok()).filter(|port| *port > 0);
-            if port.is_some() && service.client_port.is_none() {
-                reader.refuse(&bytes, "invalid port", "`SERVICE` or `SERVICE:PORT`");
-            } else if service.role == NodeRole::Job || service.replicas == 0 {
-                let message = format!("`{name}` is a setup job or has no replicas");
-                reader.refuse(&bytes, message, "a service that keeps running");
-            }
-            service.role = NodeRole::Database;
         }
     }
 

@@ -4,8 +4,6 @@ use std::net::SocketAddrV4;
 use std::ops::Range;
 use std::path::Path;
 
-use serde_json::Value;
-
 use super::compose::{self, DriverPort};
 use super::nodes::DOCKER;
 use super::values::address_of;
@@ -167,12 +165,7 @@ fn driver_port(recipe: &Recipe) -> DriverPort {
     if recipe.driver.is_empty() {
         return DriverPort::NoDriver;
     }
-    let settings = recipe.choose([]);
-    let driver = splitbrain_targets::make_driver(&recipe.driver, &recipe.section(), &settings);
-    // An invalid section is reported elsewhere, and should not also hide the port.
-    let driver = driver
-        .or_else(|_| splitbrain_targets::make_driver(&recipe.driver, &Value::Null, &settings));
-    driver.ok().and_then(|it| it.client_port()).map_or(DriverPort::Unknown, DriverPort::Known)
+    recipe.driver_port().map_or(DriverPort::Unknown, DriverPort::Known)
 }
 
 fn text(text: &str, bytes: &Range<usize>) -> Node {

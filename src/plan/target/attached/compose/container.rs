@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::net::Ipv4Addr;
 
+use crate::plan::target::naming;
 use crate::spec::Labels;
 use crate::support::engine::{Inspected, Listed};
 use crate::support::netns;
@@ -103,10 +104,15 @@ impl Container {
 
     /// Whether it runs a Redis or Valkey sentinel.
     pub fn is_sentinel(&self) -> bool {
-        const WORDS: [&str; 4] = ["redis-sentinel", "valkey-sentinel", "--sentinel", "[sentinel]"];
-        let arguments = self.state.as_ref().map_or(&self.command, |it| &it.arguments);
-        let is_marker = |word: &str| WORDS.contains(&word.rsplit('/').next().unwrap_or(word));
-        arguments.split_whitespace().any(is_marker)
+        naming::is_sentinel(self.command_line())
+    }
+
+    pub fn holds_no_data(&self) -> bool {
+        naming::holds_no_data(&self.service, &self.image, self.command_line())
+    }
+
+    fn command_line(&self) -> &str {
+        self.state.as_ref().map_or(&self.command, |it| &it.arguments)
     }
 }
 

@@ -7,32 +7,8 @@ use std::collections::BTreeSet;
 
 use super::Rejection;
 use super::container::Container;
+use crate::plan::target::naming::{leading_words, repository, stem};
 use crate::support::names::instead_of;
-
-/// Programs, subcommands, images and services that accept clients on behalf of the nodes.
-const PROXIES: [&str; 18] = [
-    "caddy",
-    "envoy",
-    "gateway",
-    "grpc-proxy",
-    "haproxy",
-    "lb",
-    "maxscale",
-    "mysqlrouter",
-    "nginx",
-    "nutcracker",
-    "pgbouncer",
-    "pgcat",
-    "pgpool",
-    "proxy",
-    "proxysql",
-    "socat",
-    "toxiproxy",
-    "traefik",
-];
-/// Programs that only start another one.
-const LAUNCHERS: [&str; 8] =
-    ["bash", "catatonit", "docker-init", "dumb-init", "env", "podman-init", "sh", "tini"];
 
 /// The port on which the target's driver connects by default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -128,8 +104,7 @@ fn named<'a>(
 }
 
 fn discovered<'a>(project: &str, port: u16, containers: &'a [Container]) -> Nodes<'a> {
-    let candidates =
-        containers.iter().filter(|it| !it.is_proxy() && !it.has_joined() && !it.is_sentinel());
+    let candidates = containers.iter().filter(|it| !it.holds_no_data() && !it.has_joined());
     // The shards behind a mongos have its image, and often its port.
     let has_routers = containers.iter().any(|it| it.is_mongos() && it.listens_on(port));
     let candidates = candidates.filter(|it| !has_routers || it.is_mongos());
@@ -207,17 +182,12 @@ impl Container {
         self.state.as_ref().ok()?.ports.iter().copied().min_by_key(distance)
     }
 
-    /// The service without its number: `etcd` of `etcd-2`.
     fn stem(&self) -> &str {
-        self.service.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-' || c == '_')
+        stem(&self.service)
     }
 
-    /// The image without registry and tag.
     fn repository(&self) -> &str {
-        // An image without a name is listed by its ID.
-        let name = self.image.strip_prefix("sha256:").unwrap_or(&self.image);
-        let name = name.rsplit('/').next().unwrap_or_default();
-        name.split([':', '@']).next().unwrap_or_default()
+        repository(&self.image)
     }
 
     fn program(&self) -> Vec<&str> {
@@ -226,11 +196,6 @@ impl Container {
 
     fn is_mongos(&self) -> bool {
         [self.program(), leading_words(&self.command)].concat().contains(&"mongos")
-    }
-
-    fn is_proxy(&self) -> bool {
-        let mut names = self.program().into_iter().take(2).chain([self.stem(), self.repository()]);
-        names.any(|name| PROXIES.contains(&name))
     }
 
     fn runs_the_same_as(&self, other: &Container) -> bool {
@@ -258,17 +223,6 @@ impl Container {
             Err(why) => why.clone(),
         }
     }
-}
-
-/// The program and its subcommands: `etcd gateway` of `/sbin/tini -- /bin/etcd gateway --debug`.
-fn leading_words(command: &str) -> Vec<&str> {
-    let words = command.split_whitespace().map(|word| word.trim_matches(['\'', '"', ':']));
-    let names = words.map(|word| match word.starts_with('-') {
-        true => word,
-        false => word.rsplit('/').next().unwrap_or(word),
-    });
-    let names = names.skip_while(|name| name.starts_with('-') || LAUNCHERS.contains(name));
-    names.take_while(|name| !name.starts_with('-')).collect()
 }
 
 #[cfg(test)]

@@ -38,6 +38,7 @@ fn sidecars_are_not_database_nodes() {
     let sidecars = vec![
         Container { network: NetworkMode::Container("etcd-1".into()), ..exporter },
         container("web", "shop", "node server.js", &[80]),
+        etcd("kv-arbiter"),
         container("shell", "etcd", "sleep infinity", &[]),
         stopped(container("etcd-init", "etcd", "sh -c 'etcdctl put a b'", &[])),
         container("front", "kv-front", "/sbin/tini -- /usr/sbin/haproxy -f /cfg", &[PORT]),
