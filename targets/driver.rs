@@ -346,6 +346,11 @@ pub trait Driver: Send + Sync {
         true
     }
 
+    /// Whether a register read creates its key, which must then be deleted from an existing cluster.
+    fn reads_create_keys(&self) -> bool {
+        false
+    }
+
     /// The tables and streams that it may create, in [`Driver::create_tables`] or on first use, followed by
     /// their keyspace or database, whose rows are its tables. With an existing cluster, those that were missing
     /// before a run and are empty after it are dropped, in this order.

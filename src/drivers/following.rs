@@ -155,6 +155,10 @@ impl Driver for Following {
         self.first.max_connections()
     }
 
+    fn reads_create_keys(&self) -> bool {
+        self.first.reads_create_keys()
+    }
+
     fn deletes(&self) -> bool {
         self.first.deletes()
     }

@@ -213,6 +213,10 @@ impl Driver for LeaderByCommand {
         self.driver.max_connections()
     }
 
+    fn reads_create_keys(&self) -> bool {
+        self.driver.reads_create_keys()
+    }
+
     fn deletes(&self) -> bool {
         self.driver.deletes()
     }

@@ -5,7 +5,9 @@ use std::time::Duration;
 use splitbrain_targets::driver::{Cluster, CreateError, Driver, Node, TableState};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::PROBE_KEY;
 use crate::spec::TargetSpec;
+use crate::support::deferred_signals::DeferredSignals;
 use crate::support::screen::say;
 
 /// How long a query may take, and how long creating or dropping tables.
@@ -64,13 +66,14 @@ impl NewTables {
     }
 
     /// Creates the tables of these data types, runs `work`, and drops the new tables again, using the first node
-    /// that responds.
+    /// that responds. An interrupt waits for all of it, because `work` has to delete its keys first.
     pub async fn around<T>(
         driver: &dyn Driver,
         cluster: &Cluster,
         data_types: &[&str],
         work: impl Future<Output = T>,
     ) -> T {
+        let _signals = DeferredSignals::begin();
         for node in &cluster.nodes {
             if let Ok(new) = NewTables::find(driver, cluster, node).await {
                 // Without a retry, because the cluster is running. `work` reports the consequences.
@@ -78,6 +81,9 @@ impl NewTables {
                     create_tables(driver, cluster, node, data_types, Patience::default()).await;
                 created.unwrap_or_else(|why| say(format!("splitbrain: {why}")));
                 let result = work.await;
+                if let Err(why) = delete_probe_key(driver, cluster, node).await {
+                    say(format!("splitbrain: cannot delete the key `{PROBE_KEY}`: {why}"));
+                }
                 if let Err(why) = new.drop_empty(driver, cluster, node).await {
                     say(format!("splitbrain: {why}"));
                 }
@@ -154,6 +160,18 @@ pub fn announce_tables(target: &TargetSpec) {
     if let Some(notice) = table_notice(target) {
         say(format!("splitbrain: the driver {notice}"));
     }
+}
+
+async fn delete_probe_key(
+    driver: &dyn Driver,
+    cluster: &Cluster,
+    node: &Node,
+) -> Result<(), String> {
+    if !driver.reads_create_keys() || !driver.deletes() {
+        return Ok(());
+    }
+    let deleted = async { driver.connect(cluster, node).await?.delete(&PROBE_KEY.into()).await };
+    timeout(QUERY_WITHIN, deleted).await.unwrap_or_else(|_| Err("timed out".to_string()))
 }
 
 async fn state(

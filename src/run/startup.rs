@@ -97,6 +97,9 @@ impl Run<'_> {
                     .map_err(no_thread)?,
             );
         }
+        if shared.registers.reads_create_keys() {
+            self.sweeper.iter().for_each(|sweeper| sweeper.hear(&drivers::PROBE_KEY.into()));
+        }
         self.first_answers(&clients).await?;
         backend.finish_bootstrap().await?;
         self.monitor.cluster_is_ready();

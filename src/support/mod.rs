@@ -4,6 +4,7 @@ pub(crate) mod bytes;
 pub mod clock;
 pub(crate) mod compression;
 pub(crate) mod cpu;
+pub(crate) mod deferred_signals;
 pub mod duration;
 pub(crate) mod engine;
 pub mod error;

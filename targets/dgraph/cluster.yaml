@@ -25,7 +25,6 @@ needs:
       package: github.com/hypermodeinc/dgraph/v25/dgraph
   - { program: curl, debian: curl }
 lists:
-  addresses: { each: "{ip}", join: " " }
   zeros: { each: "{ip}:5080", join: "," }
 sysctl:
   # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
@@ -46,13 +45,6 @@ start: >
   --security="whitelist=0.0.0.0/0" --cache="size-mb=128" --telemetry="reports=false; sentry=false"
   --postings={data}/postings --wal={data}/alpha --tmp={data}/tmp
 errors: ["^panic: ", "^fatal error: ", "^E*] panic: ", "^* * Assert failed"]
-# `@upsert` aborts one of two transactions that create the same key.
-prepare: >
-  schema=$(printf 'name: string @index(exact) @upsert .\nvalue: string @index(exact) .');
-  for attempt in $(seq 90); do
-  for ip in {addresses}; do
-  curl -s -m 10 http://$ip:8080/alter -d "$schema" | grep -q Success && exit 0;
-  done; sleep 1; done; echo "no schema was made"; exit 1
 # A zero has no vote until it has joined, so an early partition could leave no majority.
 ready:
   command: curl -s -m 5 http://{ip}:6080/state | sed 's/.*"zeros"//' | grep -o ':5080"' | wc -l
@@ -74,11 +66,52 @@ http:
   variables:
     best-effort: { from: read, map: { linearizable: "false", best-effort: "true" } }
 
+  # Predicates are global, so their prefix keeps them apart from an application's.
+  table:
+    inspect:
+      method: POST
+      url: http://{address}/query
+      headers: { Content-Type: application/dql }
+      body: 'schema(pred: [registers.key]) {{ type }}'
+    missing: { present: /data, absent: [/data/schema/0, /errors] }
+    scan:
+      method: POST
+      url: http://{address}/query
+      headers: { Content-Type: application/dql }
+      body: '{{ found(func: has(registers.key), first: 1) {{ uid }} }}'
+    empty: { present: /data/found, absent: /data/found/0 }
+    fail: { present: /errors }
+    # `@upsert` aborts one of two transactions that create the same key.
+    create:
+      method: POST
+      url: http://{address}/alter
+      body: |
+        registers.value: string @index(exact) .
+        registers.key: string @index(exact) @upsert .
+    drop:
+      - { method: POST, url: "http://{address}/alter", body: { drop_attr: registers.value } }
+      - { method: POST, url: "http://{address}/alter", body: { drop_attr: registers.key } }
+
+  cleanup:
+    method: POST
+    url: http://{address}/mutate?commitNow=true
+    headers: { Content-Type: application/rdf }
+    body: |
+      upsert {{
+        query {{ node as var(func: eq(registers.key, "{key}")) }}
+        mutation {{ delete {{
+          uid(node) <registers.key> * .
+          uid(node) <registers.value> * .
+        }} }}
+      }}
+    ok: { present: /data/code }
+    outdated: { contains: Transaction has been aborted }
+
   read:
     method: POST
     url: http://{address}/query?ro=true&be={best-effort}
     headers: { Content-Type: application/dql }
-    body: '{{ found(func: eq(name, "{key}")) {{ value }} }}'
+    body: '{{ found(func: eq(registers.key, "{key}")) {{ value: registers.value }} }}'
     value: { pointer: /data/found/0/value }
     missing: { present: /data/found, absent: /data/found/0 }
 
@@ -87,8 +120,8 @@ http:
     method: POST
     url: http://{address}/mutate?commitNow=true
     body:
-      query: '{{ found(func: eq(name, "{key}")) {{ node as uid }} }}'
-      set: [{ uid: uid(node), name: "{key|text}", value: "{value|text}" }]
+      query: '{{ found(func: eq(registers.key, "{key}")) {{ node as uid }} }}'
+      set: [{ uid: uid(node), registers.key: "{key|text}", registers.value: "{value|text}" }]
     ok: { present: /data/code }
     outdated: { contains: Transaction has been aborted }
 
@@ -97,10 +130,10 @@ http:
     url: http://{address}/mutate?commitNow=true
     body:
       query: >-
-        {{ found(func: eq(name, "{key}")) @filter(eq(value, "{expected}")) {{ node as uid }} }}
+        {{ found(func: eq(registers.key, "{key}")) @filter(eq(registers.value, "{expected}")) {{ node as uid }} }}
       mutations:
         - cond: "@if(eq(len(node), 1))"
-          set: [{ uid: uid(node), value: "{new|text}" }]
+          set: [{ uid: uid(node), registers.value: "{new|text}" }]
     ok: { present: /data/queries/found/0 }
     mismatch: { present: /data/code, absent: /data/queries/found/0 }
     outdated: { contains: Transaction has been aborted }
@@ -109,7 +142,7 @@ http:
     method: POST
     url: http://{address}/query?ro=true&be=true
     headers: { Content-Type: application/dql }
-    body: '{{ found(func: eq(name, "{key}")) {{ value }} }}'
+    body: '{{ found(func: eq(registers.key, "{key}")) {{ value: registers.value }} }}'
     value: { pointer: /data/found/0/value }
     missing: { present: /data/found, absent: /data/found/0 }
 
@@ -125,11 +158,11 @@ http:
       method: POST
       url: http://{address}/query?startTs={start}
       headers: { Content-Type: application/dql }
-      body: '{{ found(func: eq(name, "{key}")) {{ uid value }} }}'
+      body: '{{ found(func: eq(registers.key, "{key}")) {{ uid value: registers.value }} }}'
       value: { pointer: /data/found/0/value }
       missing: { present: /data/found, absent: /data/found/0 }
       take: { uid: /data/found/0/uid }
-    put: { uid: "{uid}", name: "{key}", value: "{value|text}" }
+    put: { uid: "{uid}", registers.key: "{key}", registers.value: "{value|text}" }
     method: POST
     url: http://{address}/mutate?startTs={start}&commitNow=true
     body: { set: "{put}" }

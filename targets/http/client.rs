@@ -76,11 +76,18 @@ impl Client for HttpClient {
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
         let described = self.described.clone();
-        let Some(operation) = &described.delete else {
+        let Some(operation) = &described.cleanup else {
             return Err("the `http` section has no `delete`".to_string());
         };
         let request = Request { f: Function::DELETE, key: key.clone(), value: Value::Nil };
-        self.carry_out(operation, &request).await.of_a_deletion()
+        // The deletion of one revision may uncover a conflicting one.
+        for _ in 0..ATTEMPTS {
+            self.carry_out(operation, &request).await.of_a_deletion()?;
+            if operation.first.is_none() || self.changed_nothing {
+                return Ok(());
+            }
+        }
+        Err(format!("the key still exists after {ATTEMPTS} deletions"))
     }
 
     fn changed_nothing(&self) -> bool {
@@ -179,6 +186,9 @@ impl HttpClient {
                 };
                 if request.f == Function::Cas && !is_same(&found.value, expected) {
                     return Came::Reply(Reply::Mismatch);
+                }
+                if request.f == Function::DELETE && found.value == Value::Nil {
+                    return Came::Reply(Reply::Ok(Value::Nil));
                 }
                 taken = found.taken;
             }

@@ -272,6 +272,7 @@ fn read_first(
 ) -> (Option<Box<First>>, Vec<String>) {
     let json = match f {
         Function::Write | Function::Cas => section.take("first"),
+        _ if *f == key_alone(CLEANUP) => section.take("first"),
         _ => None,
     };
     let inside = json.and_then(|json| Section::new(json, section.path("first"), mistakes));
@@ -335,6 +336,8 @@ pub fn field_name(f: &Function) -> &'static str {
 
 /// The name of the section that takes a key out again.
 pub const DELETE: &str = "delete";
+/// The section that replaces it after a run, and is no operation of a workload.
+pub const CLEANUP: &str = "cleanup";
 
 /// What a request is that changes the database and has a key alone.
 pub fn key_alone(section: &str) -> Function {

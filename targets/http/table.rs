@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 use tokio::time::sleep;
 
@@ -22,9 +23,12 @@ const CONFIRMATIONS: usize = 25;
 pub struct Table {
     inspect: Call,
     missing: Vec<Condition>,
+    /// The request that `empty` applies to, if not `inspect`.
+    scan: Option<Call>,
     empty: Vec<Condition>,
-    create: Call,
-    drop: Call,
+    fail: Vec<Condition>,
+    create: Vec<Call>,
+    drop: Vec<Call>,
     port: Option<u16>,
 }
 
@@ -35,41 +39,68 @@ impl Table {
         port: Option<u16>,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Table> {
-        let [inspect, create, drop] = ["inspect", "create", "drop"].map(|field| {
-            let json = section.require(field, "{ method: POST, url: ... }", mistakes)?;
-            let mut inside = Section::new(json, section.path(field), mistakes)?;
-            let call = Call::read(&mut inside, scope, mistakes);
-            inside.finish(mistakes);
-            call
+        let example = "{ method: POST, url: ... }";
+        let inspect = section.require("inspect", example, mistakes);
+        let inspect =
+            inspect.and_then(|it| read_call(it, section.path("inspect"), scope, mistakes));
+        let scan = section
+            .take("scan")
+            .and_then(|it| read_call(it, section.path("scan"), scope, mistakes));
+        let [create, drop] = ["create", "drop"].map(|field| {
+            let (json, path) = (section.require(field, example, mistakes)?, section.path(field));
+            let Some(items) = json.as_array().filter(|items| !items.is_empty()) else {
+                return Some(vec![read_call(json, path, scope, mistakes)?]);
+            };
+            let calls = items.iter().enumerate().filter_map(|(index, item)| {
+                read_call(item, [&path[..], &[index.to_string()]].concat(), scope, mistakes)
+            });
+            Some(calls.collect())
         });
         let [missing, empty] = ["missing", "empty"].map(|field| {
             let json =
                 section.require(field, "a condition on the response to `inspect`", mistakes)?;
             Some(condition::read(json, &section.path(field), Unsaid::SuccessOnly, scope, mistakes))
         });
+        let fail = section.take("fail").map(|json| {
+            condition::read(json, &section.path("fail"), Unsaid::SuccessOnly, scope, mistakes)
+        });
         section.finish(mistakes);
         Some(Table {
             inspect: inspect?,
             missing: missing?,
+            scan,
             empty: empty?,
+            fail: fail.unwrap_or_default(),
             create: create?,
             drop: drop?,
             port,
         })
     }
 
-    pub fn calls(&self) -> [&Call; 3] {
-        [&self.inspect, &self.create, &self.drop]
+    pub fn calls(&self) -> impl Iterator<Item = &Call> {
+        self.create.iter().chain(&self.drop).chain([&self.inspect]).chain(&self.scan)
     }
 
     pub async fn state(&self, link: &Link, node: &Node) -> Result<TableState, String> {
-        let response = self.send(&self.inspect, link, node).await?;
-        let holds = |conditions: &[Condition]| conditions.iter().any(|it| it.holds(&response));
-        if holds(&self.missing) {
-            Ok(TableState::Missing)
-        } else if holds(&self.empty) {
+        let holds = |conditions: &[Condition], response: &Answer| {
+            conditions.iter().any(|it| it.holds(response))
+        };
+        let is_ok = |response: &Answer| {
+            Condition::success().holds(response) && !holds(&self.fail, response)
+        };
+        let mut response = self.send(&self.inspect, link, node).await?;
+        if holds(&self.missing, &response) {
+            return Ok(TableState::Missing);
+        }
+        if let Some(scan) = &self.scan {
+            if !is_ok(&response) {
+                return Err(response.summary());
+            }
+            response = self.send(scan, link, node).await?;
+        }
+        if holds(&self.empty, &response) {
             Ok(TableState::Empty)
-        } else if Condition::success().holds(&response) {
+        } else if is_ok(&response) {
             Ok(TableState::HasRows)
         } else {
             Err(response.summary())
@@ -82,17 +113,23 @@ impl Table {
         if is_done(self.state(link, node).await?) {
             return Ok(());
         }
-        let response =
-            self.send(if wanted { &self.create } else { &self.drop }, link, node).await?;
+        let (mut summary, mut is_accepted) = (String::new(), true);
+        for call in if wanted { &self.create } else { &self.drop } {
+            let response = self.send(call, link, node).await?;
+            (summary, is_accepted) = (response.summary(), Condition::success().holds(&response));
+            if !is_accepted {
+                break;
+            }
+        }
         for _ in 0..CONFIRMATIONS {
             if is_done(self.state(link, node).await?) {
                 return Ok(());
-            } else if !Condition::success().holds(&response) {
+            } else if !is_accepted {
                 break;
             }
             sleep(Duration::from_secs(1)).await;
         }
-        Err(response.summary())
+        Err(summary)
     }
 
     async fn send(&self, call: &Call, link: &Link, node: &Node) -> Result<Answer, String> {
@@ -101,4 +138,16 @@ impl Table {
             Arguments { node, address, key: "", value: nil, expected: nil, new: nil, taken: &[] };
         call.send(link, &arguments).await.map_err(|silence| silence.text)
     }
+}
+
+fn read_call(
+    json: &Json,
+    path: Vec<String>,
+    scope: &Scope,
+    mistakes: &mut Vec<Mistake>,
+) -> Option<Call> {
+    let mut section = Section::new(json, path, mistakes)?;
+    let call = Call::read(&mut section, scope, mistakes);
+    section.finish(mistakes);
+    call
 }

@@ -34,5 +34,6 @@ mod servers;
 #[path = "../shared/mod.rs"]
 mod shared;
 mod support;
+mod tables;
 mod verdicts;
 mod worlds;

@@ -96,7 +96,9 @@ impl Beside {
         let own = (is_native && !data_type.is_of_registers())
             .then(|| data_type.read(objects.keys().first()?).or_else(update))
             .flatten();
-        let read = Request { f: Function::Read, key: "warm-up".into(), value: Value::Nil };
+        // A key that the sweeper will delete needs our prefix.
+        let key = if shared.registers.reads_create_keys() { drivers::PROBE_KEY } else { "warm-up" };
+        let read = Request { f: Function::Read, key: key.into(), value: Value::Nil };
         let own = own.map(|request| Probe::new(&shared.driver, request));
         own.into_iter().chain([Probe::new(&shared.registers, read)]).collect()
     }
