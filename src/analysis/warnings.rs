@@ -4,6 +4,7 @@
 use splitbrain_checkers::finding::Validity;
 
 use super::replicas::Replicas;
+use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files};
 use crate::support::text;
 
@@ -17,7 +18,13 @@ pub fn warnings(data: &RunData) -> Vec<String> {
     let doubts = (data.outcome.status == Status::Pass).then(doubts).into_iter().flatten();
     let warnings = [baseline::of(data).warning(), unchecked].into_iter().chain(doubts);
     let files = outside_files::warnings(&data.outside_files, &data.plan.target);
-    warnings.flatten().chain(files).chain(of_replicas(data)).chain(command).collect()
+    warnings
+        .flatten()
+        .chain(restart_loops(data))
+        .chain(files)
+        .chain(of_replicas(data))
+        .chain(command)
+        .collect()
 }
 
 fn of_replicas(data: &RunData) -> Vec<String> {

@@ -22,15 +22,24 @@ pub struct Recovery {
     pub pulse: Pulse,
     /// Whether all the outages ended after the deadline, once a new client sent requests.
     pub new_client_was_served: bool,
-    /// Whether a node with an outage kept exiting with a failure after the last heal.
+    /// Of the nodes with an outage.
     #[serde(default)]
-    pub has_crash_loop: bool,
+    pub crash_loops: Vec<CrashLoop>,
     pub outages: Vec<Outage>,
     /// Looked for only if there is no outage.
     #[serde(default)]
     pub stalls: Vec<Stall>,
     #[serde(default)]
     pub degraded: Vec<Degraded>,
+}
+
+/// A node that kept exiting with a failure after the last heal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CrashLoop {
+    pub node: Name,
+    pub exits: usize,
+    /// Of the last exit: `exit code 1`.
+    pub status: String,
 }
 
 /// The reads or writes of a node that stayed below their healthy success rate under the workload's load.

@@ -11,7 +11,7 @@ const CLIENT: &str = "until [ -e $SPLITBRAIN_DONE ]; do
 done";
 
 /// Runs `fault` on `web` and these services in both ways. `is_right` gets the exit code and the output.
-fn assert_both(docker: &Docker, services: &str, fault: &str, is_right: fn(i32, &str) -> bool) {
+fn assert_both(docker: &Docker, services: &str, fault: &str, is_right: impl Fn(i32, &str) -> bool) {
     let run = |script: &str| {
         let shell = docker.shell();
         shell.write("compose.yaml", &format!("{WEB}{services}\n"));
@@ -42,6 +42,21 @@ fn a_crash_loop_does_not_recover_although_the_service_may_exit() {
     assert_both(&Docker::start(), services, "kill: worker", |exit, printed| {
         exit == 1 && printed.contains("keeps exiting with exit code 4")
     });
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_worker_that_exits_soon_after_each_restart_is_reported() {
+    let docker = Docker::start();
+    for (code, expected) in
+        [(0, "Warning: worker may be in a restart loop"), (1, "s after restarting from a kill")]
+    {
+        let command = format!("sh -c 'mkdir /lock && exec sleep 999; sleep 1.5; exit {code}'");
+        let services = format!("\n  worker: {{ <<: *app, restart: always, command: {command:?} }}");
+        assert_both(&docker, &services, "kill: worker", |exit, printed| {
+            exit == code && printed.contains(expected)
+        });
+    }
 }
 
 #[test]

@@ -70,7 +70,8 @@ fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<Quoted> {
 /// The quote comes early, because a terminal shows only the start of a long sentence.
 fn sentence(exit: &Exit, quoted: Option<&Quoted>) -> String {
     let what = exit.failed_restart().unwrap_or_else(|| "crashed".into());
-    let head = format!("{} {what} at {} ({})", exit.subject(), exit.time, exit.status);
+    let comma = if exit.uptime.is_some() { "," } else { "" };
+    let head = format!("{} {what}{comma} at {} ({})", exit.subject(), exit.time, exit.status);
     match quoted {
         Some(Quoted { log, quote: Quote { number, text, .. } }) => {
             let path = Path::new("nodes").join(log.path());

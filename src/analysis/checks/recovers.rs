@@ -13,7 +13,9 @@ use crate::analysis::baseline;
 use crate::faults::{FaultRecord, wipe};
 use crate::spec::RunSpec;
 use crate::store::exits::{Exits, Reason};
-use crate::store::recovery::{Degraded, Extent, Outage, Recovery, Service, Stall, Stalled};
+use crate::store::recovery::{
+    CrashLoop, Degraded, Extent, Outage, Recovery, Service, Stall, Stalled,
+};
 use crate::support::text;
 use crate::workload::WorkloadType;
 
@@ -84,7 +86,7 @@ fn check(
             .or_else(|| of_degraded(recovery))?;
     let overload = || format!("The machine was overloaded: {}", recovery.pulse);
     // A busy host excuses a crash loop no more than a crash.
-    let is_overloaded = recovery.pulse.is_weak() && !recovery.has_crash_loop;
+    let is_overloaded = recovery.pulse.is_weak() && recovery.crash_loops.is_empty();
     let doubt = doubt_of_run.or(doubt.map(String::from)).or_else(|| is_overloaded.then(overload));
     let deadline = recovery.deadline.map(text::duration);
     let advice = deadline.as_ref().map_or(String::new(), |deadline| {
@@ -121,13 +123,32 @@ fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> 
     // A terminal cuts off the evidence, and only the error says which kind of probe it was.
     let cause = (first.service == Service::Ready)
         .then(|| format!(" ({})", text::fit(&text::plain(&first.error), 60)));
+    let (what, evidence) = of_crash_loops(recovery, &outages).unwrap_or_else(|| {
+        (describe(&outages) + &cause.unwrap_or_default(), evidence(recovery, &outages))
+    });
     Some(Failure {
-        what: describe(&outages) + &cause.unwrap_or_default(),
-        evidence: evidence(recovery, &outages),
+        what,
+        evidence,
         doubt,
         operations: last_requests(first, operations),
         violations: nodes.len(),
     })
+}
+
+/// The description and the evidence, if the outages are only crash loops. Such a node may have no probe.
+fn of_crash_loops(recovery: &Recovery, outages: &[&Outage]) -> Option<(String, String)> {
+    let (mut clauses, mut counts) = (Vec::new(), Vec::new());
+    for outage in outages {
+        let is_cause = |it: &&CrashLoop| it.node == outage.node && outage.service == Service::Ready;
+        let CrashLoop { node, exits, status } = recovery.crash_loops.iter().find(is_cause)?;
+        clauses.push(format!("{node} keeps exiting with {status}"));
+        counts.push(format!("{node} exited {exits} times"));
+    }
+    let length = text::duration(recovery.ended.since(recovery.healed));
+    Some((
+        clauses.join(", "),
+        format!("In the last {length}, without a fault, {}", text::list(&counts)),
+    ))
 }
 
 fn of_requests(recovery: &Recovery, data_type: &'static dyn WorkloadType) -> Option<Failure> {
@@ -252,7 +273,10 @@ fn evidence(recovery: &Recovery, outages: &[&Outage]) -> String {
     };
     format!(
         "The last success was at {last_served}{after}, {} failed in {} (most common error: {})",
-        text::count(failures, "request", "requests"),
+        match outages.iter().all(|outage| outage.service == Service::Ready) {
+            true => text::count(failures, "probe", "probes"),
+            false => text::count(failures, "request", "requests"),
+        },
         text::duration(asked),
         text::fit(&text::plain(error), 200),
     )

@@ -306,11 +306,13 @@ impl Monitor {
         let is_starting = |restart: &Restart| has_clients || time < restart.time + UNPROBED_START;
         let restart =
             state.unconfirmed_restart(&observed.node).filter(was_restarted).filter(is_starting);
+        let uptime = restart.as_ref().map(|restart| time.since(restart.time));
+        let uptime = uptime.filter(|uptime| !has_clients && *uptime >= SHORTEST_UPTIME);
         let after = restart.map(|restart| restart.fault);
         let (cause, reaction) = state.classify(&observed, time);
-        let Observed { node, process, status, log, .. } = observed;
+        let Observed { node, process, status, is_clean, log, .. } = observed;
         drop(state);
-        self.record(Exit { node, process, time, status, after, cause, log });
+        self.record(Exit { node, process, time, status, after, uptime, is_clean, cause, log });
         reaction
     }
 

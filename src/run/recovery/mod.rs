@@ -184,13 +184,17 @@ impl<'a> Prober<'a> {
         let starts = starts.chain(degraded.first().map(|_| self.monitor.last_heal()));
         let (since, ended) = (starts.min()?, self.shared.clock.now());
         let deadline = outages.iter().map(|outage| self.deadline(&outage.node)).min();
+        let nodes = BTreeSet::from_iter(outages.iter().map(|it| &it.node));
         Some(Recovery {
             healed: self.monitor.last_heal(),
             ended,
             deadline: deadline.or(Some(self.longest_deadline())),
             pulse: self.heart.between(since, ended),
             new_client_was_served,
-            has_crash_loop: outages.iter().any(|it| self.monitor.is_in_crash_loop(&it.node)),
+            crash_loops: nodes
+                .into_iter()
+                .filter_map(|node| self.monitor.crash_loop(node))
+                .collect(),
             outages,
             stalls,
             degraded,

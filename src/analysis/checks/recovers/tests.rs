@@ -29,7 +29,7 @@ fn recovery(outages: &[(&str, Service, Extent)]) -> Recovery {
         deadline: None,
         pulse: Pulse { wanted: 4_200, kept: 4_190, idle_percent: Some(80) },
         new_client_was_served: false,
-        has_crash_loop: false,
+        crash_loops: Vec::new(),
         outages: outages.iter().map(outage).collect(),
         stalls: Vec::new(),
         degraded: Vec::new(),
@@ -51,6 +51,20 @@ fn the_counterexample_names_the_node_the_service_and_the_evidence() {
          10.000 s. After both, 120 requests failed in 41.3 s (most common error: timed out)"
     );
     assert_eq!(witness.operations, operations[1..]);
+}
+
+fn crash_loop(node: &str) -> Vec<CrashLoop> {
+    vec![CrashLoop { node: node.into(), exits: 21, status: "exit code 1".into() }]
+}
+
+#[test]
+fn a_crash_loop_is_described_by_its_exits() {
+    let looping = Recovery { crash_loops: crash_loop("w"), ..recovery(&[("w", Ready, Node)]) };
+    let finding = check(&looping, None, &REGISTER_TYPE, &[]).unwrap();
+    assert_eq!(
+        finding.validity.witness().unwrap().sentence,
+        "w keeps exiting with exit code 1. In the last 42.0 s, without a fault, w exited 21 times"
+    );
 }
 
 #[test]
@@ -86,7 +100,7 @@ fn an_outage_with_another_explanation_is_unknown() {
         assert!(reason.starts_with("n2 stopped serving writes. "), "{reason}");
         assert!(reason.contains(explanation), "{reason}");
     }
-    let looping = Recovery { pulse: busy, has_crash_loop: true, ..hung };
+    let looping = Recovery { pulse: busy, crash_loops: crash_loop("n2"), ..hung };
     assert!(check(&looping, None, &REGISTER_TYPE, &[]).unwrap().validity.is_invalid());
 }
 

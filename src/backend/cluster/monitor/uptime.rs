@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use super::{Monitor, Observed, Phase, State};
 use crate::spec::STABLE_UPTIME;
+use crate::store::recovery::CrashLoop;
 
 /// How long a service runs at least before it counts as ready.
 pub(crate) const SHORTEST_UPTIME: Duration = Duration::from_secs(1);
@@ -30,8 +31,7 @@ pub(super) struct Uptime {
 struct Failure {
     time: Instant,
     status: String,
-    /// The time of the one before it.
-    previous: Option<Instant>,
+    is_repeated: bool,
     probation: Duration,
 }
 
@@ -79,23 +79,26 @@ impl Monitor {
         let mut state = self.state();
         let since_heal = state.since_heal();
         let uptime = &state.node(node).uptime;
-        let Some(Failure { time, status, previous, probation }) = &uptime.failure else {
+        let Some(Failure { time, status, is_repeated, probation }) = &uptime.failure else {
             return Ok(());
         };
         // The time in which a failed container waits for its restart shows nothing.
         let quiet = if uptime.was_clean { time.elapsed() } else { uptime.current() };
-        match (quiet.min(since_heal) >= *probation, previous.is_some()) {
+        match (quiet.min(since_heal) >= *probation, *is_repeated) {
             (true, _) => Ok(()),
             (false, true) => Err(format!("it keeps exiting with {status}")),
             (false, false) => Err(format!("it exited with {status}")),
         }
     }
 
-    /// Whether the node has failed repeatedly since the last heal, and is not stable yet.
-    pub fn is_in_crash_loop(&self, node: &Name) -> bool {
-        let previous = self.state().node(node).uptime.failure.as_ref().and_then(|it| it.previous);
-        let since_heal = self.state().since_heal();
-        previous.is_some_and(|time| time.elapsed() < since_heal) && self.check_stable(node).is_err()
+    /// `Some` if the node has failed repeatedly since the last heal, and is not stable yet.
+    pub fn crash_loop(&self, node: &Name) -> Option<CrashLoop> {
+        self.check_stable(node).err()?;
+        let state = self.state();
+        let exits = state.record.exits.iter().filter(|it| it.node == *node && !it.is_clean);
+        let exits = Vec::from_iter(exits.filter(|it| it.time > state.last_heal));
+        let [_, .., last] = exits[..] else { return None };
+        Some(CrashLoop { node: node.clone(), exits: exits.len(), status: last.status.clone() })
     }
 
     /// For how long a service has to run without another failing exit. Zero if it has had none.
@@ -114,7 +117,7 @@ impl State {
             uptime.failure = Some(Failure {
                 time: Instant::now(),
                 status: exit.status.clone(),
-                previous: uptime.failure.as_ref().map(|it| it.time),
+                is_repeated: uptime.failure.is_some(),
                 // The next process has to outlive this one clearly.
                 probation: (2 * uptime.lifetime).clamp(STABLE_UPTIME, LONGEST_PROBATION),
             });
