@@ -24,13 +24,14 @@
 use rustc_hash::FxHashSet;
 use serde::Serialize;
 
+use super::Anomalies;
 use super::parse::{Read, Sets, is_add};
 use crate::checker::{Checker, Options, Scope};
 use crate::clock::Clock;
 use crate::evidence::{NEVER, Tally, answer, doer, sort_by_invocation, witness};
-use crate::finding::{Finding, Relation, Validity, Witness};
-use crate::history::{History, Operation, Outcome, Time};
-use crate::keys::{KeyResult, split_by_key};
+use crate::finding::{Relation, Validity, Witness};
+use crate::history::{Operation, Outcome, Time};
+use crate::keys::KeyResult;
 use crate::settled::final_reads;
 use crate::words::{error_text, who};
 
@@ -40,7 +41,7 @@ pub const SET: Checker = Checker {
     check: "set",
     about: "the final read contains every acknowledged add and no unexpected element; O(n)",
     functions: FUNCTIONS,
-    scope: Scope::Key(|operations, options| check_key(operations, options, FUNCTIONS)),
+    scope: Scope::Key(|operations, options| check_set(operations, options).0),
 };
 
 const FUNCTIONS: &[&str] = &["add", "read"];
@@ -51,7 +52,7 @@ pub const EVENTUAL_SET: Checker = Checker {
     check: "eventual-set",
     about: "every replica ends with all added or broadcast elements and no others; O(n)",
     functions: EVENTUAL,
-    scope: Scope::Key(|operations, options| check_key(operations, options, EVENTUAL)),
+    scope: Scope::Key(|operations, options| check_eventual(operations, options).0),
 };
 
 const EVENTUAL: &[&str] = &["add", "broadcast", "read"];
@@ -94,21 +95,18 @@ pub fn inspect(operations: &[&Operation], options: &Options<'_>) -> Result<Detai
     Ok(survey(&sets, operations).0)
 }
 
-pub(super) fn refine(finding: &mut Finding, history: &History, options: &Options<'_>) {
-    let is_ours = finding.check == SET.check || finding.check == EVENTUAL_SET.check;
-    if !is_ours || !finding.validity.is_invalid() {
-        return;
-    }
-    let (mut lost, mut unexpected) = (0, 0);
-    for operations in split_by_key(history).values() {
-        let Ok(sets) = Sets::of(operations, &options.initial, EVENTUAL) else { continue };
-        let (details, _) = survey(&sets, operations);
-        lost += details.lost;
-        unexpected += details.unexpected;
-    }
-    if let Some(summary) = super::anomalies(&[(lost, "lost"), (unexpected, "unexpected")]) {
-        finding.summary = summary;
-    }
+pub(super) fn check_set(
+    operations: &[&Operation],
+    options: &Options<'_>,
+) -> (KeyResult, Anomalies) {
+    check_key(operations, options, FUNCTIONS)
+}
+
+pub(super) fn check_eventual(
+    operations: &[&Operation],
+    options: &Options<'_>,
+) -> (KeyResult, Anomalies) {
+    check_key(operations, options, EVENTUAL)
 }
 
 fn survey(sets: &Sets<'_>, operations: &[&Operation]) -> (Details, Tally<Violation>) {
@@ -176,13 +174,17 @@ fn survey(sets: &Sets<'_>, operations: &[&Operation]) -> (Details, Tally<Violati
     (details, tally)
 }
 
-fn check_key(operations: &[&Operation], options: &Options<'_>, functions: &[&str]) -> KeyResult {
+fn check_key(
+    operations: &[&Operation],
+    options: &Options<'_>,
+    functions: &[&str],
+) -> (KeyResult, Anomalies) {
     let mut result = KeyResult::of(operations.len());
     let sets = match Sets::of(operations, &options.initial, functions) {
         Ok(sets) => sets,
         Err(reason) => {
             result.validity = Validity::Unknown { reason };
-            return result;
+            return (result, Anomalies::default());
         }
     };
     let (details, tally) = survey(&sets, operations);
@@ -199,7 +201,8 @@ fn check_key(operations: &[&Operation], options: &Options<'_>, functions: &[&str
     } else if let Some(missing) = missing {
         result.validity = Validity::Unknown { reason: format!("not exercised: {missing}") };
     }
-    result
+    let Details { lost, unexpected, .. } = details;
+    (result, Anomalies { lost, unexpected, ..Anomalies::default() })
 }
 
 /// To forget an add means: it may have been done at any time, or never. To forget a read: it is

@@ -22,7 +22,7 @@
 //!
 //! Lost, resurrected, unexpected and duplicate elements are violations. If another node's
 //! [final read](super::final_read) has a lost element, the replicas diverged. The counterexample and
-//! [`refine`] then call it missing, and [`lost_everywhere`] omits it.
+//! [`Anomalies`] then call it missing, and [`lost_everywhere`] omits it.
 //!
 //! # Algorithm
 //!
@@ -44,18 +44,20 @@
 use rustc_hash::FxHashSet;
 use serde::Serialize;
 
-use super::parse::{Did, Read, Sets, Touch};
+use super::Anomalies;
+use super::parse::{Did, Grouped, Read, Sets, Touch};
 use crate::checker::{Checker, Options, Scope};
 use crate::evidence::{NEVER, Tally};
-use crate::finding::{Finding, Validity};
-use crate::history::{History, Operation, Time, Value};
-use crate::keys::{KeyResult, split_by_key};
+use crate::finding::Validity;
+use crate::history::{Operation, Time, Value};
+use crate::keys::KeyResult;
 
 mod explain;
 mod explained;
 mod replicas;
 pub(super) use explain::duplicate;
 use explained::Explained;
+pub(super) use replicas::Missing;
 
 /// What became of each element.
 pub const SET_FULL: Checker = Checker {
@@ -63,7 +65,7 @@ pub const SET_FULL: Checker = Checker {
     check: "set-full",
     about: "no set element is lost, resurrected, unexpected or duplicated; O(n log n)",
     functions: FUNCTIONS,
-    scope: Scope::Key(check_key),
+    scope: Scope::Key(|operations, options| check_key(operations, options).0),
 };
 
 const FUNCTIONS: &[&str] = &["add", "remove", "read"];
@@ -156,7 +158,7 @@ struct Trouble {
 /// # Errors
 /// A sentence that names the first operation that such a set does not have.
 pub fn inspect(operations: &[&Operation], options: &Options<'_>) -> Result<Details, String> {
-    Ok(survey(&Sets::of(operations, &options.initial, FUNCTIONS)?).0)
+    Ok(details_of(&Sets::of(operations, &options.initial, FUNCTIONS)?))
 }
 
 /// The elements of [`Details::lost`] that are in no node's final read.
@@ -171,44 +173,21 @@ pub fn lost_everywhere(
     let finals = replicas::of_nodes(&sets, operations).into_values();
     let held = finals.flat_map(|read| sets.members(&sets.reads[read as usize]));
     let held: FxHashSet<&Value> = held.map(|element| sets.values[*element as usize]).collect();
-    Ok(survey(&sets).0.lost.into_iter().filter(|lost| !held.contains(&lost.element)).collect())
+    Ok(details_of(&sets).lost.into_iter().filter(|lost| !held.contains(&lost.element)).collect())
 }
 
-/// Rewrites the summary of a violated `set-full` to count each anomaly, and the elements that each node's
-/// final reads are missing. Other findings stay as they are.
-pub fn refine(finding: &mut Finding, history: &History, options: &Options<'_>) {
-    if finding.check != SET_FULL.check || !finding.validity.is_invalid() {
-        return;
-    }
-    let (mut missing, mut has_nodes) = (replicas::Missing::default(), true);
-    let [mut lost, mut resurrected, mut unexpected, mut duplicates] = [0; 4];
-    for operations in split_by_key(history).values() {
-        let Ok(sets) = Sets::of(operations, &options.initial, FUNCTIONS) else { continue };
-        let (details, _) = survey(&sets);
-        // Without nodes, the counts by node would omit these elements.
-        has_nodes &= details.lost.is_empty() || !replicas::of_nodes(&sets, operations).is_empty();
-        missing.add(&sets, operations);
-        lost += details.lost.len();
-        resurrected += details.resurrected.len();
-        unexpected += details.unexpected;
-        duplicates += details.duplicates;
-    }
-    let by_node = (has_nodes && !missing.is_empty()).then(|| missing.to_string());
-    let others = super::anomalies(&[
-        (if by_node.is_some() { 0 } else { lost }, "missing"),
-        (resurrected, "resurrected"),
-        (unexpected, "unexpected"),
-        (duplicates, "duplicate"),
-    ]);
-    finding.summary = Vec::from_iter(by_node.into_iter().chain(others)).join("; ");
+fn details_of(sets: &Sets<'_>) -> Details {
+    survey(sets, &sets.touches_by_element(), &sets.reads_by_element()).0
 }
 
-fn survey(sets: &Sets<'_>) -> (Details, Tally<Violation>) {
+fn survey(
+    sets: &Sets<'_>,
+    touches: &Grouped<Touch>,
+    with_element: &Grouped<u32>,
+) -> (Details, Tally<Violation>) {
     let mut details = Details::default();
     let mut tally = Tally::default();
     let added_from = sets.added_from();
-    let touches = sets.touches_by_element();
-    let with_element = sets.reads_by_element();
     for element in 0..sets.values.len() as u32 {
         let (touches, with) = (touches.of(element), with_element.of(element));
         let unexpected = with.iter().find(|read| {
@@ -332,16 +311,20 @@ fn count(
     }
 }
 
-fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
+pub(super) fn check_key(
+    operations: &[&Operation],
+    options: &Options<'_>,
+) -> (KeyResult, Anomalies) {
     let mut result = KeyResult::of(operations.len());
     let sets = match Sets::of(operations, &options.initial, FUNCTIONS) {
         Ok(sets) => sets,
         Err(reason) => {
             result.validity = Validity::Unknown { reason };
-            return result;
+            return (result, Anomalies::default());
         }
     };
-    let (details, tally) = survey(&sets);
+    let (touches, with_element) = (sets.touches_by_element(), sets.reads_by_element());
+    let (details, tally) = survey(&sets, &touches, &with_element);
     result.violations = tally.violations;
     // Only an element that a read should have tells anything.
     result.observations = details.known - details.never_read + details.unexpected;
@@ -352,5 +335,15 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
         let reason = "not exercised: no read followed an acknowledged add";
         result.validity = Validity::Unknown { reason: reason.to_owned() };
     }
-    result
+    let finals = replicas::of_nodes(&sets, operations);
+    let anomalies = Anomalies {
+        lost: 0,
+        missing: details.lost.len(),
+        resurrected: details.resurrected.len(),
+        unexpected: details.unexpected,
+        duplicates: details.duplicates,
+        by_node: Missing::of(&sets, &finals, &touches, &with_element),
+        lacks_nodes: !details.lost.is_empty() && finals.is_empty(),
+    };
+    (result, anomalies)
 }

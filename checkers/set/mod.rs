@@ -33,6 +33,7 @@
 //! assert_eq!(check(lost), [false, false, false]);
 //! ```
 
+mod anomalies;
 pub mod comments;
 mod element;
 pub mod final_read;
@@ -42,26 +43,8 @@ mod parse;
 #[cfg(test)]
 mod tests;
 
+pub use anomalies::{Anomalies, CountingCheck, counting};
 pub use comments::COMMENTS;
 pub use final_read::{EVENTUAL_SET, SET};
 pub use full::SET_FULL;
 pub use linearizable::LINEARIZABLE_SET;
-
-use crate::checker::Options;
-use crate::finding::Finding;
-use crate::history::History;
-use crate::words::count;
-
-/// Rewrites the summary of a violated `set`, `eventual-set` or `set-full` to name the anomalies that it
-/// found: `2 lost elements, 1 unexpected element`. Other findings stay as they are.
-pub fn refine(finding: &mut Finding, history: &History, options: &Options<'_>) {
-    final_read::refine(finding, history, options);
-    full::refine(finding, history, options);
-}
-
-/// The counts that are not zero, each with its adjective. `None` if there is none.
-fn anomalies(counts: &[(usize, &str)]) -> Option<String> {
-    let found = counts.iter().filter(|(elements, _)| *elements > 0);
-    let found = found.map(|(elements, kind)| count(*elements, &format!("{kind} element")));
-    Some(Vec::from_iter(found).join(", ")).filter(|text| !text.is_empty())
-}

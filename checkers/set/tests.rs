@@ -3,8 +3,16 @@
 use super::*;
 use crate::checker::{Checker, Options};
 use crate::finding::Finding;
-use crate::history::{Operation, Time, Value};
+use crate::history::{History, Operation, Time, Value};
 use crate::notation;
+
+fn anomalies(checker: &Checker, history: &History) -> Option<String> {
+    let mut all = Anomalies::default();
+    for operations in crate::keys::split_by_key(history).values() {
+        all.merge(counting(checker).unwrap()(operations, &Options::default()).1);
+    }
+    all.summary()
+}
 
 fn run(checker: &Checker, lines: &str) -> Finding {
     checker.run(&notation::history(lines), &Options::default())
@@ -85,9 +93,11 @@ fn an_element_that_another_node_has_is_missing_and_not_lost() {
     );
     history.operations.iter_mut().for_each(|it| it.node = it.key.take());
     let options = Options::default();
-    let mut finding = SET_FULL.run(&history, &options);
-    full::refine(&mut finding, &history, &options);
-    assert_eq!(finding.summary, "4 elements missing (2 at n1, 3 at n2), 1 lost everywhere");
+    let finding = SET_FULL.run(&history, &options);
+    assert_eq!(
+        anomalies(&SET_FULL, &history).unwrap(),
+        "4 elements missing (2 at n1, 3 at n2), 1 lost everywhere"
+    );
     let sentence = &finding.validity.witness().unwrap().sentence;
     assert!(sentence.starts_with("Missing element: 1") && sentence.contains("still at n1"));
     let lost = full::lost_everywhere(&Vec::from_iter(&history.operations), &options).unwrap();
@@ -208,8 +218,7 @@ fn a_summary_names_only_the_anomalies_that_were_found() {
         (SET, "0 add 1 0..1 \n 0 read -> [1] 2..3", "2 operations on 1 key"),
     ] {
         let (history, options) = (crate::notation::history(lines), Options::default());
-        let mut finding = checker.run(&history, &options);
-        super::refine(&mut finding, &history, &options);
-        assert_eq!(finding.summary, summary);
+        let finding = checker.run(&history, &options);
+        assert_eq!(anomalies(&checker, &history).unwrap_or(finding.summary), summary);
     }
 }

@@ -8,7 +8,7 @@ use rustc_hash::FxHashSet;
 use super::explained::Explained;
 use crate::abbreviate;
 use crate::history::{Name, Operation};
-use crate::set::parse::Sets;
+use crate::set::parse::{Grouped, Sets, Touch};
 use crate::settled::final_reads;
 use crate::words::{count, thousands};
 
@@ -27,18 +27,23 @@ pub(super) fn of_nodes<'o>(
 }
 
 /// Counts of elements, over any number of sets.
-#[derive(Default)]
-pub(super) struct Missing<'o> {
-    by_node: BTreeMap<&'o Name, usize>,
+#[derive(Debug, Default)]
+pub(in crate::set) struct Missing {
+    by_node: BTreeMap<Name, usize>,
     somewhere: usize,
     /// No node has these.
     lost: usize,
 }
 
-impl<'o> Missing<'o> {
-    pub fn add(&mut self, sets: &Sets<'_>, operations: &[&'o Operation]) {
-        let finals = of_nodes(sets, operations);
-        let (touches, with_element) = (sets.touches_by_element(), sets.reads_by_element());
+impl Missing {
+    /// `finals` are the reads of [`of_nodes`].
+    pub fn of(
+        sets: &Sets<'_>,
+        finals: &BTreeMap<&Name, u32>,
+        touches: &Grouped<Touch>,
+        with_element: &Grouped<u32>,
+    ) -> Missing {
+        let mut missing = Missing::default();
         for element in 0..sets.values.len() as u32 {
             let (touches, with) = (touches.of(element), with_element.of(element));
             let holders = finals.values().filter(|read| with.binary_search(read).is_ok()).count();
@@ -48,14 +53,23 @@ impl<'o> Missing<'o> {
             }
             let explained = Explained::new(touches, with, &sets.reads);
             let mut is_missing_somewhere = false;
-            for (node, read) in &finals {
+            for (&node, read) in finals {
                 let is_missing = explained.is_missing_from(*read);
-                *self.by_node.entry(node).or_default() += usize::from(is_missing);
+                *missing.by_node.entry(node.clone()).or_default() += usize::from(is_missing);
                 is_missing_somewhere |= is_missing;
             }
-            self.somewhere += usize::from(is_missing_somewhere);
-            self.lost += usize::from(is_missing_somewhere && holders == 0);
+            missing.somewhere += usize::from(is_missing_somewhere);
+            missing.lost += usize::from(is_missing_somewhere && holders == 0);
         }
+        missing
+    }
+
+    pub fn merge(&mut self, other: Missing) {
+        for (node, elements) in other.by_node {
+            *self.by_node.entry(node).or_default() += elements;
+        }
+        self.somewhere += other.somewhere;
+        self.lost += other.lost;
     }
 
     pub fn is_empty(&self) -> bool {
@@ -64,9 +78,9 @@ impl<'o> Missing<'o> {
 }
 
 /// `5 elements missing (4 at n1, 2 at n2), 1 lost everywhere`.
-impl fmt::Display for Missing<'_> {
+impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let of_node = |(node, missing): (&&Name, &usize)| {
+        let of_node = |(node, missing): (&Name, &usize)| {
             format!("{} at {}", thousands(*missing), abbreviate::name(node))
         };
         let nodes = Vec::from_iter(self.by_node.iter().map(of_node)).join(", ");
