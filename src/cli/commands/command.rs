@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::loading::with_registry;
 use super::{fault, refuse};
 use crate::cli::{RunOptions, SuperviseArguments};
+use crate::faults::FaultSpec;
 use crate::plan::{load_faults, program};
 use crate::run::command::supervisor;
 use crate::run::console::{Console, Planner, Rejection};
@@ -37,7 +38,7 @@ pub(super) fn replace(plan: &mut RunSpec, options: &RunOptions) {
 
 /// Validates `--allow`, and prepares the target for it. `None` unless the plan has a command that may inject
 /// faults.
-pub(super) fn console(plan: &mut RunSpec) -> Result<Option<Console>, Exit> {
+pub(super) fn allowed_faults(plan: &mut RunSpec) -> Result<Option<Vec<FaultSpec>>, Exit> {
     let Some(command) = plan.command.as_ref().filter(|it| !it.after_recovery) else {
         return Ok(None);
     };
@@ -45,12 +46,18 @@ pub(super) fn console(plan: &mut RunSpec) -> Result<Option<Console>, Exit> {
     // Every error is printed before the first one is returned.
     let allowed = Vec::from_iter(command.allow.chunks(1).map(load));
     let allowed = allowed.into_iter().collect::<Result<Vec<RunSpec>, Exit>>()?;
+    Ok(Some(Console::allow(plan, &allowed)))
+}
+
+/// The console for the [faults](allowed_faults) that the plan's command injects.
+pub(super) fn console(plan: &mut RunSpec) -> Result<Option<Console>, Exit> {
     let running = plan.clone();
+    let Some(allowed) = allowed_faults(plan)? else { return Ok(None) };
     let planner: Planner = Arc::new(move |faults, seed| {
         let loaded = with_registry(|registry| Ok(load_faults(&running, faults, seed, registry)));
         loaded.expect("the closure does not fail").map_err(Rejection::from)
     });
-    Console::for_command(plan, &allowed, planner).map(Some).map_err(refuse)
+    Console::for_command(plan, allowed, planner).map(Some).map_err(refuse)
 }
 
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory

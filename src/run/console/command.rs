@@ -8,6 +8,7 @@ use tokio::time::timeout;
 
 use super::service::Service;
 use super::{Console, ControlSocket, Planner, node_addresses, prepared};
+use crate::faults::FaultSpec;
 use crate::run::command::Milestones;
 use crate::run::session::Session;
 use crate::run::stopped;
@@ -19,17 +20,19 @@ use crate::support::error::HarnessFault;
 const BASELINE: Duration = Duration::from_secs(2);
 
 impl Console {
-    /// `allowed` has a plan for each fault of `--allow`. What they need is added to the plan's target.
-    ///
+    /// `allowed` has a plan for each fault of `--allow`. Adds their needs to the target, and returns the faults.
+    pub fn allow(plan: &mut RunSpec, allowed: &[RunSpec]) -> Vec<FaultSpec> {
+        allowed.iter().for_each(|other| prepared::extend(&mut plan.target, &other.target));
+        allowed.iter().flat_map(|other| other.workload.faults()).cloned().collect()
+    }
+
     /// # Errors
     /// If the target's driver is invalid.
     pub fn for_command(
-        plan: &mut RunSpec,
-        allowed: &[RunSpec],
+        plan: &RunSpec,
+        allowed: Vec<FaultSpec>,
         planner: Planner,
     ) -> Result<Console, String> {
-        allowed.iter().for_each(|other| prepared::extend(&mut plan.target, &other.target));
-        let allowed = allowed.iter().flat_map(|other| other.workload.faults()).cloned().collect();
         let (addresses, forwards) = (node_addresses(plan)?, Vec::new());
         Ok(Console { terminal: None, forwards, addresses, web: None, planner, allowed })
     }
