@@ -50,7 +50,10 @@ fn an_audit_tests_every_service() {
         ("WORKER=fixed", 0, "no violations in 4 schedules"),
     ] {
         let docker = Docker::start();
-        let printed = splitbrain(&docker.up("shop", variables), audit, exit);
+        let mut shell = docker.up("shop", variables);
+        // The schedules take four minutes, and each failure adds a control run.
+        shell.limit_seconds = 720;
+        let printed = splitbrain(&shell, audit, exit);
         assert!(printed.contains(expected), "{printed}");
     }
 }

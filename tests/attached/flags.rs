@@ -19,6 +19,8 @@ pub struct Shell {
     /// The program that runs the shell in other namespaces, and its arguments.
     launcher: Vec<String>,
     directory: tempfile::TempDir,
+    /// After this time, a script counts as hung.
+    pub limit_seconds: u32,
 }
 
 impl Shell {
@@ -31,7 +33,7 @@ impl Shell {
         let directory = tempfile::tempdir().unwrap();
         let binary = fs::canonicalize(shared::binary()).unwrap();
         symlink(binary, directory.path().join("splitbrain")).unwrap();
-        Shell { launcher, directory }
+        Shell { launcher, directory, limit_seconds: 280 }
     }
 
     fn of(namespace: &Namespace) -> Shell {
@@ -45,7 +47,13 @@ impl Shell {
     pub fn output(&self, script: &str) -> Output {
         let script = format!("cd \"$0\"; PATH=$0:$PATH; {script}");
         let mut command = Command::new(&self.launcher[0]);
-        command.args(&self.launcher[1..]).args(["timeout", "280", "sh", "-ec", &script]);
+        command.args(&self.launcher[1..]).args([
+            "timeout",
+            &self.limit_seconds.to_string(),
+            "sh",
+            "-ec",
+            &script,
+        ]);
         command.arg(self.directory.path()).stdin(Stdio::null()).output().unwrap()
     }
 
