@@ -78,7 +78,7 @@ pub(super) fn counterexample(
     if let Some(held) = held {
         sentence += &format!(" It still held there at {}.", clock.instant(held.invoke));
     }
-    let mut shown = suspects(history, first, held.map_or(Time(0), |it| it.invoke));
+    let mut shown = suspects(&history.operations, first, held.map_or(Time(0), |it| it.invoke));
     sentence += match shown.first() {
         None => " No transaction changed a row before that.",
         Some(suspect) if matches_a_row(suspect, first) => {
@@ -98,16 +98,22 @@ pub(super) fn counterexample(
     witness(sentence + NOT_MINIMAL, &shown, &[])
 }
 
-/// The transactions that may have caused a violation that did not exist at `held`.
-fn suspects<'h>(history: &'h History, violation: &Operation, held: Time) -> Vec<&'h Operation> {
+/// The transactions that may have caused the rows of the check `violation`, which did not exist at `held`.
+///
+/// A heuristic: the last ten or fewer writes among `operations`, preferring those with a parameter that
+/// matches a row. Both lists are in the order of invocation. O(n).
+pub fn suspects<'h>(
+    operations: &'h [Operation],
+    violation: &Operation,
+    held: Time,
+) -> Vec<&'h Operation> {
     let may_have_written = |it: &&Operation| {
         it.f.as_str() == TRANSACTION
             && it.outcome != Outcome::Fail
             && row_count(it) != Some(0)
             && it.invoke <= end(violation)
     };
-    let mut suspects: Vec<&Operation> =
-        history.operations.iter().filter(may_have_written).collect();
+    let mut suspects: Vec<&Operation> = operations.iter().filter(may_have_written).collect();
     // Read-only transactions report no count, like those that write through a function.
     prefer(&mut suspects, |it| it.outcome == Outcome::Info || row_count(it).is_some());
     prefer(&mut suspects, |it| matches_a_row(it, violation));

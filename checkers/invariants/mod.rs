@@ -36,7 +36,7 @@ use crate::evidence::{malformed, refusal};
 use crate::finding::{Finding, Validity};
 use crate::history::{Function, History, MISMATCH, Operation, Outcome, Time, Value};
 use crate::words::{count, few, thousands};
-pub use explain::describe;
+pub use explain::{describe, suspects};
 
 /// The `f` of a transaction.
 pub const TRANSACTION: &str = "transaction";

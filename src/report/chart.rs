@@ -35,6 +35,7 @@ pub struct Timeline {
     /// When the first phase began; before it clients work unrecorded.
     begin: f64,
     end: f64,
+    decimals: u32,
     /// The machine's clock at 0 s, in milliseconds since 1970 of its own time zone.
     clock: Option<i64>,
     bin: f64,
@@ -171,6 +172,7 @@ pub fn chart(data: &Recording<'_>) -> Timeline {
     Timeline {
         begin: phases.first().map_or(0.0, |phase| phase.from.as_secs_f64()),
         end: data.history.end.as_secs_f64(),
+        decimals: data.decimals(),
         clock: data.run.and_then(|run| clock(run.scope.zero.as_deref()?)),
         bin: bin.as_secs_f64(),
         window: window.as_secs_f64(),

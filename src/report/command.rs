@@ -86,9 +86,9 @@ pub fn section(data: &RunData) -> String {
     );
     rows.sort_by_key(|(time, _)| *time);
     format!(
-        "<section id=\"command\"><h2>Command</h2><pre><code>{}</code></pre>{}<p class=\"note\">A \
+        "<pre><code>{}</code></pre>{}<p class=\"note\">A \
          line has the time at which splitbrain read it, which is late if the command buffers its \
-         output. The log is in <a href=\"{LOG}\">{LOG}</a>.</p></section>",
+         output. The log is in <a href=\"{LOG}\">{LOG}</a>.</p>",
         escape(&run.command.to_string()),
         table(&["time", "stream", "line"], rows.into_iter().map(|(_, row)| row)),
     )

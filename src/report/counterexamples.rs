@@ -59,19 +59,16 @@ impl Counterexample<'_> {
         operations.map(|it| it.invoke).min().zip(ends.max())
     }
 
-    /// The key of its operations, if they all have the same.
-    pub fn key(&self) -> Option<String> {
-        let first = self.witness.operations.first()?;
-        let is_only = self.witness.operations.iter().all(|operation| operation.key == first.key);
-        let key = first.key.as_deref().filter(|_| is_only && !self.findings[0].keys.is_empty())?;
-        Some(text::plain(&abbreviate::name(key)))
-    }
-
     /// `41 violations on 3 keys: k3, k7, k1`, for the most severe check. Empty if it names no keys.
+    /// A single key is in the title already.
     pub fn extent(&self) -> String {
         let Finding { keys, violations, .. } = self.findings[0];
         if keys.is_empty() {
             return String::new();
+        }
+        let violations = text::count(*violations, "violation", "violations");
+        if keys.len() == 1 {
+            return violations;
         }
         let names = keys.iter().take(TOP).map(|key| text::plain(&abbreviate::name(key)));
         let more = match keys.len().saturating_sub(TOP) {
@@ -79,8 +76,7 @@ impl Counterexample<'_> {
             more => format!(" and {} more", text::thousands(more as u64)),
         };
         format!(
-            "{} on {}: {}{more}",
-            text::count(*violations, "violation", "violations"),
+            "{violations} on {}: {}{more}",
             text::count(keys.len(), "key", "keys"),
             names.collect::<Vec<_>>().join(", "),
         )

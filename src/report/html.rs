@@ -16,14 +16,14 @@ use super::finals::{self, FinalRow};
 use super::isolation;
 use super::labels::{self, State};
 use super::overview::Overview;
-use super::page::{FaultCounts, Sections};
+use super::page::{FaultCounts, Sections, story};
 use super::promises::{self, FreshRow, StepView};
 use super::recording::Recording;
 use super::regions::{self, RegionRow};
 use super::replicas;
 use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
-use super::{command, logs};
+use super::{command, logs, messages};
 use crate::analysis::check::Promises;
 use crate::analysis::{RunData, Scope, Status, distances, stale};
 use crate::support::text;
@@ -58,7 +58,9 @@ struct Page<'a> {
     style: &'a str,
     sections: Sections,
     counts: FaultCounts,
-    /// The sections on the command and on the logs; either may be empty.
+    /// Rendered parts, each of which may be empty.
+    story: String,
+    messages: String,
     command: String,
     logs: String,
     title: String,
@@ -129,6 +131,8 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         style: STYLE,
         sections: Sections::of(&recording)?,
         counts: FaultCounts::of(&recording),
+        story: story::render(&recording, &data.diagnosis.story)?,
+        messages: messages::section(data)?,
         command: command::section(data),
         logs: logs::section(data),
         stretch: data.stretch(),

@@ -10,6 +10,7 @@ const ENDING_NAMES = ["served", "failed", "indeterminate", "stale", "lost"];
 let colours = {};
 let patterns = {};
 let view = { min: run.begin, max: run.end };
+let highlighted = null; // the period of the selected step
 
 // ---- Colours and patterns, from the style sheet
 
@@ -122,6 +123,18 @@ function drawFaults(u) {
   });
 }
 
+// In front of every lane.
+function drawHighlight(u) {
+  if (!highlighted) return;
+  clip(u, (ctx, bbox) => {
+    const [from, to] = highlighted.map((time) => xOf(u, time));
+    ctx.fillStyle = colours.ink;
+    for (const x of [from, to]) ctx.fillRect(x - px(0.75), bbox.top, px(1.5), bbox.height);
+    ctx.globalAlpha = 0.06;
+    ctx.fillRect(from, bbox.top, to - from, bbox.height);
+  });
+}
+
 function drawViolations(u, ctx, bbox) {
   ctx.strokeStyle = colours.bad;
   ctx.lineWidth = px(1);
@@ -220,15 +233,26 @@ function drawCommand(u) {
 }
 
 function drawLeaders(u) {
-  clip(u, (ctx) => {
+  clip(u, (ctx, bbox) => {
+    ctx.font = `${px(11)}px sans-serif`;
+    ctx.textAlign = "left";
+    ctx.textBaseline = "middle";
     run.leaders.forEach((row, lane) => {
       const top = yOf(u, lane + 0.15);
       const height = yOf(u, lane + 0.85) - top;
-      for (const [spans, fill] of [[row.spans, colours.good], [row.contested, patterns.failed]]) {
+      for (const [spans, fill] of [[row.spans, colours.good], [row.contested, colours.bad]]) {
         ctx.fillStyle = fill;
         for (const [from, to] of spans) {
           ctx.fillRect(xOf(u, from), top, Math.max(px(2), xOf(u, to) - xOf(u, from)), height);
         }
+      }
+      ctx.fillStyle = colours.page;
+      let free = 0; // overlaps with several rivals share a label
+      for (const [from, to] of row.contested) {
+        const [left, text] = [Math.max(xOf(u, from), bbox.left) + px(6), "several leaders"];
+        if (left < free || left + ctx.measureText(text).width > xOf(u, to)) continue;
+        ctx.fillText(text, left, top + height / 2 + px(0.5));
+        free = xOf(u, to);
       }
     });
   });

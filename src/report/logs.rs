@@ -14,10 +14,9 @@ const ROWS: usize = 30;
 /// The merged logs around the counterexample of a finding; empty if there are none.
 pub fn excerpt(data: &RunData, finding: &Finding) -> String {
     let excerpts = &data.diagnosis.excerpts;
-    let Some(index) = excerpts.iter().position(|excerpt| excerpt.check == finding.check) else {
+    let Some(excerpt) = excerpts.iter().find(|excerpt| excerpt.check == finding.check) else {
         return String::new();
     };
-    let excerpt = &excerpts[index];
     let rows = excerpt.rows.iter().map(|it| {
         let (class, from) = match it.kind {
             RowKind::Log(None) => ("", it.source.clone()),
@@ -33,11 +32,10 @@ pub fn excerpt(data: &RunData, finding: &Finding) -> String {
         lines => format!(" Omitted: {} further from it.", text::count(lines, "line", "lines")),
     };
     format!(
-        "<details class=\"logs\"{}><summary>Logs of all nodes, {} to {}</summary>{}\
+        "<details class=\"logs\"><summary>Logs of all nodes, {} to {}</summary>{}\
          <p class=\"note\">A line has the time at which it reached its log file. Highlighted rows \
          are the counterexample, faults and leader changes.{omitted} The full logs are in \
          <a href=\"nodes/\">nodes/</a>.</p></details>",
-        if index == 0 { " open" } else { "" },
         excerpt.window.start(),
         excerpt.window.end(),
         table(&["time", "from", "line"], rows),
@@ -46,11 +44,7 @@ pub fn excerpt(data: &RunData, finding: &Finding) -> String {
 
 /// Exits, severe log lines, leader changes and kept data; empty if there is none of them.
 pub fn section(data: &RunData) -> String {
-    let parts = [exits(data), severe(data), leaders(&data.diagnosis.leaders), kept(data)].concat();
-    if parts.is_empty() {
-        return parts;
-    }
-    format!("<section id=\"logs\"><h2>Servers and logs</h2>{parts}</section>")
+    [exits(data), severe(data), leaders(&data.diagnosis.leaders), kept(data)].concat()
 }
 
 /// Each line with its label.
@@ -115,8 +109,8 @@ fn leaders(spans: &[LeaderSpan]) -> String {
         row(class, &[span.node.as_str(), &span.from.to_string(), &span.to.to_string()], &rivals)
     });
     let note = format!(
-        "Sampled, so a short term can be missed. A deposed leader may claim to lead until it \
-         notices, which is not a violation by itself. {}",
+        "Sampled, so a short term can be missed. An overlap is a split brain if both leaders \
+         acknowledged writes. {}",
         more(spans.len())
     );
     part("Leaders", table(&["node", "from", "to", "overlap"], rows), &note)

@@ -11,6 +11,7 @@ use super::overview::fault_name;
 use crate::analysis::RunData;
 use crate::analysis::violations::{Proof, Timing, Violation, ViolationKind};
 use crate::spec::Topology;
+use crate::support::text::seconds;
 
 /// The node of operations that name none.
 const NO_NODE: &str = "clients";
@@ -48,7 +49,7 @@ impl<'a> Recording<'a> {
             violations: &data.diagnosis.violations,
             run: Some(data),
             fault_names: data.partitions.iter().map(|window| fault_name(data, window)).collect(),
-            topology: nodes.topology(),
+            topology: data.plan.target.topology(),
             settle: settle.map_or(Time::MAX, |phase| phase.from),
         }
     }
@@ -75,6 +76,11 @@ impl<'a> Recording<'a> {
         }
     }
 
+    /// The decimals of times across the whole history, which resolve a hundredth of it.
+    pub fn decimals(&self) -> u32 {
+        seconds::decimals([(Time(0), Time(self.history.end.0 / 100))])
+    }
+
     /// `partition`, or `fault` if there were other faults.
     pub fn window_noun(&self) -> &'static str {
         self.run.map_or("fault", RunData::stretch)
@@ -91,6 +97,11 @@ impl<'a> Recording<'a> {
     /// `n1`, or `n1 (db)`.
     pub fn node_label(&self, node: &str) -> String {
         self.topology.label(node)
+    }
+
+    /// The `db` of `n1 (db)`.
+    pub fn node_alias(&self, node: &str) -> Option<String> {
+        self.topology.alias(node)
     }
 
     /// The node's side of a partition: `majority side`.

@@ -9,7 +9,7 @@ const LABELS = innerWidth < 600 ? 62 : 92; // px left of every lane, so that all
 const NODE_LANE = run.nodes.length > 5 ? 15 : 24;
 const COMMAND_LANE = 22;
 const REPLICA_LANE = 22;
-const LEADER_LANE = 15;
+const LEADER_LANE = 20;
 const LINK_LANE = 13;
 const LABEL_ROW = 17;
 const MARK_WIDTH = 16;
@@ -38,12 +38,19 @@ function highestRate() {
 function timeAxis(show) {
   return {
     show,
+    side: 0,
     size: 26,
+    space: 20 + 10 * run.decimals,
     stroke: () => colours.soft,
     grid: { stroke: () => colours.rule, width: 1 },
     ticks: { stroke: () => colours.rule, width: 1, size: 5 },
     font: "11.5px system-ui, sans-serif",
-    values: (u, splits) => splits.map((time) => time.toFixed(9).replace(/\.?0+$/, "") + " s"),
+    values: (u, splits) => splits.map((time) => {
+      const label = time.toFixed(9).replace(/\.?0+$/, "") + " s";
+      // A label that the edge clips would read as another time.
+      const room = ((view.max - time) / (view.max - view.min)) * (u.width - LABELS) + 12;
+      return room < 3.5 * label.length ? "" : label;
+    }),
   };
 }
 
@@ -78,7 +85,7 @@ function chart(id, inner, withTime, y, axis, draw) {
   if (!element) return;
   const around = inner > 90 ? 8 : 2; // room for half a label
   const options = {
-    width: element.clientWidth,
+    width: hero.clientWidth,
     height: inner + 2 * around + (withTime ? 26 : 0),
     padding: [around, 12, around, 0],
     legend: { show: false },
@@ -94,7 +101,7 @@ function chart(id, inner, withTime, y, axis, draw) {
     },
     hooks: {
       drawClear: [drawFaults],
-      draw: [draw],
+      draw: [draw, drawHighlight],
       setSelect: [zoomToSelection],
       setCursor: [showValues],
     },
@@ -150,7 +157,7 @@ function powersOfTen([low, high]) {
 function build() {
   const plain = valuesAxis((u, splits) => splits.map(() => ""));
   const rows = Math.max(1, ...run.faults.map((_, i) => rowOf(i) + 1));
-  chart("marks", rows * LABEL_ROW + 22, false, { auto: false, range: () => [0, 1] },
+  chart("marks", rows * LABEL_ROW + 22, true, { auto: false, range: () => [0, 1] },
     { ...plain, grid: { show: false } }, placeMarks);
   chart("nodes", run.nodes.length * NODE_LANE, false, lanes(run.nodes.length),
     lanesAxis(run.labels), drawNodes);
@@ -165,7 +172,7 @@ function build() {
   latencyChart("reads", run.reads, range);
   latencyChart("writes", run.writes, range);
   const highest = highestRate() * 1.05;
-  chart("rate", 92, true, { auto: false, range: () => [0, highest] },
+  chart("rate", 92, false, { auto: false, range: () => [0, highest] },
     valuesAxis((u, splits) => splits.map((value) => value.toLocaleString("en"))),
     drawRate);
 }
@@ -236,10 +243,17 @@ function placeMarks(u) {
 // ---- Zoom and pan: one view for all lanes
 
 function setView(from, to) {
-  const span = Math.min(Math.max(to - from, 0.002), run.end - run.begin);
+  const span = Math.min(Math.max(to - from, 2 / 10 ** run.decimals), run.end - run.begin);
   const min = Math.min(Math.max(from, run.begin), run.end - span);
   view = { min, max: min + span };
   for (const u of charts) u.setScale("x", view);
+}
+
+// Marks a period, and shows it with the share `context` of the rest of the run on each side.
+function highlight(from, to, context) {
+  const around = Math.max(0, run.end - run.begin - (to - from)) * context;
+  highlighted = [from, to];
+  setView(from - around, to + around);
 }
 
 function showAll() {
@@ -310,6 +324,8 @@ for (const button of byId("controls").querySelectorAll("button")) {
 
 // ---- Values under the pointer
 
+const seconds = (time) => time.toFixed(run.decimals) + " s";
+
 function showValues(u) {
   const left = u.cursor.left;
   // The cursors of the other lanes follow the pointer's, without an event.
@@ -323,13 +339,13 @@ function showValues(u) {
     .join("; ") || (phase ? phase.name : "");
   const down = run.links.filter((l) => l.down.some(([a, b]) => a <= time && time < b)).map((l) => l.name);
   const lines = [
-    time.toFixed(3) + " s" + clockWords(time) + (where ? " · " + where : "") + leaderWords(time) + replicaWords(time),
+    seconds(time) + clockWords(time) + (where ? " · " + where : "") + leaderWords(time) + replicaWords(time),
     nodeWords(bin),
     latencyWords("reads", run.reads, time) + " · " + latencyWords("writes", run.writes, time) +
       (down.length ? " · links down: " + down.join(", ") : ""),
   ];
   const output = run.command && run.command.lines.findLast(([at]) => at <= time);
-  if (output) lines.push("command at " + output[0].toFixed(3) + " s: " + output[1]);
+  if (output) lines.push("command at " + seconds(output[0]) + ": " + output[1]);
   const dot = nearestDot(u, left, u.cursor.top);
   if (dot) lines[0] += " · " + dot;
   // Keep it in the half of the window that the pointer is not in.
@@ -403,15 +419,15 @@ function nearestDot(u, left, top) {
     }
   }
   if (best === null) return null;
-  return "operation: " + run.labels[latencies.node[best]] + ", " + latencies.at[best].toFixed(3) +
-    " s, " + milliseconds(latencies.latency[best]) + ", " + ENDING_NAMES[latencies.ending[best]];
+  return "operation: " + run.labels[latencies.node[best]] + ", " + seconds(latencies.at[best]) +
+    ", " + milliseconds(latencies.latency[best]) + ", " + ENDING_NAMES[latencies.ending[best]];
 }
 
 // ---- The page changes its size, its colours, or goes to paper
 
 function resize(width) {
   for (const u of charts) {
-    const own = width || u.root.parentElement.clientWidth;
+    const own = width || hero.clientWidth;
     u.setSize({ width: own, height: u.height });
   }
 }

@@ -1,4 +1,4 @@
-//! A counterexample as an SVG diagram: one lane per process, one bar per operation, and arrows.
+//! A counterexample as an SVG diagram: lanes by node, one bar per operation, and arrows.
 //!
 //! Time runs from left to right but not to scale, because a counterexample often spans both
 //! microseconds and seconds. The order of events is kept, each bar shows its times, and long gaps
@@ -14,17 +14,21 @@ use splitbrain_checkers::finding::{Relation, Witness};
 use splitbrain_checkers::history::{Operation, Outcome, Time};
 
 use super::labels;
+use super::overview::interval;
 use super::recording::Recording;
+use crate::analysis::describe;
 use crate::support::text::{self, escape};
-use words::{times, title};
+use lanes::Lane;
+use words::title;
 
+mod lanes;
 mod words;
 
 const GUTTER: f64 = 150.0;
 /// Height of a bar with one line of text, of each further line, and of the gap between two bars.
 const BAR: f64 = 38.0;
 const LINE: f64 = 16.0;
-const GAP: f64 = 28.0;
+const GAP: f64 = 20.0;
 /// A drawing that is wider than the page shrinks to this scale before it scrolls.
 const SMALLEST_SCALE: f64 = 0.7;
 /// Height of a row with the name of a cut.
@@ -51,9 +55,7 @@ struct Drawing<'a> {
     labels: Vec<Vec<String>>,
     /// The height of every bar.
     bar_height: f64,
-    /// Processes by node, then in the order of their first operation.
-    /// A process that moves has a lane at each of its nodes.
-    lanes: Vec<(Option<&'a str>, u64)>,
+    lanes: Vec<Lane<'a>>,
     /// Every instant that matters, with its place.
     places: BTreeMap<Time, f64>,
     right: f64,
@@ -63,21 +65,16 @@ struct Drawing<'a> {
 
 impl<'a> Drawing<'a> {
     fn new(data: &'a Recording<'a>, witness: &'a Witness) -> Drawing<'a> {
-        let mut by_node: Vec<&Operation> = witness.operations.iter().collect();
-        by_node.sort_by_key(|operation| &operation.node);
-        let mut lanes = Vec::new();
-        for operation in by_node {
-            let lane = (operation.node.as_deref(), operation.process);
-            if !lanes.contains(&lane) {
-                lanes.push(lane);
-            }
-        }
+        let lanes = lanes::of(&witness.operations);
         let labels = words::labels(witness);
         let lines = labels.iter().map(Vec::len).fold(1, usize::max);
         let bar_height = BAR + LINE * (lines - 1) as f64;
         let operations = witness.operations.iter().zip(&labels);
-        let widths: Vec<(&Operation, f64)> =
-            operations.map(|(it, label)| (it, words::width(it, label, data.clock))).collect();
+        let widths: Vec<(&Operation, f64)> = operations
+            .map(|(it, label)| {
+                (it, words::width(label, &interval(it, &witness.operations, data.clock)))
+            })
+            .collect();
         let places = places(data, &widths);
         let last = places.values().copied().fold(GUTTER, f64::max);
         let ends = widths.iter().map(|(operation, width)| match end(operation) {
@@ -143,14 +140,16 @@ impl<'a> Drawing<'a> {
     }
 
     fn write_lanes(&self, out: &mut String) -> std::fmt::Result {
-        for (lane, &(node, process)) in self.lanes.iter().enumerate() {
+        for (lane, Lane { first, processes, .. }) in self.lanes.iter().enumerate() {
+            let process = Vec::from_iter(processes.iter().map(u64::to_string)).join(", then ");
+            let process = text::fit(&process, 17);
             let middle = self.middle(lane);
             write!(
                 out,
                 r#"<text class="lane" x="0" y="{y:.1}">{place}</text><text class="lane-process" x="0" y="{below:.1}">process {process}</text><line class="lane" x1="{GUTTER}" x2="{right:.1}" y1="{middle:.1}" y2="{middle:.1}"/>"#,
                 y = middle - 3.0,
                 below = middle + 13.0,
-                place = escape(&text::fit(&self.place(node), 24)),
+                place = escape(&text::fit(&self.place(first), 24)),
                 right = self.right,
             )?;
         }
@@ -158,13 +157,15 @@ impl<'a> Drawing<'a> {
     }
 
     /// The node of a lane, and its side if one cut was in force at some time of the drawing.
-    fn place(&self, node: Option<&str>) -> String {
-        let Some(node) = node else { return "client".to_string() };
+    fn place(&self, operation: &Operation) -> String {
+        let Some(node) = &operation.node else { return "client".to_string() };
+        let place = self.data.labelled(&describe::place(operation));
         // With several cuts in the drawing, a node may have been on either side.
-        let [cut] = self.cuts[..] else { return node.to_string() };
+        let [cut] = self.cuts[..] else { return place };
         match self.data.side(&self.data.windows[cut], node) {
-            Some(side) => format!("{node} · {side}"),
-            None => node.to_string(),
+            Some(side) if place == **node => format!("{place} · {side}"),
+            // A longer name leaves no room.
+            _ => place,
         }
     }
 
@@ -183,7 +184,7 @@ impl<'a> Drawing<'a> {
         write!(
             out,
             r#"<g class="op {class}{open}"><title>{}</title>"#,
-            escape(&title(operation, self.data.clock))
+            escape(&title(operation, &self.times(operation)))
         )?;
         if end(operation).is_some() {
             let width = right - left;
@@ -209,7 +210,7 @@ impl<'a> Drawing<'a> {
         write!(
             out,
             r#"<text class="times" x="{x:.1}" y="{y:.1}">{}</text></g>"#,
-            times(operation, self.data.clock)
+            self.times(operation)
         )
     }
 
@@ -293,6 +294,10 @@ impl<'a> Drawing<'a> {
         Ok(())
     }
 
+    fn times(&self, operation: &Operation) -> String {
+        interval(operation, &self.witness.operations, self.data.clock)
+    }
+
     fn bar(&self, operation: &Operation) -> (f64, f64) {
         let left = self.places[&operation.invoke];
         match end(operation) {
@@ -302,10 +307,7 @@ impl<'a> Drawing<'a> {
     }
 
     fn lane(&self, operation: &Operation) -> usize {
-        self.lanes
-            .iter()
-            .position(|&lane| lane == (operation.node.as_deref(), operation.process))
-            .unwrap_or(0)
+        self.lanes.iter().position(|lane| lane.has(operation)).unwrap_or(0)
     }
 
     /// Where the first lane begins.
@@ -318,9 +320,9 @@ impl<'a> Drawing<'a> {
     }
 }
 
-/// `partition 1: isolate n1`.
+/// `fault 1: partition n1 | n2 n3`.
 fn cut_name(data: &Recording<'_>, position: usize) -> String {
-    format!("{} {}: {}", data.window_noun(), position + 1, data.windows[position].name)
+    format!("fault {}: {}", position + 1, data.fault_name(position))
 }
 
 /// Positions of the partitions that were in force at some time of the drawing.

@@ -5,6 +5,7 @@
 //! and writes into the document what a reader would see; the document is then printed.
 
 mod history;
+mod story;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -184,6 +185,7 @@ fn the_report_of_a_run_works_in_a_browser_and_loads_nothing() {
     }
 
     assert!(run.story().contains("; served: n1:"), "no status in\n{}", run.story());
+    story::step_through(&report);
     the_run_is_listed_and_opened(folder.path(), &run.folder);
 }
 

@@ -40,6 +40,10 @@ fn an_ordinary_user_runs_the_commands_of_the_manual() {
             for report in files.iter().map(String::as_str).chain([&*stdout]) {
                 assert!(report.contains("(shift=") && report.contains("go-off-call"), "{report}");
             }
+            let browser = files[0].split_once("id=\"history-data\"").unwrap();
+            for part in <[&str; 2]>::from(browser) {
+                assert!(part.contains("SELECT count(*) FROM rota") && part.contains("client of n"));
+            }
             let again = user.say(&["report", latest.to_str().unwrap()]);
             assert_eq!((output.status.code(), again.status.code()), (Some(1), Some(1)));
         }

@@ -21,8 +21,8 @@ fn url(up: &mut Started) -> String {
 
 /// The leader and a follower.
 fn roles(tab: &mut Tab) -> (String, String) {
-    tab.wait_for(".node.leader", "leader");
-    (tab.text(".node.leader .name"), tab.text(".node:not(.leader) .name"))
+    tab.wait_for("[data-state=leader]", "leader");
+    (tab.text("[data-state=leader] .name"), tab.text("[data-state=up] .name"))
 }
 
 fn choose(tab: &mut Tab, node: &str, action: &str) {

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time, Value};
-use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
+use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION, suspects};
 
 use super::end;
 use crate::support::text;
@@ -17,6 +17,9 @@ const FIRST_UNIQUE: i64 = 1_000_000;
 /// The rows of a check that are explained, and the fields of a row that are printed.
 const ROWS: usize = 3;
 const FIELDS: usize = 8;
+/// The operations before the previous check that are searched for the cause of a later row. Without a
+/// bound, an invariant whose rows keep changing would take quadratic time.
+const LOOK_BACK: usize = 1_000;
 
 /// Replaces the checker's counterexample, which goes by parameter names and time, if the first rows
 /// identify their transactions.
@@ -31,15 +34,57 @@ pub(in crate::analysis) fn refine(finding: &mut Finding, history: &History, cloc
 
 /// Every check that returned rows, by its index, with a counterexample.
 pub(super) fn all(history: &History, clock: Clock) -> Vec<(u64, Witness)> {
-    let (writers, none) = (Writers::of(history), Writers { history, by_value: HashMap::new() });
+    let writers = Writers::of(history);
     let mut is_explained: HashMap<&Option<Name>, bool> = HashMap::new();
-    let checks = history.operations.iter().filter(|it| row_count(it) > 0);
-    let witnesses = checks.map(|check| {
+    // By invariant and node, because a replica may lag behind the others.
+    let mut trails: HashMap<_, Trail<'_>> = HashMap::new();
+    let mut witnesses = Vec::new();
+    let operations = history.operations.iter().enumerate();
+    for (position, check) in
+        operations.filter(|(_, it)| it.f.as_str() == INVARIANT && it.outcome == Outcome::Ok)
+    {
+        let trail = trails.entry((&check.key, &check.node)).or_default();
+        trail.advance(&history.operations, position);
+        if row_count(check) == 0 {
+            continue;
+        }
         // Its first violation decides whether the columns of an invariant are identifiers.
-        let is_explained = is_explained.entry(&check.key).or_insert_with(|| writers.explain(check));
-        (check.index, if *is_explained { &writers } else { &none }.witness(check, clock))
-    });
-    witnesses.collect()
+        let witness = match is_explained.entry(&check.key).or_insert_with(|| writers.explain(check))
+        {
+            true => writers.witness(check, clock),
+            false => {
+                witness(check, &trail.suspects, "the writes that most likely caused this", clock)
+            }
+        };
+        witnesses.push((check.index, witness));
+    }
+    witnesses
+}
+
+/// The checks of one invariant at one node. A row keeps its suspects for as long as it is returned.
+#[derive(Default)]
+struct Trail<'h> {
+    /// The position of the previous check.
+    previous: usize,
+    /// Those that `suspects` explain.
+    rows: Vec<&'h Value>,
+    suspects: Vec<&'h Operation>,
+}
+
+impl<'h> Trail<'h> {
+    fn advance(&mut self, operations: &'h [Operation], position: usize) {
+        let check = &operations[position];
+        let previous = std::mem::replace(&mut self.previous, position);
+        self.rows.retain(|row| rows(check).contains(row));
+        if self.rows.is_empty() && row_count(check) > 0 {
+            let from =
+                if self.suspects.is_empty() { 0 } else { previous.saturating_sub(LOOK_BACK) };
+            let to =
+                position + operations[position..].partition_point(|it| it.invoke <= end(check));
+            self.suspects = suspects(&operations[from..to], check, operations[previous].invoke);
+            self.rows = rows(check).iter().collect();
+        }
+    }
 }
 
 /// The transactions that may have committed, by the values that only one of them had.
@@ -97,23 +142,27 @@ impl<'h> Writers<'h> {
     }
 
     fn witness(&self, check: &Operation, clock: Clock) -> Witness {
-        let total = row_count(check);
-        let shown = rows(check).iter().take(ROWS).map(describe);
-        let shown: Vec<String> = shown.chain((total > ROWS).then(|| "…".into())).collect();
-        let writers = self.behind(check);
-        let sentence = format!(
-            "Invariant {} returned {}{} at {}: {}.{}",
-            text::fit(check.key.as_deref().unwrap_or("unnamed"), 64),
-            text::count(total, "row", "rows"),
-            check.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default(),
-            clock.instant(end(check)),
-            shown.join(", "),
-            if writers.is_empty() { "" } else { " Shown are the transactions with these IDs." },
-        );
-        let mut operations: Vec<Operation> = writers.into_iter().chain([check]).cloned().collect();
-        operations.sort_by_key(|operation| (operation.invoke, operation.index));
-        Witness { sentence, operations, arrows: Vec::new(), instead: None }
+        witness(check, &self.behind(check), "the transactions with these IDs", clock)
     }
+}
+
+/// `choice` says how the `writers` were chosen.
+fn witness(check: &Operation, writers: &[&Operation], choice: &str, clock: Clock) -> Witness {
+    let total = row_count(check);
+    let shown = rows(check).iter().take(ROWS).map(describe);
+    let shown: Vec<String> = shown.chain((total > ROWS).then(|| "…".into())).collect();
+    let sentence = format!(
+        "Invariant {} returned {}{} at {}: {}.{}",
+        text::fit(check.key.as_deref().unwrap_or("unnamed"), 64),
+        text::count(total, "row", "rows"),
+        check.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default(),
+        clock.instant(end(check)),
+        shown.join(", "),
+        if writers.is_empty() { String::new() } else { format!(" Shown are {choice}.") },
+    );
+    let mut operations: Vec<Operation> = writers.iter().copied().chain([check]).cloned().collect();
+    operations.sort_by_key(|operation| (operation.invoke, operation.index));
+    Witness { sentence, operations, arrows: Vec::new(), instead: None }
 }
 
 /// Some drivers return numbers as text.
@@ -140,6 +189,11 @@ fn rows(check: &Operation) -> &[Value] {
         Some((_, Value::List(rows))) => rows,
         _ => &[],
     }
+}
+
+/// The first row that an invariant check returned: `(room=1)`.
+pub(in crate::analysis) fn first_row(check: &Operation) -> Option<String> {
+    rows(check).first().filter(|_| row_count(check) > 0).map(describe)
 }
 
 /// The names and values of a row, or of the parameters of a transaction.

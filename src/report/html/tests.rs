@@ -109,7 +109,7 @@ fn the_chart_data_is_json_of_the_run() {
 fn every_violation_of_the_timeline_has_its_witness_on_the_page() {
     let page = html(&synthetic::lost_writes()).unwrap();
     for id in ["finding-1", "finding-2"] {
-        assert!(page.contains(&format!("<article class=\"finding\" id=\"{id}\"")));
+        assert!(page.contains(&format!("<article class=\"example\" id=\"{id}\"")));
         assert!(page.contains(&format!("\"id\":\"{id}\"")));
     }
 }
@@ -159,12 +159,16 @@ fn not_known_is_neither_agreed_nor_refuted() {
 }
 
 #[test]
-fn the_page_begins_like_the_terminal_summary() {
-    let page = markup(&html(&synthetic::lost_writes()).unwrap());
-    let parts =
-        ["class=\"status", "class=\"cap", "class=\"checks", "class=\"faults", "class=\"steps"];
-    let places = parts.map(|part| page.find(part).expect(part));
-    assert!(places.is_sorted() && places[4] < page.find("id=\"timeline").unwrap(), "{places:?}");
+fn the_story_one_counterexample_and_the_timeline_come_before_the_folds() {
+    let mut data = synthetic::lost_writes();
+    data.diagnosis.story = crate::analysis::story::of_run(&data);
+    let page = html(&data).unwrap();
+    assert_eq!(ill_formed(&page), None);
+    let ids =
+        ["verdict", "story", "finding-1", "timeline", "notes", "checks", "history", "finding-2"];
+    let places = ids.map(|id| page.find(&format!("id=\"{id}\"")).expect(id));
+    assert!(places.is_sorted() && !page.contains(" open>"), "{places:?}");
+    assert!(html(&synthetic::consistent()).unwrap().contains(" open><summary><h2>Checks"));
 }
 
 #[test]

@@ -27,6 +27,7 @@ pub(super) struct Browser<'a> {
     /// Whether the times are only the positions of events.
     untimed: bool,
     end: Time,
+    decimals: u32,
     faults: Vec<Span>,
     leaders: Vec<Span>,
     /// The singular and plural of each kind of violation.
@@ -85,9 +86,13 @@ impl<'a> Browser<'a> {
         Ok(Browser {
             untimed: recording.clock == Clock::Events,
             end: history.end,
+            decimals: recording.decimals(),
             faults: (0..windows.len()).map(fault).collect(),
             leaders: leaders.map(|it| leader(&it.node, it.from, it.to)).collect(),
-            kinds: cards::kinds(recording).into_iter().map(|it| (it, cards::nouns(it))).collect(),
+            kinds: cards::kinds(recording)
+                .into_iter()
+                .map(|it| (it, cards::nouns(recording, it)))
+                .collect(),
             main: main.and_then(|it| Some((it.kind, history.operations[it.operation()?].index))),
             omitted: all.omitted(&keys),
             keys,

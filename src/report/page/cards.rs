@@ -10,6 +10,7 @@ use splitbrain_checkers::history::{Function, Name};
 use crate::analysis::RunData;
 use crate::analysis::checks::durable;
 use crate::analysis::violations::{Proof, Timing, Violation, ViolationKind};
+use crate::report::counterexamples;
 use crate::report::recording::Recording;
 use crate::support::text;
 
@@ -55,12 +56,17 @@ pub(super) fn class(kind: ViolationKind) -> &'static str {
 }
 
 /// Singular and plural.
-pub(super) fn nouns(kind: ViolationKind) -> (&'static str, &'static str) {
+pub(super) fn nouns(
+    recording: &Recording<'_>,
+    kind: ViolationKind,
+) -> (&'static str, &'static str) {
+    let is_main = || recording.main_violation().is_some_and(|it| it.kind == kind);
     match kind {
         ViolationKind::LostWrite => ("lost write", "lost writes"),
         ViolationKind::StaleRead => ("stale read", "stale reads"),
         ViolationKind::BrokenInvariant => ("failed invariant check", "failed invariant checks"),
-        ViolationKind::Counterexample => ("counterexample", "counterexamples"),
+        ViolationKind::Counterexample if is_main() => ("counterexample", "counterexamples"),
+        ViolationKind::Counterexample => ("other violation", "other violations"),
         ViolationKind::Crash => ("crash", "crashes"),
         ViolationKind::LoggedError => ("logged error", "logged errors"),
         ViolationKind::FailedCommand => ("failed command", "failed commands"),
@@ -117,7 +123,9 @@ impl FaultCounts {
         let has_window = |kind: &ViolationKind| {
             recording.violations.iter().any(|it| it.kind == *kind && it.timing.window().is_some())
         };
-        let kinds: Vec<ViolationKind> = kinds(recording).into_iter().filter(has_window).collect();
+        let mut kinds = kinds(recording);
+        // A row keeps failing its invariant under later faults, which did not cause it.
+        kinds.retain(|kind| *kind != ViolationKind::BrokenInvariant && has_window(kind));
         let mut rows = vec![vec![0; kinds.len()]; recording.windows.len()];
         for violation in recording.violations {
             let column = kinds.iter().position(|kind| *kind == violation.kind);
@@ -125,7 +133,8 @@ impl FaultCounts {
                 rows[window][column] += 1;
             }
         }
-        let columns = kinds.into_iter().map(|kind| (class(kind), nouns(kind).1)).collect();
+        let columns =
+            kinds.into_iter().map(|kind| (class(kind), nouns(recording, kind).1)).collect();
         FaultCounts { columns, rows }
     }
 
@@ -150,20 +159,29 @@ fn card(recording: &Recording<'_>, kind: ViolationKind) -> Card {
     };
     let others =
         (others > 0).then(|| format!("{} at other times.", text::thousands(others as u64)));
-    let (singular, plural) = nouns(kind);
+    let (singular, plural) = nouns(recording, kind);
     let run = recording.run.filter(|_| kind == ViolationKind::LostWrite);
     let at_least = run.map_or("", |run| durable::at_least(&run.plan));
     Card {
         class: class(kind),
         title: format!("{at_least}{}", text::count(all.len(), singular, plural)),
         link: match kind {
-            ViolationKind::Crash | ViolationKind::LoggedError => "#why".into(),
+            ViolationKind::Crash | ViolationKind::LoggedError => evidence_link(recording, all[0]),
             ViolationKind::FailedCommand => "#command".into(),
             _ => format!("#history?kind={}", class(kind)),
         },
         periods: periods.into_iter().map(period).collect(),
         note: others.into_iter().chain(sample_note(recording, &all)).collect::<Vec<_>>().join(" "),
     }
+}
+
+/// The address of the counterexample that quotes an exit or a log line.
+fn evidence_link(recording: &Recording<'_>, violation: &Violation) -> String {
+    let is_its =
+        |check: &str| matches!(&violation.proof, Proof::Process { check: own } if own == check);
+    let all = counterexamples::of(recording);
+    let own = all.iter().find(|example| example.findings.iter().any(|it| is_its(&it.check)));
+    format!("#{}", own.map_or("why", |example| &example.id))
 }
 
 /// `400 at n1 and 71 at n2`, `2 involving n1 and n3`, or `at n1 at 4.210 s` if it is the only one.

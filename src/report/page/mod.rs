@@ -4,6 +4,8 @@ mod assets;
 mod browser;
 mod cards;
 pub(crate) mod check;
+mod counterexample;
+pub(super) mod story;
 mod transactions;
 
 use askama::Template;
@@ -12,14 +14,12 @@ use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Witness;
 
 use super::chart::{self, Facts};
-use super::counterexamples::{self, Counterexample};
 use super::html::HtmlError;
-use super::overview::{self, OperationRow};
 use super::recording::Recording;
-use super::{command, labels, logs, witness};
+use super::{command, counterexamples, labels, overview};
 use crate::analysis::{PhaseSpan, RunData};
 use crate::support::text::{self, direction};
-pub(crate) use assets::STYLE;
+pub(crate) use assets::{STYLE, with_cluster};
 pub(super) use cards::FaultCounts;
 
 /// Rendered HTML. A section is empty if it has nothing to show.
@@ -27,10 +27,10 @@ pub(super) struct Sections {
     /// What was violated, at which node and under which fault.
     pub cards: String,
     /// The counterexample of the most severe check, for the top of the page.
-    pub main_counterexample: String,
+    pub counterexample: String,
     pub timeline: String,
     pub browser: String,
-    pub counterexamples: String,
+    pub other_counterexamples: String,
     /// The data and the code of the timeline and the history browser.
     pub scripts: String,
 }
@@ -46,25 +46,12 @@ struct TimelineSection<'a> {
 }
 
 #[derive(Template)]
-#[template(path = "page/counterexamples.html", config = "src/report/askama.toml")]
-struct CounterexamplesSection<'a> {
-    recording: &'a Recording<'a>,
-    counterexamples: Vec<Counterexample<'a>>,
-}
-
-#[derive(Template)]
 #[template(path = "page/summary.html", config = "src/report/askama.toml")]
 struct MainCounterexample {
     example: overview::Counterexample,
     /// Replaces the list of operations.
     diagram: Option<String>,
     link: Option<String>,
-}
-
-#[derive(Template)]
-#[template(path = "page/steps.html", config = "src/report/askama.toml")]
-struct Steps<'a> {
-    rows: &'a [OperationRow],
 }
 
 impl Sections {
@@ -77,18 +64,24 @@ impl Sections {
             let chart = chart::chart(recording);
             let phases = recording.run.map_or(&[][..], |run| &run.phases);
             let kinds = cards::kinds(recording).into_iter();
-            let kinds = kinds.map(|kind| (cards::class(kind), cards::nouns(kind).0)).collect();
+            let kinds =
+                kinds.map(|kind| (cards::class(kind), cards::nouns(recording, kind).0)).collect();
             timeline =
                 TimelineSection { recording, facts: &chart.facts, phases, kinds }.render()?;
             scripts = scripts + &data_script("data", &chart)? + &assets::timeline_scripts();
         }
         let counterexamples = counterexamples::of(recording);
+        let numbered = counterexamples.iter().zip(1..);
+        let mut articles =
+            numbered.map(|(it, number)| counterexample::render(recording, it, number));
+        let main = articles.next().transpose()?;
         Ok(Sections {
             cards: cards::render(recording)?,
-            main_counterexample: main_counterexample(recording)?,
+            counterexample: main
+                .map_or(String::new(), |it| format!("<section id=\"why\">{it}</section>")),
             timeline,
             browser: browser.render()?,
-            counterexamples: CounterexamplesSection { recording, counterexamples }.render()?,
+            other_counterexamples: articles.collect::<askama::Result<_>>()?,
             scripts: scripts + &assets::modules(),
         })
     }
@@ -96,9 +89,9 @@ impl Sections {
     /// The anchor and the title of each section that is not empty.
     pub fn links(&self) -> Vec<(&'static str, &'static str)> {
         let all = [
+            (&self.counterexample, ("why", "Counterexample")),
             (&self.timeline, ("timeline", "Timeline")),
             (&self.browser, ("history", "History")),
-            (&self.counterexamples, ("why", "Counterexamples")),
         ];
         all.into_iter().filter(|(html, _)| !html.trim().is_empty()).map(|(_, link)| link).collect()
     }
@@ -129,26 +122,6 @@ fn history_link(recording: &Recording<'_>, witness: &Witness) -> Option<String> 
     let violation = recording.shown_by(witness)?;
     let index = recording.history.operations[violation.operation()?].index;
     Some(format!("#history?kind={}&operation={index}", cards::class(violation.kind)))
-}
-
-impl CounterexamplesSection<'_> {
-    /// The diagram of an example. A narrow screen gets a list instead of one that is laid out by time.
-    fn figure(&self, example: &Counterexample<'_>) -> askama::Result<String> {
-        let Counterexample { witness, id, .. } = example;
-        if let Some(svg) = transactions::svg(self.recording, witness, id) {
-            return Ok(svg);
-        }
-        let rows = overview::operation_rows(witness, self.recording.clock);
-        Ok(format!(
-            "<div class=\"scroll wide\" tabindex=\"0\">{}</div><div class=\"narrow\">{}</div>",
-            witness::svg(self.recording, witness, id),
-            Steps { rows: &rows }.render()?
-        ))
-    }
-
-    fn excerpt(&self, example: &Counterexample<'_>) -> String {
-        self.recording.run.map_or(String::new(), |run| logs::excerpt(run, example.findings[0]))
-    }
 }
 
 /// JSON without any `<`, so that no text in it can end its script element.

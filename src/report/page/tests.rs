@@ -3,6 +3,7 @@
 use serde_json::Value as Json;
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::history::{History, Time};
+use splitbrain_checkers::invariants::INVARIANTS;
 use splitbrain_checkers::notation;
 use splitbrain_checkers::register::CAS_REGISTER;
 use splitbrain_checkers::set::{SET, SET_FULL};
@@ -111,10 +112,30 @@ fn transactions_get_labelled_edges_and_their_keys_stay_text() {
     let skew = "0 txn [[r \"<b>\" nil] [append y 1]] -> [[r \"<b>\" []] [append y 1]] 0..9
                 1 txn [[r y nil] [append \"<b>\" 1]] -> [[r y []] [append \"<b>\" 1]] 0..9";
     let page = page_of(&LIST_APPEND, history(skew), Clock::Nanoseconds);
-    // The diagram is in the summary and among the counterexamples.
-    assert_eq!(page.matches(">rw</text>").count(), 4);
+    assert_eq!(page.matches(">rw</text>").count(), 2);
     assert!(page.contains("r &lt;b&gt; -&gt; []") && !page.contains("r <b>"));
     assert!(page.contains("involving n1 and n2"));
+}
+
+#[test]
+fn every_failed_invariant_check_cites_the_transactions_behind_its_row() {
+    let lines = "0 transaction@leave [[shift 1]] -> [1 []]   0..20
+                 1 transaction@leave [[shift 1]] -> [1 []]   5..25
+                 0 transaction@leave [[shift 2]] -> [1 []]  26..28
+                 2 invariant@covered -> [1 [[[shift 1]]]]   30..35
+                 0 transaction@note [[shift 1]] -> [1 []]   40..45
+                 2 invariant@covered -> [1 [[[shift 1]]]]  110..115
+                 2 invariant@covered -> [0 []]             120..125
+                 0 transaction@leave [[shift 1]] -> [1 []] 130..135
+                 2 invariant@covered -> [1 [[[shift 1]]]]  140..145";
+    let page = page_of(&INVARIANTS, history(lines), Clock::Nanoseconds);
+    let violations = data(&page, "history-data")["keys"][0]["violations"].take();
+    let cited = |violation: &Json| -> Json {
+        violation["evidence"].as_array().unwrap().iter().map(|it| it[0].clone()).collect()
+    };
+    let cited: Json = violations.as_array().unwrap().iter().map(cited).collect();
+    assert_eq!(cited, serde_json::json!([[0, 1, 3], [0, 1, 5], [7, 8]]));
+    assert!(!page.contains("data-label=\"failed invariant checks"), "the fault is not to blame");
 }
 
 #[test]

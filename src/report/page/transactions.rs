@@ -40,7 +40,7 @@ struct Card {
     bottom: usize,
 }
 
-pub(super) fn is_drawn(witness: &Witness) -> bool {
+fn is_drawn(witness: &Witness) -> bool {
     let operations = &witness.operations;
     (1..=TRANSACTIONS).contains(&operations.len()) && operations.iter().all(is_transaction)
 }
@@ -71,15 +71,16 @@ fn write(
         escape(&text::fit(&witness.sentence, LONGEST_SENTENCE)),
     )?;
     for (position, (card, operation)) in cards.iter().zip(&witness.operations).enumerate() {
-        let node = operation.node.as_deref().map(|it| format!("{}, ", recording.node_label(it)));
+        let node =
+            operation.node.as_deref().map(|it| format!("client of {}, ", recording.node_label(it)));
         let (x, top) = (left + 9, card.top);
         write!(
             out,
-            r#"<rect class="box" x="{left}" y="{top}" width="{BOX}" height="{}" rx="5"/><text x="{x}" y="{}"><tspan class="name">T{}</tspan> {}process {}</text><text class="times" x="{x}" y="{}">{}</text>"#,
+            r#"<rect class="box" x="{left}" y="{top}" width="{BOX}" height="{}" rx="5"/><text x="{x}" y="{}"><tspan class="name">T{}</tspan> {}p{}</text><text class="times" x="{x}" y="{}">{}</text>"#,
             card.bottom - top,
             top + 16,
             position + 1,
-            escape(&text::fit(&node.unwrap_or_default(), 16)),
+            escape(&text::fit(&node.unwrap_or_default(), 24)),
             operation.process,
             top + 31,
             escape(&interval(operation, &witness.operations, recording.clock)),

@@ -31,8 +31,17 @@ fn bars_keep_the_order_of_time_and_room_for_their_text() {
     assert!(places.windows(2).all(|pair| pair[0] < pair[1]));
     for (operation, label) in witness.operations.iter().zip(&drawing.labels) {
         let (left, right) = drawing.bar(operation);
-        assert!(right - left > words::width(operation, label, recording.clock) - 0.001);
+        assert!(right - left > words::width(label, &drawing.times(operation)) - 0.001);
     }
+}
+
+#[test]
+fn processes_of_a_node_share_a_lane_unless_they_overlap() {
+    let lines =
+        "0 write 1 0..10 \n 1 write 2 5..15 info \n 2 read -> 1 20..30 \n 3 read -> 1 25..35";
+    let operations = splitbrain_checkers::notation::history(lines).operations;
+    let processes = Vec::from_iter(lanes::of(&operations).into_iter().map(|lane| lane.processes));
+    assert_eq!(processes, [vec![0, 2], vec![3], vec![1]]);
 }
 
 #[test]
@@ -48,7 +57,8 @@ fn what_may_still_happen_has_no_end() {
 fn hostile_text_stays_text() {
     let mut data = synthetic::stale_reads();
     data.partitions[0].name = "<script>alert(1)</script>".to_string();
+    data.partitions[0].components.clear();
     let svg = drawn(&data);
-    assert!(!svg.contains("<script"), "{svg}");
+    assert!(svg.contains("&lt;script") && !svg.contains("<script"), "{svg}");
     assert_eq!(escape("a<b>&\"'\u{7}"), "a&lt;b&gt;&amp;&quot;&#39; ");
 }

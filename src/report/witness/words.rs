@@ -1,13 +1,10 @@
 //! The text in the bars of a counterexample, and the space that it needs.
 
-use splitbrain_checkers::clock::Clock;
+use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{Operation, Outcome};
-use splitbrain_checkers::{abbreviate, invariants};
 
-use super::end;
 use crate::analysis::describe::{Description, is_transaction};
-use crate::report::overview::interval;
 use crate::support::screen::wrap;
 use crate::support::text;
 
@@ -19,20 +16,16 @@ const LINES: usize = 16;
 /// by position.
 pub fn labels(witness: &Witness) -> Vec<Vec<String>> {
     let operations = &witness.operations;
-    let has_keys = operations.windows(2).any(|pair| pair[0].key != pair[1].key);
     let label = |((operation, description), number): ((&Operation, Description), usize)| {
-        let shown = text::plain(&operation.to_string());
-        let parts = match (&description.parts[..], &operation.key) {
+        let parts = match (&description.parts[..], operation.outcome) {
             (parts @ [_, ..], _) => {
                 let name = is_transaction(operation).then(|| format!("T{number}"));
                 let parts = parts.iter().map(|part| text::plain(part));
                 [name.unwrap_or_else(|| operation.f.to_string())].into_iter().chain(parts).collect()
             }
-            // Those of a SQL workload name themselves.
-            ([], Some(key)) if has_keys && invariants::describe(operation).is_none() => {
-                vec![format!("{}: {shown}", text::plain(&abbreviate::name(key)))]
-            }
-            ([], _) => vec![shown],
+            // The open end of its bar says that it had no response.
+            ([], Outcome::Info) => vec![text::plain(&description.request)],
+            ([], _) => vec![text::plain(&description.in_one_line())],
         };
         let mut lines: Vec<String> = parts.iter().flat_map(|part| wrap(part, WIDTH)).collect();
         if lines.len() > LINES {
@@ -45,22 +38,14 @@ pub fn labels(witness: &Witness) -> Vec<Vec<String>> {
 }
 
 /// The minimum width of the bar, in pixels.
-pub fn width(operation: &Operation, label: &[String], clock: Clock) -> f64 {
+pub fn width(label: &[String], times: &str) -> f64 {
     let columns = label.iter().map(|line| text::columns(line)).max().unwrap_or(0);
-    let times = text::columns(&times(operation, clock));
+    let times = text::columns(times);
     18.0 + (7.9 * columns as f64).max(6.4 * times as f64)
 }
 
-pub fn times(operation: &Operation, clock: Clock) -> String {
-    match end(operation) {
-        _ if clock == Clock::Events => interval(operation, &[], clock),
-        Some(end) => text::seconds::ends(operation.invoke, end).join(" – ") + " s",
-        None => format!("from {}", operation.invoke),
-    }
-}
-
 /// The tooltip of a bar.
-pub fn title(operation: &Operation, clock: Clock) -> String {
+pub fn title(operation: &Operation, times: &str) -> String {
     let key = operation.key.as_deref().map(|key| format!(" on key {}", abbreviate::name(key)));
     let error = |none| abbreviate::message(operation.error.as_deref().unwrap_or(none));
     let outcome = match operation.outcome {
@@ -68,7 +53,7 @@ pub fn title(operation: &Operation, clock: Clock) -> String {
         Outcome::Fail => format!("failed: {}", error("no error message")),
         Outcome::Info => format!("indeterminate: {}", error("no response")),
     };
-    let (key, times) = (key.unwrap_or_default(), times(operation, clock));
+    let key = key.unwrap_or_default();
     format!("{operation}{key}, event {}, {times}, {outcome}", operation.index)
 }
 

@@ -3,10 +3,11 @@
 use std::fs;
 
 use serde_json::json;
+use tempfile::TempDir;
 
 use super::browser_directory;
 use crate::plan::say;
-use crate::scene::Scene;
+use crate::scene::{Scene, eventually};
 use crate::web::tab::Tab;
 
 /// A key that would run a script if it were not kept as text.
@@ -43,26 +44,36 @@ fn history() -> String {
     events.into_iter().enumerate().map(line).collect()
 }
 
-#[test]
-fn the_history_browser_leads_from_one_violation_to_the_next() {
+/// The page of a history that violates the model, and its directory.
+fn open(history: &str, model: &str) -> (Tab, TempDir) {
     let scene = Scene::new();
-    let (file, directory) = (scene.file("history.jsonl", &history()), browser_directory());
+    let (file, directory) = (scene.file("history.jsonl", history), browser_directory());
     let page = directory.path().join("page.html").display().to_string();
-    let said = say(&["check", &file, "--model", "register", "--html", &page]);
+    let said = say(&["check", &file, "--model", model, "--html", &page]);
     assert_eq!(said.exit, 1, "{}", said.stderr);
     let mut tab = Tab::open(&format!("file://{page}"));
+    eventually("the page's scripts", || {
+        tab.evaluate("!!document.querySelector('.canvas')") == true
+    });
+    (tab, directory)
+}
+
+#[test]
+fn the_history_browser_leads_from_one_violation_to_the_next() {
+    let (mut tab, _directory) = open(&history(), "register");
+    tab.click("summary", "All violations");
     tab.wait_for(".card", "2 at n3 during fault 1");
 
     tab.click(".card a", "2 stale reads");
     tab.wait_for("#history-position", "1 of 2");
     tab.wait_for("#history-details", "Stale read at n3");
-    for (role, text) in [("current", "read → 1"), ("saw", "write 1"), ("missed", "write 2")] {
+    for (role, text) in [("current", "r -> 1"), ("saw", "w(1)"), ("missed", "w(2)")] {
         tab.wait_for(&format!("#history-diagram .op.{role}"), text);
     }
 
     tab.click("#history-next", "Next");
     tab.wait_for("#history-position", "2 of 2");
-    tab.wait_for("#history-diagram .op.missed", "write 8");
+    tab.wait_for("#history-diagram .op.missed", "w(8)");
     tab.wait_for("#history-key :checked", MARKUP);
     let link = tab.evaluate("location.href");
 
@@ -75,8 +86,8 @@ fn the_history_browser_leads_from_one_violation_to_the_next() {
     assert_eq!(tab.evaluate(&count("#history-diagram .culprit")), 1);
 
     // A correct read names its write, and is no violation.
-    tab.click("#history-diagram .op", "read → 2");
-    tab.wait_for("#history-details", "read → 2 at n2 saw write 2 at n1");
+    tab.click("#history-diagram .op", "r -> 2");
+    tab.wait_for("#history-details", "r -> 2 at n2 saw w(2) at n1");
     tab.evaluate("history.back()");
     tab.wait_for("#history-details", "Stale read at n3");
     assert_eq!(tab.evaluate(&count("img")), 0);
@@ -84,7 +95,39 @@ fn the_history_browser_leads_from_one_violation_to_the_next() {
 
     let mut linked = Tab::open(link.as_str().unwrap());
     linked.wait_for("#history-position", "2 of 2");
-    linked.wait_for("#history-diagram .op.current", "read → 7");
+    linked.wait_for("#history-diagram .op.current", "r -> 7");
+}
+
+#[test]
+fn many_processes_share_a_few_lanes_above_the_values_of_their_node() {
+    let mut operations = vec![
+        ("n1", "write", 1, "ok", 0..5),
+        ("n1", "write", 2, "ok", 10..15),
+        ("n2", "read", 1, "ok", 20..25),
+    ];
+    operations.extend((30..90).map(|time| ("n2", "write", time, "info", time..time + 500)));
+    operations.extend([("n2", "read", 2, "ok", 700..720), ("n2", "read", 2, "ok", 710..730)]);
+    let mut events = Vec::new();
+    for (process, (node, f, value, outcome, span)) in operations.into_iter().enumerate() {
+        events.extend([("invoke", span.start), (outcome, span.end)].map(|(kind, time)| {
+            json!({ "process": process, "node": node, "type": kind, "f": f, "value": value, "time": time })
+        }));
+    }
+    events.sort_by_key(|event| event["time"].as_u64());
+    let lines: Vec<String> = events.iter().map(ToString::to_string).collect();
+    let (mut tab, _directory) = open(&lines.join("\n"), "register");
+    tab.click("#why a", "Show in the history");
+    for part in ["#history-details", "svg.witness"] {
+        tab.wait_for(part, "0.000000020–0.000000025 s");
+    }
+    tab.click("#history-scope", "Show all operations");
+    tab.wait_for("#history-scope", "Show the evidence");
+    assert_eq!(tab.count(".canvas .op"), 65);
+    let all = |selector: &str, field: &str| {
+        format!("[...document.querySelectorAll({selector:?})].map((it) => it.{field})")
+    };
+    assert_eq!(tab.evaluate(&format!("new Set({}).size", all(".canvas .op", "offsetTop"))), 3);
+    assert_eq!(tab.evaluate(&all(".seen[data-node=n2]", "textContent")), json!(["1", "2"]));
 }
 
 #[test]

@@ -85,6 +85,28 @@ impl Tab {
         });
     }
 
+    /// Presses a key, given by its name and its virtual key code.
+    pub fn press(&mut self, key: &str, code: u32) {
+        for kind in ["rawKeyDown", "keyUp"] {
+            let event = json!({ "type": kind, "key": key, "windowsVirtualKeyCode": code });
+            self.call("Input.dispatchKeyEvent", event);
+        }
+    }
+
+    pub fn resize(&mut self, width: u32, height: u32) {
+        let size =
+            json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
+        self.call("Emulation.setDeviceMetricsOverride", size);
+    }
+
+    /// The number of matching elements that are displayed.
+    pub fn count(&mut self, selector: &str) -> u64 {
+        let all = format!("[...document.querySelectorAll({selector:?})]");
+        self.evaluate(&format!("{all}.filter((it) => it.checkVisibility()).length"))
+            .as_u64()
+            .unwrap()
+    }
+
     fn call(&mut self, method: &str, parameters: Value) -> Value {
         self.last_id += 1;
         let mut request = json!({ "id": self.last_id, "method": method, "params": parameters });

@@ -4,11 +4,10 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Operation, Outcome, Time};
 
 use super::groups::{Group, Writers};
-use crate::analysis::describe::{Description, is_receive, is_transaction, steps};
+use crate::analysis::describe::{self, Description, is_receive, is_transaction};
 use crate::analysis::violations::{Proof, Violation, ViolationKind};
 use crate::report::labels::LONGEST_SENTENCE;
 use crate::report::page::embedded;
@@ -30,12 +29,34 @@ pub struct Key<'a> {
     totals: [usize; 2],
     pub operations: Vec<Row<'a>>,
     pub violations: Vec<Entry<'a>>,
+    /// Of the transactions and queries among the evidence, by index.
+    routed: BTreeMap<u64, Routed>,
+}
+
+#[derive(Serialize)]
+struct Routed {
+    /// `client of n2`.
+    place: String,
+    /// Its SQL.
+    statements: Vec<String>,
 }
 
 /// Index, position among the key's operations, process, node, start, duration, outcome, whether it
-/// writes, text, and the indices of the writes that it saw.
+/// writes, text, the indices of the writes that it saw, and the value that it read or wrote.
 #[derive(Serialize)]
-pub struct Row<'a>(u64, usize, u64, &'a str, Time, Option<u64>, Outcome, u8, String, Vec<u64>);
+pub struct Row<'a>(
+    u64,
+    usize,
+    u64,
+    &'a str,
+    Time,
+    Option<u64>,
+    Outcome,
+    u8,
+    String,
+    Vec<u64>,
+    Option<String>,
+);
 
 #[derive(Serialize)]
 pub struct Entry<'a> {
@@ -44,6 +65,7 @@ pub struct Entry<'a> {
     time: Time,
     node: Option<&'a str>,
     timing: String,
+    decimals: u32,
     /// Index, role, and a text that replaces the operation's own.
     evidence: Vec<(u64, String, Option<String>)>,
     #[serde(flatten)]
@@ -64,6 +86,7 @@ struct Selection<'s, 'a> {
     writers: &'s Writers<'a>,
     /// By position in the group.
     rows: BTreeMap<usize, Row<'a>>,
+    routed: BTreeMap<u64, Routed>,
     is_selected: Vec<bool>,
     size: usize,
 }
@@ -77,8 +100,8 @@ pub fn select<'a>(
     budget: usize,
 ) -> serde_json::Result<(Key<'a>, usize)> {
     let count = group.operations.len();
-    let (rows, is_selected) = (BTreeMap::new(), vec![false; count]);
-    let mut selection = Selection { recording, group, writers, rows, is_selected, size: 0 };
+    let (rows, routed, is_selected) = (BTreeMap::new(), BTreeMap::new(), vec![false; count]);
+    let mut selection = Selection { recording, group, writers, rows, routed, is_selected, size: 0 };
     let (mut entries, mut centres) = (BTreeMap::new(), Vec::new());
     let required = group.required.iter().copied();
     for (done, at) in required.chain(spread(group.violations.len())).enumerate() {
@@ -94,6 +117,7 @@ pub fn select<'a>(
         for position in evidence {
             let Ok(centre) = group.operations.binary_search(&position) else { continue };
             selection.add(centre)?;
+            selection.add_statements(position)?;
             selection.add_around(centre, RADII[0], budget)?;
             centres.push(centre);
         }
@@ -113,6 +137,7 @@ pub fn select<'a>(
         checks: group.checks.clone(),
         totals: [count, group.violations.len()],
         operations: selection.rows.into_values().collect(),
+        routed: selection.routed,
         violations: entries.into_values().collect(),
     };
     Ok((key, selection.size))
@@ -153,6 +178,10 @@ impl<'a> Selection<'_, 'a> {
         }
         let operation = self.operation(self.group.operations[at]);
         let with_key = self.group.has_several_keys;
+        let is_one_object = !with_key || operation.key.is_none();
+        let value = describe::value(operation)
+            .filter(|_| is_one_object && operation.outcome == Outcome::Ok);
+        let sent = self.recording.run.map(|run| run.plan.target.as_sent(operation));
         let row = Row(
             operation.index,
             at,
@@ -161,16 +190,31 @@ impl<'a> Selection<'_, 'a> {
             operation.invoke,
             operation.complete.map(|end| end.since(operation.invoke).as_nanos() as u64),
             operation.outcome,
-            writes(operation).into(),
-            line(&Description::of(operation, "T", with_key)),
+            describe::is_write(operation).into(),
+            line(&Description::of(sent.as_deref().unwrap_or(operation), "T", with_key)),
             self.writers
                 .seen_by(operation)
                 .into_iter()
                 .map(|it| self.operation(it).index)
                 .collect(),
+            value.map(|value| text::plain(&format!("{value:#}"))),
         );
         self.size += embedded(&row)?.len() + 1;
         self.rows.insert(at, row);
+        Ok(())
+    }
+
+    fn add_statements(&mut self, position: usize) -> serde_json::Result<()> {
+        let operation = self.operation(position);
+        if describe::is_routed(operation) && !self.routed.contains_key(&operation.index) {
+            let statements =
+                self.recording.run.into_iter().flat_map(|run| describe::statements(run, operation));
+            let statements =
+                statements.map(|it| text::plain(&text::fit(&it, LONGEST_SENTENCE))).collect();
+            let routed = Routed { place: describe::place(operation), statements };
+            self.size += embedded(&routed)?.len();
+            self.routed.insert(operation.index, routed);
+        }
         Ok(())
     }
 
@@ -206,7 +250,7 @@ impl<'a> Selection<'_, 'a> {
         // Only violations with an operation are in a group.
         let own = violation.operation().unwrap_or_default();
         let seen = self.writers.seen_by(self.operation(own));
-        let needed = evidence.iter().map(|it| it.0).chain([own]).chain(seen).collect();
+        let needed: Vec<usize> = evidence.iter().map(|it| it.0).chain([own]).chain(seen).collect();
         let by_index = |(position, role, text)| (self.operation(position).index, role, text);
         let entry = Entry {
             kind: violation.kind,
@@ -214,6 +258,7 @@ impl<'a> Selection<'_, 'a> {
             time: violation.time,
             node: violation.node.as_deref(),
             timing: text::plain(&self.recording.describe(violation.timing)),
+            decimals: text::seconds::decimals_of(needed.iter().map(|it| self.operation(*it))),
             evidence: evidence.into_iter().map(by_index).collect(),
             detail,
         };
@@ -223,13 +268,6 @@ impl<'a> Selection<'_, 'a> {
 
 fn line(description: &Description) -> String {
     text::plain(&text::fit(&description.in_one_line(), WIDTH))
-}
-
-fn writes(operation: &Operation) -> bool {
-    match is_transaction(operation) {
-        true => steps(operation).iter().any(|step| !step.is_read()),
-        false => Class::of(&operation.f) == Some(Class::Write),
-    }
 }
 
 #[cfg(test)]

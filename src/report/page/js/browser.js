@@ -4,6 +4,7 @@ import { recorded } from "./data.js";
 import { drawDetails } from "./details.js";
 import { drawDiagram } from "./diagram.js";
 import { element } from "./dom.js";
+import { onNavigation, unfold } from "./folds.js";
 import { counted, nounsOf } from "./format.js";
 import { drawMinimap } from "./minimap.js";
 import { addressOf, isViewAddress, relatedTo, viewAt, violationViews } from "./view.js";
@@ -70,6 +71,7 @@ export function startBrowser() {
     if (!isViewAddress(location.hash)) return;
     view = viewAt(location.hash);
     const hadFocus = section.contains(document.activeElement);
+    unfold(section);
     show(view);
     // A link from elsewhere has no anchor to scroll to. A link in the diagram has just been replaced.
     const { top, bottom } = section.getBoundingClientRect();
@@ -78,13 +80,10 @@ export function startBrowser() {
   };
   fillMenus();
   show(view);
-  follow();
-  addEventListener("hashchange", follow);
+  onNavigation(follow);
   addEventListener("resize", () => show(view));
-  // A link to the current view fires no `hashchange`.
-  document.addEventListener("click", ({ target }) => {
-    if (target instanceof Element && target.closest("a")?.getAttribute("href") === location.hash) follow();
-  });
+  // A folded diagram may have no width.
+  section.closest("details")?.addEventListener("toggle", () => show(view));
   menu("history-key").addEventListener("change", () => {
     const key = recorded.keys[menu("history-key").selectedIndex];
     const first = violationViews(view).find((it) => it.key === key);

@@ -14,6 +14,7 @@ import { element } from "./dom.js";
  * @property {boolean} writes
  * @property {string} text
  * @property {number[]} saw the indices of the writes whose values it returned
+ * @property {string | null} value that of its key afterwards, if it shows one
  */
 
 /**
@@ -24,6 +25,7 @@ import { element } from "./dom.js";
  * @property {string | null} node null unless the evidence points at one node
  * @property {string} timing "during fault 1: kill n1"
  * @property {[number, string, string | null][]} evidence index, role, and a text to show instead
+ * @property {number} decimals of its times in seconds
  * @property {number} [age] of a stale read
  * @property {number} [behind] versions that a stale read missed
  * @property {string} [check] of a counterexample
@@ -37,6 +39,8 @@ import { element } from "./dom.js";
  * @property {[number, number]} totals its operations and violations, including omitted ones
  * @property {Operation[]} operations in the order of their invocations
  * @property {Map<number, Operation>} byIndex
+ * @property {Record<number, { place: string, statements: string[] } | undefined>} routed the transactions and
+ *   queries among the evidence, by index
  * @property {Violation[]} violations in time order
  */
 
@@ -46,6 +50,7 @@ import { element } from "./dom.js";
  * @typedef {object} History
  * @property {boolean} untimed whether times are only the positions of events
  * @property {number} end
+ * @property {number} decimals of times in seconds
  * @property {Span[]} faults
  * @property {Span[]} leaders
  * @property {[string, [string, string]][]} kinds of violations, with their singular and plural
@@ -55,16 +60,16 @@ import { element } from "./dom.js";
 
 /**
  * @typedef {[number, number, number, string, number, number | null, Operation["outcome"], number,
- *   string, number[]]} Row
+ *   string, number[], string | null]} Row
  */
 
 /**
  * @param {Row} row
  * @returns {Operation}
  */
-function toOperation([index, position, process, node, start, duration, outcome, writes, text, saw]) {
+function toOperation([index, position, process, node, start, duration, outcome, writes, text, saw, value]) {
   const end = duration === null ? null : start + duration;
-  return { index, position, process, node, start, end, outcome, writes: writes === 1, text, saw };
+  return { index, position, process, node, start, end, outcome, writes: writes === 1, text, saw, value };
 }
 
 /** @returns {History} */

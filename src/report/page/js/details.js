@@ -18,7 +18,8 @@ function quoted({ text }) {
  * @param {Related[]} related
  * @returns {(Node | string)[]}
  */
-function explanation({ key, operation, violation }, related) {
+function explanation(view, related) {
+  const { key, operation, violation } = view;
   const subject = [quoted(operation), atNode(operation)];
   const missed = related.find((it) => it.role === "missed");
   if (violation?.sentence) return [html("bdi", {}, violation.sentence)];
@@ -28,7 +29,7 @@ function explanation({ key, operation, violation }, related) {
       ` had overwritten that value. It was at least ${behind} behind.`];
   }
   if (violation) {
-    return [...subject, ` was acknowledged at ${instant(violation.time)}, but the final reads do not reflect it.`];
+    return [...subject, ` was acknowledged at ${instant(violation.time, view)}, but the final reads do not reflect it.`];
   }
   const sources = related.filter((it) => it.role === "saw");
   const saw = sources.flatMap((it, at) => [at === 0 ? " saw " : " and ", quoted(it), atNode(it.operation)]);
@@ -49,11 +50,16 @@ export function drawDetails(container, view, related) {
   const title = noun[0].toUpperCase() + noun.slice(1) + atNode(violation ?? operation);
   const violated = violation?.check ? `violates ${violation.check}` : "";
   const context = violation ? [violated, violation.timing] : [`event ${operation.index} of the history`];
-  const rows = related.map((it) => html("tr", { class: roleClass(it.role) },
-    html("td", { class: "role" }, it.role === "evidence" ? "" : roleName(it.role)),
-    html("td", { class: "nowrap" }, interval(it.operation)),
-    html("td", { class: "nowrap" }, `${it.operation.node} p${it.operation.process}`),
-    html("td", {}, html("a", { href: addressOf(selecting(view, it.operation)) }, it.text))));
+  const rows = related.map((it) => {
+    const { place, statements } = view.key.routed[it.operation.index] ??
+      { place: `${it.operation.node} p${it.operation.process}`, statements: [] };
+    return html("tr", { class: roleClass(it.role) },
+      html("td", { class: "role" }, it.role === "evidence" ? "" : roleName(it.role)),
+      html("td", { class: "nowrap" }, interval(it.operation, view)),
+      html("td", { class: "nowrap" }, place),
+      html("td", {}, html("a", { href: addressOf(selecting(view, it.operation)) }, it.text),
+        ...statements.map((statement) => html("code", { class: "statement" }, statement))));
+  });
   container.className = violation?.kind ?? "selected";
   container.replaceChildren(
     html("div", {},

@@ -1,9 +1,10 @@
-// Draws the operations of a key: one lane per process, with the faults and the leader behind them.
+// Draws the operations of a key: one track per node, with the faults and the leader behind them.
 
 import { recorded } from "./data.js";
 import { html, svg } from "./dom.js";
 import { atNode, counted, instant, interval } from "./format.js";
-import { layOut } from "./layout.js";
+import { CHARACTER, layOut } from "./layout.js";
+import { tracksOf } from "./tracks.js";
 import { addressOf, selecting } from "./view.js";
 
 /** @typedef {import("./data.js").Operation} Operation */
@@ -15,10 +16,10 @@ import { addressOf, selecting } from "./view.js";
 // In pixels.
 const LANE_NAMES = 110;
 const BAND_ROW = 20;
-const LANE = 40;
-const BAR_TOP = 15;
+const LANE = 25;
+const ROLE_TAG = 14;
+const TRACK_PADDING = 6;
 const BAR_HEIGHT = 21;
-const TIME_LABEL = 84;
 /** The operations before and after the selected one when all are shown. */
 const REACH = 300;
 
@@ -61,37 +62,54 @@ function visibleItems({ key, operation, showsAll }, related, width) {
 }
 
 /**
- * One operation of each process at each of its nodes, by node and then by process.
- * @param {Bar[]} bars
+ * Stacks the tracks from `top` down.
+ * @param {import("./tracks.js").Track[]} tracks
+ * @param {number} top
+ * @param {(bar: Bar) => boolean} hasTag
  */
-function lanesOf(bars) {
-  const lanes = [...new Map(bars.map(({ operation }) => [`${operation.node} ${operation.process}`, operation])).values()];
-  return lanes.sort((a, b) => a.node.localeCompare(b.node, "en", { numeric: true }) || a.process - b.process);
+function stack(tracks, top, hasTag) {
+  /** @type {Map<Operation, number>} */
+  const tops = new Map();
+  let bottom = top;
+  const placed = tracks.map((track) => {
+    const from = bottom;
+    bottom += TRACK_PADDING;
+    for (const lane of track.lanes) {
+      if (lane.some(hasTag)) bottom += ROLE_TAG;
+      lane.forEach((bar) => tops.set(bar.operation, bottom));
+      bottom += LANE;
+    }
+    if (track.values.length > 0) bottom += BAND_ROW;
+    return { ...track, from, to: bottom };
+  });
+  return { placed, bottom, topOf: (/** @type {Operation} */ operation) => tops.get(operation) ?? top };
 }
 
 /**
  * A box for each span that overlaps the operations.
  * @param {import("./data.js").Span[]} spans
  * @param {Layout} layout
- * @param {(name: string, place: string) => HTMLElement[]} draw
+ * @param {(name: string, place: string, width: number) => HTMLElement[]} draw
  */
 function bands(spans, layout, draw) {
   return spans.flatMap(({ name, from, to }) => {
     const [left, right] = [layout.xAt(from), layout.xAt(to)];
-    return right > left ? draw(name, `left:${left}px;width:${right - left}px`) : [];
+    return right > left ? draw(name, `left:${left}px;width:${right - left}px`, right - left) : [];
   });
 }
 
 /**
  * The start times of the operations that have room for one, and the gaps.
  * @param {Layout} layout
+ * @param {View} view
  */
-function axis({ bars, gaps }) {
+function axis({ bars, gaps }, view) {
   let free = 0;
   const times = bars.flatMap(({ left, operation }) => {
     if (left < free) return [];
-    free = left + TIME_LABEL;
-    return [html("span", { class: "time", style: `left:${left}px` }, instant(operation.start))];
+    const text = instant(operation.start, view);
+    free = left + (text.length + 4) * CHARACTER;
+    return [html("span", { class: "time", style: `left:${left}px` }, text)];
   });
   const breaks = gaps.map(({ x, count }) => {
     const title = `${counted(count, ["operation", "operations"])} not shown`;
@@ -121,15 +139,13 @@ function arrow(from, to, role) {
 export function drawDiagram(container, view, related) {
   const edges = recorded.faults.flatMap(({ from, to }) => [from, to]);
   const layout = layOut(visibleItems(view, related, container.clientWidth), edges, container.clientWidth - LANE_NAMES);
-  const lanes = lanesOf(layout.bars);
   const hasFaults = recorded.faults.length > 0;
   const leaderRows = bands(recorded.leaders, layout, (name) => [html("i", {}, name)]);
   const leaders = [...new Set(leaderRows.map((row) => row.textContent))].sort();
   const top = (Number(hasFaults) + leaders.length) * BAND_ROW;
-  const height = top + lanes.length * LANE + 40;
-  /** @param {Operation} operation */
-  const topOf = ({ node, process }) =>
-    top + lanes.findIndex((lane) => lane.node === node && lane.process === process) * LANE;
+  const roles = new Map(related.map((it) => [it.operation, it.role]));
+  const { placed, bottom, topOf } = stack(tracksOf(view.key, layout.bars), top, (bar) => roles.has(bar.operation));
+  const height = bottom + 2 * BAND_ROW;
 
   const faults = bands(recorded.faults, layout, (name, style) =>
     [html("div", { class: "band", style, title: `fault ${name}` }, html("span", {}, `fault ${name}`))]);
@@ -138,7 +154,13 @@ export function drawDiagram(container, view, related) {
     return [html("div", { class: "term", style, title: `${name} is the leader` }, html("span", {}, name))];
   });
 
-  const roles = new Map(related.map((it) => [it.operation, it.role]));
+  const values = placed.flatMap((track) => bands(track.values, layout, (name, place, width) => {
+    const style = `${place};top:${track.to - BAND_ROW}px`;
+    // A clipped number would read as another.
+    const label = width > (name.length + 1) * CHARACTER ? name : "";
+    return [html("div", { class: "seen", style, title: name, "data-node": track.node }, html("span", {}, label))];
+  }));
+
   const kinds = new Map(view.key.violations.map((it) => [it.operation, it.kind]));
   const bars = layout.bars.map(({ operation, text, left, right }) => {
     const [role, kind] = [roles.get(operation), kinds.get(operation.index)];
@@ -148,9 +170,9 @@ export function drawDiagram(container, view, related) {
     if (operation === view.operation) classes.push("current");
     const attributes = {
       class: classes.join(" "),
-      style: `left:${left}px;width:${right - left}px;top:${topOf(operation) + BAR_TOP}px`,
+      style: `left:${left}px;width:${right - left}px;top:${topOf(operation)}px`,
       href: addressOf(selecting(view, operation)),
-      title: `${text}${atNode(operation)}, ${interval(operation)}`,
+      title: `${text}${atNode(operation)}, process ${operation.process}, ${interval(operation, view)}`,
     };
     const tag = role && role !== "evidence" ? [html("b", {}, roleName(role))] : [];
     return html("a", attributes, ...tag, html("span", {}, text));
@@ -158,7 +180,7 @@ export function drawDiagram(container, view, related) {
 
   const arrows = svg("svg", { width: layout.width, height, "aria-hidden": "true" });
   /** @type {(bar: Bar, side: "left" | "right") => { x: number, y: number }} */
-  const point = (bar, side) => ({ x: bar[side], y: topOf(bar.operation) + BAR_TOP + BAR_HEIGHT / 2 });
+  const point = (bar, side) => ({ x: bar[side], y: topOf(bar.operation) + BAR_HEIGHT / 2 });
   const current = layout.bars.find((bar) => bar.operation === view.operation) ?? layout.bars[0];
   for (const bar of layout.bars) {
     const role = roles.get(bar.operation);
@@ -168,11 +190,11 @@ export function drawDiagram(container, view, related) {
   const labels = html("div", { class: "lane-names", style: `height:${height}px` },
     ...(hasFaults ? [html("div", { class: "row" }, "faults")] : []),
     ...leaders.map((_, row) => html("div", { class: "row" }, row === 0 ? "leader" : "")),
-    ...lanes.map(({ node, process }) => html("div", { class: "lane", title: `process ${process}` },
-      html("b", {}, node), html("span", {}, `p${process}`))));
-  const rules = lanes.map((lane) => html("hr", { style: `top:${topOf(lane) + BAR_TOP + BAR_HEIGHT / 2}px` }));
+    ...placed.map((track) => html("div", { class: "track", style: `height:${track.to - track.from}px` },
+      html("b", {}, track.node), html("span", {}, track.values.length > 0 ? "value" : ""))));
+  const rules = placed.map((track) => html("hr", { style: `top:${track.from}px` }));
   const canvas = html("div", { class: "canvas", style: `width:${layout.width}px;height:${height}px` },
-    ...faults, ...terms, ...rules, ...axis(layout), arrows, ...bars);
+    ...faults, ...terms, ...rules, ...values, ...axis(layout, view), arrows, ...bars);
   container.replaceChildren(labels, canvas);
   reveal(container, labels.offsetWidth, current, topOf(view.operation));
 }

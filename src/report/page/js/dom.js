@@ -9,7 +9,7 @@
  * @param {(Node | string)[]} children
  * @returns {T}
  */
-function filled(node, attributes, children) {
+export function filled(node, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, String(value));
   node.append(...children);
   return node;

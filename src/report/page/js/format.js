@@ -20,15 +20,23 @@ export function nounsOf(kind) {
   return recorded.kinds.find(([name]) => name === kind)?.[1] ?? ["violation", "violations"];
 }
 
-/** Decimals of a second: more for a history that is shorter than a second or a millisecond. */
-const DECIMALS = [3, 6].find((decimals) => recorded.end >= 10 ** (12 - decimals)) ?? 9;
+/** @typedef {import("./view.js").View} View */
+
+/**
+ * @param {number} time
+ * @param {View} view
+ */
+function inSeconds(time, { violation }) {
+  return (time / 1e9).toFixed((violation ?? recorded).decimals);
+}
 
 /**
  * "3.102 s", or "event 17".
  * @param {number} time
+ * @param {View} view
  */
-export function instant(time) {
-  return recorded.untimed ? `event ${time}` : `${(time / 1e9).toFixed(DECIMALS)} s`;
+export function instant(time, view) {
+  return recorded.untimed ? `event ${time}` : `${inSeconds(time, view)} s`;
 }
 
 /**
@@ -46,12 +54,12 @@ export function duration(length) {
 /**
  * "14.990–14.996 s".
  * @param {import("./data.js").Operation} operation
+ * @param {View} view
  */
-export function interval({ start, end, outcome }) {
-  if (end === null || outcome === "info") return `from ${instant(start)}`;
+export function interval({ start, end, outcome }, view) {
+  if (end === null || outcome === "info") return `from ${instant(start, view)}`;
   if (recorded.untimed) return `events ${start}–${end}`;
-  const ends = [DECIMALS, 6, 9].map((decimals) => [start, end].map((time) => (time / 1e9).toFixed(decimals)));
-  return `${(ends.find(([from, to]) => from !== to) ?? ends[0]).join("–")} s`;
+  return `${inSeconds(start, view)}–${inSeconds(end, view)} s`;
 }
 
 /**

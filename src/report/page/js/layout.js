@@ -13,9 +13,11 @@
  */
 
 // In pixels.
-const CHARACTER = 7.25;
+export const CHARACTER = 7.25;
 const BAR_PADDING = 12;
 const MARGIN = 10;
+/** Room for the last value. */
+const END_MARGIN = 44;
 const GAP = 26;
 const BAND_EDGE = 22;
 const MOST_STRETCH = 3;
@@ -41,7 +43,8 @@ export function layOut(items, edges, room) {
   /** @type {{ time: number, order: number, bar?: Bar }[]} */
   const events = bars.flatMap((bar) => [
     { time: bar.operation.start, order: START, bar },
-    { time: bar.operation.end ?? bar.operation.start, order: END, bar },
+    // Timeouts would each occupy a lane for seconds, and their ends order nothing.
+    { time: bar.operation.outcome === "info" ? bar.operation.start : bar.operation.end ?? bar.operation.start, order: END, bar },
   ]);
   events.sort((a, b) => a.time - b.time);
   const [first, last] = [events[0].time, events[events.length - 1].time];
@@ -68,10 +71,10 @@ export function layOut(items, edges, room) {
     anchors.push({ time, x });
     now = time;
   }
-  const stretch = Math.max(1, Math.min(room / (x + MARGIN), MOST_STRETCH));
+  const stretch = Math.max(1, Math.min(room / (x + END_MARGIN), MOST_STRETCH));
   for (const bar of bars) [bar.left, bar.right] = [bar.left * stretch, bar.right * stretch];
   for (const point of [...gaps, ...anchors]) point.x *= stretch;
-  const width = (x + MARGIN) * stretch;
+  const width = (x + END_MARGIN) * stretch;
   return { bars, gaps, width, xAt: (time) => interpolate(anchors, time, width) };
 }
 

@@ -1,7 +1,9 @@
 // Starts the parts that the page has.
 
 import { startBrowser } from "./browser.js";
+import { startFolds } from "./folds.js";
 import { startLane } from "./lane.js";
+import { startStory } from "./story.js";
 
 /**
  * Scrolls a log excerpt to its counterexample, with a few lines above it.
@@ -15,8 +17,10 @@ function scrollToAnchor(excerpt) {
 
 const violationLane = document.getElementById("violations");
 if (violationLane) startLane(violationLane);
+const storySection = document.getElementById("story");
+if (storySection) startStory(storySection);
 if (document.getElementById("history")) startBrowser();
+startFolds();
 for (const excerpt of document.querySelectorAll("details.logs")) {
-  scrollToAnchor(excerpt);
   excerpt.addEventListener("toggle", () => scrollToAnchor(excerpt));
 }

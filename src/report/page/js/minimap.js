@@ -46,5 +46,5 @@ export function drawMinimap(container, view) {
     const nearest = operations.reduce((a, b) => (Math.abs(b.start - time) < Math.abs(a.start - time) ? b : a));
     location.hash = addressOf(selecting(view, nearest));
   });
-  container.replaceChildren(html("span", {}, instant(0)), strip, html("span", {}, instant(recorded.end)));
+  container.replaceChildren(html("span", {}, instant(0, view)), strip, html("span", {}, instant(recorded.end, view)));
 }

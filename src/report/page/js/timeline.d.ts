@@ -1,8 +1,10 @@
-// The globals of ../../report.js and ../../lanes.js that lane.js uses.
+// The globals of ../../report.js and ../../lanes.js that lane.js and story.js use.
 
 /** A uPlot chart. */
 interface Plot {
   over: HTMLElement;
+  bbox: { width: number };
+  valToPos(value: number, scale: "x" | "y"): number;
   posToVal(position: number, scale: "x" | "y"): number;
 }
 
@@ -19,6 +21,7 @@ declare const colours: Record<string, string>;
 
 declare function chart(id: string, height: number, hasTimeAxis: boolean, scale: object, axis: object,
   draw: (plot: Plot) => void): void;
+declare function highlight(from: number, to: number, context: number): void;
 declare function lanes(count: number): object;
 declare function lanesAxis(names: string[]): object;
 declare function clip(plot: Plot,

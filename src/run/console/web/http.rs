@@ -4,7 +4,7 @@
 //! keeps them out. `Host` is checked against DNS rebinding, and `Origin` against cross-site requests.
 
 use std::convert::Infallible;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
@@ -22,6 +22,7 @@ use tokio::time::{sleep, timeout};
 
 use super::action::Action;
 use super::address::PageAddress;
+use crate::report::page;
 
 const MOST_CONNECTIONS: usize = 64;
 const LONGEST_BODY: usize = 4096;
@@ -29,7 +30,12 @@ const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 /// The pause after a failed `accept`, which usually means that no descriptor is free.
 const RETRY: Duration = Duration::from_millis(100);
 
-const STYLE: &str = concat!(include_str!("../../../report/colours.css"), include_str!("page.css"));
+const STYLE: &str = concat!(
+    include_str!("../../../report/colours.css"),
+    include_str!("../../../report/page/cluster.css"),
+    include_str!("page.css")
+);
+static SCRIPT: LazyLock<String> = LazyLock::new(|| page::with_cluster(include_str!("page.js")));
 const HEADERS: [(&str, &str); 4] = [
     (
         "content-security-policy",
@@ -93,9 +99,7 @@ impl Server {
         match (request.method(), resource) {
             (&Method::GET, "") => file("text/html; charset=utf-8", include_str!("page.html")),
             (&Method::GET, "page.css") => file("text/css; charset=utf-8", STYLE),
-            (&Method::GET, "page.js") => {
-                file("text/javascript; charset=utf-8", include_str!("page.js"))
-            }
+            (&Method::GET, "page.js") => file("text/javascript; charset=utf-8", SCRIPT.as_str()),
             (&Method::GET, "state") => self.call(None).await,
             (&Method::POST, "action") => match read_action(request.into_body()).await {
                 Ok(action) => self.call(Some(action)).await,

@@ -1,6 +1,8 @@
 // Polls the state and updates the page in place, so that focus, open proofs and clicks survive.
 // Everything from the server is inserted as text, never as markup.
-"use strict";
+
+import { drawCluster, setText } from "../../../report/page/js/cluster.js";
+import { filled, html, svg } from "../../../report/page/js/dom.js";
 
 const POLL_MS = 300;
 const HISTORY_SECONDS = 60;
@@ -8,9 +10,8 @@ const HISTORY_SECONDS = 60;
 const RECENT_SECONDS = 2;
 /** A node counts as available from this success rate on. */
 const AVAILABLE = 0.9;
-const VIEW = { width: 640, height: 350, radius: 42 };
+const VIEW = { width: 640, height: 350 };
 const UNDO = { partition: "Heal", kill: "Restart", pause: "Resume" };
-const SIGNS = { both: "M-5-5 5 5M5-5-5 5", oneWay: "M-6 0H6M1-5 6 0 1 5" };
 
 let state = null;
 /** The functions that update the elements built for the cluster's nodes. */
@@ -18,26 +19,13 @@ const updates = [];
 
 const byId = (id) => document.getElementById(id);
 
-function fill(element, attributes, children) {
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  element.append(...children);
-  return element;
-}
-const html = (tag, attributes, ...children) => fill(document.createElement(tag), attributes, children);
-const svg = (tag, attributes, ...children) =>
-  fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, children);
-
-function setText(element, text) {
-  if (element.textContent !== text) element.textContent = text;
-}
-
 /** Makes `list` show `items`, keeping the elements of those that it has already. */
 function reconcile(list, items, idOf, build) {
   const ids = items.map((item) => String(idOf(item)));
   for (const child of [...list.children]) if (!ids.includes(child.dataset.id)) child.remove();
   items.forEach((item, position) => {
     if (list.children[position]?.dataset.id === ids[position]) return;
-    const element = fill(build(item), { "data-id": ids[position] }, []);
+    const element = filled(build(item), { "data-id": ids[position] }, []);
     list.insertBefore(element, list.children[position] ?? null);
   });
 }
@@ -129,21 +117,8 @@ function sides() {
 
 // The cluster
 
-function position(index) {
-  const count = names().length;
-  const { width, height, radius } = VIEW;
-  if (count === 1) return { x: width / 2, y: height / 2 };
-  const angle = (2 * Math.PI * index) / count - (count === 2 ? Math.PI / 2 : 0);
-  // An odd ring has a flat base, so it is stretched to fill the height.
-  const depth = count % 2 === 1 ? Math.cos(Math.PI / count) : 1;
-  const margin = radius + 16;
-  return {
-    x: width / 2 + 215 * Math.sin(angle),
-    y: margin + ((height - 2 * margin) * (1 - Math.cos(angle))) / (1 + depth),
-  };
-}
-
 function onActivate(element, handler) {
+  filled(element, { role: "button", tabindex: 0 }, []);
   element.addEventListener("click", handler);
   element.addEventListener("keydown", (event) => {
     if (event.key !== "Enter" && event.key !== " ") return;
@@ -152,67 +127,41 @@ function onActivate(element, handler) {
   });
 }
 
-function buildLink(first, second) {
-  const [one, other] = [names()[first], names()[second]];
-  const [from, to] = [position(first), position(second)];
-  const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
-  const degrees = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
-  // The diameters of an even ring cross at their centres.
-  const along = names().length > 2 && 2 * (second - first) === names().length ? 0.36 : 0.5;
-  const centre = `translate(${from.x + along * (to.x - from.x)} ${from.y + along * (to.y - from.y)})`;
-  const [title, sign] = [svg("title", {}), svg("path", {})];
-  const link = svg("g", { class: "link", role: "button", tabindex: 0, "data-link": `${one} ${other}` },
-    title,
-    svg("line", { class: "target", ...ends }),
-    svg("line", { class: "wire", ...ends }),
-    svg("g", { class: "sign", transform: centre }, svg("circle", { r: 13 }), sign));
+function activateLink({ one, other, group }) {
+  const title = svg("title");
+  group.prepend(title);
   const causes = () => state.status.faults.filter((fault) => blocks(fault, one, other));
-  onActivate(link, () =>
-    act(link, causes().length > 0 ? revert(causes()) : { action: "partition", between: [one, other] }));
+  onActivate(group, () =>
+    act(group, causes().length > 0 ? revert(causes()) : { action: "partition", between: [one, other] }));
   updates.push(() => {
-    const blocked = causes().flatMap((fault) => fault.links);
-    const [out, back] = [hasLink(blocked, one, other), hasLink(blocked, other, one)];
-    link.classList.toggle("blocked", out || back);
-    link.classList.toggle("idle", stateOf(one) !== "up" || stateOf(other) !== "up");
-    // The arrow points in the direction that still works.
-    sign.setAttribute("d", out === back ? SIGNS.both : SIGNS.oneWay);
-    sign.setAttribute("transform", `rotate(${out === back ? 0 : degrees + (out ? 180 : 0)})`);
     const labels = causes().map((fault) => fault.title ?? fault.label).join(", ");
     setText(title, labels ? `Heal: ${labels}` : `Partition the link between ${titleOf(one)} and ${titleOf(other)}`);
   });
-  return link;
 }
 
-function buildNode(name, index) {
-  const { x, y } = position(index);
-  const role = svg("text", { class: "role", y: 15 });
-  const { title, service } = nodeOf(name);
-  const shown = title ? service : name;
-  const fit = shown.length > 5 ? { textLength: 2 * VIEW.radius - 12, lengthAdjust: "spacingAndGlyphs" } : {};
-  const address = state.status.nodes[index].address;
-  const node = svg("g", { class: "node", role: "button", tabindex: 0, "data-node": name, transform: `translate(${x} ${y})` },
-    svg("title", {}, address ? `${titleOf(name)} at ${address}` : titleOf(name)),
-    svg("circle", { class: "disc", r: VIEW.radius }),
-    svg("text", { class: "name", y: -7, ...fit }, shown),
-    role,
-    svg("g", { class: "flag", transform: `translate(0 ${VIEW.radius})` },
-      svg("rect", { x: -42, y: -10, width: 84, height: 20, rx: 10 }),
-      svg("text", {}, "stale reads")));
-  onActivate(node, (event) => {
-    event.stopPropagation();
-    openMenu(node, name, x, y);
-  });
-  updates.push(() => {
-    const condition = stateOf(name);
-    const isLeader = condition === "up" && state.leaders.includes(name);
-    for (const it of ["paused", "down", "removed"]) node.classList.toggle(it, condition === it);
-    node.classList.toggle("leader", isLeader);
-    node.classList.toggle("stale", isStale(name));
-    setText(role, `${title ? `${name} ` : ""}${isLeader ? "leader" : condition}`);
-  });
-  return node;
+function buildCluster() {
+  const members = state.status.nodes.map(({ name, title, service, address }) =>
+    ({ name, service: title ? service : null, tooltip: address ? `${titleOf(name)} at ${address}` : titleOf(name) }));
+  const { links, nodes, size, update } = drawCluster(byId("graph"), members, VIEW);
+  links.forEach(activateLink);
+  for (const { name, x, y, group } of nodes) {
+    onActivate(group, (event) => {
+      event.stopPropagation();
+      openMenu(group, name, x / size.width, y / size.height);
+    });
+  }
+  updates.push(() => update({
+    node: (name) => ({
+      state: stateOf(name),
+      isLeader: state.leaders.includes(name),
+      flag: isStale(name) ? "stale reads" : "",
+      isViolated: isStale(name),
+    }),
+    isBlocked: (from, to) => state.status.faults.some((fault) => hasLink(fault.links, from, to)),
+  }));
 }
 
+/** `x` and `y` are shares of the picture's size. */
 function openMenu(node, name, x, y) {
   const menu = byId("menu");
   const faults = state.status.faults;
@@ -238,9 +187,9 @@ function openMenu(node, name, x, y) {
     return button;
   }));
   // Shifting by the same share of its own width keeps the menu inside the panel.
-  menu.style.left = `${(100 * x) / VIEW.width}%`;
+  menu.style.left = `${100 * x}%`;
   menu.style.transform = `translate(-${menu.style.left}, 44px)`;
-  menu.style.top = `${(100 * y) / VIEW.height}%`;
+  menu.style.top = `${100 * y}%`;
   menu.hidden = menu.children.length === 0;
   menu.firstChild?.focus();
 }
@@ -267,7 +216,7 @@ function buildRate(name, kind) {
   updates.push(() => {
     bars.forEach(({ back, front, stale }, age) => {
       const { succeeded = 0, violations = 0, total = 1 } = countsAt(name, age)?.[kind] ?? {};
-      const setHeight = (bar, share) => fill(bar, { y: 1 - share, height: share }, []);
+      const setHeight = (bar, share) => filled(bar, { y: 1 - share, height: share }, []);
       back.setAttribute("class", countsAt(name, age) && succeeded < total ? "failed" : "track");
       setHeight(front, succeeded / (total || 1));
       // A single violation has to stay visible.
@@ -421,8 +370,7 @@ function build() {
   document.title = `${status.target} – splitbrain`;
   setText(byId("target"), status.target);
   setText(byId("settings"), Object.entries(settings).map(([name, value]) => `${name}=${value}`).join("  "));
-  const links = range(names().length).flatMap((second) => range(second).map((first) => buildLink(first, second)));
-  byId("graph").append(...links, ...names().map(buildNode));
+  buildCluster();
   byId("clients").append(...served().map(buildClient));
   document.body.classList.toggle("no-clients", !state.has_clients);
   for (const name of served()) {

@@ -1,0 +1,48 @@
+//! One counterexample: its explanation, its diagram, its SQL and the logs around it. A narrow screen gets
+//! a list instead of a diagram that is laid out by time.
+
+use askama::Template;
+use splitbrain_checkers::finding::Witness;
+
+use super::{history_link, transactions};
+use crate::report::counterexamples::Counterexample;
+use crate::report::recording::Recording;
+use crate::report::{logs, overview, witness};
+
+#[derive(Template)]
+#[template(path = "page/counterexample.html", config = "src/report/askama.toml")]
+struct Article<'a> {
+    recording: &'a Recording<'a>,
+    item: &'a Counterexample<'a>,
+    number: usize,
+    example: overview::Counterexample,
+    shown: Witness,
+    link: Option<String>,
+    logs: String,
+}
+
+/// `number` is that of its marker on the timeline.
+pub fn render(
+    recording: &Recording<'_>,
+    item: &Counterexample<'_>,
+    number: usize,
+) -> askama::Result<String> {
+    let finding = item.findings[0];
+    let Some(example) = overview::counterexample_of(recording, finding) else {
+        return Ok(String::new());
+    };
+    let shown = overview::shown_witness(recording, item.witness);
+    let link = history_link(recording, item.witness);
+    let logs = recording.run.map_or(String::new(), |run| logs::excerpt(run, finding));
+    Article { recording, item, number, example, shown, link, logs }.render()
+}
+
+impl Article<'_> {
+    fn by_transaction(&self) -> Option<String> {
+        transactions::svg(self.recording, &self.shown, &self.item.id)
+    }
+
+    fn by_time(&self) -> String {
+        witness::svg(self.recording, &self.shown, &self.item.id)
+    }
+}

@@ -1,0 +1,88 @@
+// "How it happened": the selected step decides the cluster picture and the timeline's highlight.
+// page/story.rs writes the data. Times are in nanoseconds.
+
+import { drawCluster } from "./cluster.js";
+import { element, html } from "./dom.js";
+
+/**
+ * @typedef {object} Step
+ * @property {string} kind
+ * @property {number} time
+ * @property {number | null} until
+ * @property {string} text
+ * @property {string[]} nodes those that it is about
+ * @property {{ nodes: NodeView[], blocked: { from: string, to: string }[] }} cluster
+ */
+
+/** @typedef {{ name: string, state: string, leader: boolean, value: string | null, faults: string[] }} NodeView */
+/** @typedef {{ members: import("./cluster.js").Member[], key: string | null, steps: Step[] }} Story */
+
+const PICTURE = { width: 480, height: 280 };
+/** The size of a step's marker on the timeline, in pixels. */
+const MARKER = 22;
+/** The timeline shows this share of the rest of the run on each side of a selected step. */
+const CONTEXT = 0.2;
+
+/**
+ * @param {Step} step
+ * @param {string | null} key
+ * @returns {import("./cluster.js").ClusterState}
+ */
+function clusterAt({ kind, nodes, cluster }, key) {
+  const views = Object.fromEntries(cluster.nodes.map((view) => [view.name, view]));
+  return {
+    node(name) {
+      const { state, leader, value, faults } = views[name];
+      // The caption names the key too, so a long one gives way to the value.
+      const prefix = key !== null && `${key}${value}`.length <= 12 ? `${key} = ` : "";
+      const flag = value === null ? "" : prefix + value;
+      return { state, isLeader: leader, flag, faults, isViolated: kind === "violation" && nodes.includes(name) };
+    },
+    isBlocked: (from, to) => cluster.blocked.some((link) => link.from === from && link.to === to),
+  };
+}
+
+/**
+ * Markers that would overlap move aside, in their order.
+ * @param {Plot} plot
+ * @param {Step[]} steps
+ * @param {HTMLElement[]} markers
+ */
+function placeMarkers(plot, steps, markers) {
+  const width = plot.bbox.width / devicePixelRatio;
+  const all = steps.map((step, at) => ({ marker: markers[at], x: plot.valToPos(step.time / 1e9, "x") }));
+  const visible = all.filter(({ x }) => x > -MARKER && x < width + MARKER);
+  let free = MARKER / 2;
+  visible.forEach(({ marker, x }, at) => {
+    const left = Math.min(Math.max(x, free), width - (visible.length - 1 - at) * MARKER);
+    marker.style.left = `${left}px`;
+    free = left + MARKER;
+  });
+  markers.forEach((marker) => marker.remove());
+  plot.over.append(...visible.map(({ marker }) => marker));
+}
+
+/** @param {HTMLElement} section */
+export function startStory(section) {
+  /** @type {Story} */
+  const { members, key, steps } = JSON.parse(element("story-data").textContent ?? "");
+  const picture = drawCluster(element("story-cluster"), members, PICTURE);
+  const choices = [...section.querySelectorAll("input")];
+  choices.forEach((choice, at) => choice.closest("label")?.setAttribute("data-kind", steps[at].kind));
+  const markers = steps.map(({ kind, text }, at) =>
+    html("span", { class: "step-number", "data-kind": kind, title: text }, String(at + 1)));
+  markers.forEach((marker, at) => marker.addEventListener("click", () => choices[at].click()));
+  chart("step-lane", MARKER, false, lanes(1), lanesAxis(["step"]), (plot) => placeMarkers(plot, steps, markers));
+
+  /** @param {number} context */
+  const select = (context) => {
+    const selected = choices.findIndex((choice) => choice.checked);
+    const step = steps[selected];
+    picture.update(clusterAt(step, key));
+    element("story-position").textContent = `Step ${selected + 1}, at ${section.querySelectorAll("time")[selected].textContent}.`;
+    markers.forEach((marker, at) => marker.classList.toggle("current", at === selected));
+    highlight(step.time / 1e9, (step.until ?? step.time) / 1e9, context);
+  };
+  select(1);
+  section.addEventListener("change", () => select(CONTEXT));
+}

@@ -1,0 +1,57 @@
+//! "How it happened": the steps of a run beside the cluster, which `js/story.js` draws.
+
+use askama::Template;
+use serde::Serialize;
+use splitbrain_checkers::abbreviate;
+use splitbrain_checkers::history::Name;
+
+use super::data_script;
+use crate::analysis::story::{EventKind, Liveness, NodeView, Step, Story};
+use crate::report::html::HtmlError;
+use crate::report::recording::Recording;
+
+#[derive(Template)]
+#[template(path = "page/story.html", config = "src/report/askama.toml")]
+struct Section<'a> {
+    story: &'a Story,
+    selected: usize,
+}
+
+#[derive(Serialize)]
+struct Data<'a> {
+    members: Vec<Member<'a>>,
+    key: Option<&'a str>,
+    steps: &'a [Step],
+}
+
+/// As in `js/cluster.js`.
+#[derive(Serialize)]
+struct Member<'a> {
+    name: &'a Name,
+    service: Option<String>,
+    tooltip: String,
+}
+
+/// Empty if the story has no steps.
+pub fn render(recording: &Recording<'_>, story: &Story) -> Result<String, HtmlError> {
+    let Some(selected) = first_selection(&story.steps) else { return Ok(String::new()) };
+    let members = story.steps[selected].cluster.nodes.iter().map(|NodeView { name, .. }| Member {
+        name,
+        service: recording.node_alias(name),
+        tooltip: recording.node_label(name),
+    });
+    let key = story.key.as_deref().map(abbreviate::name);
+    let data = Data { members: members.collect(), key: key.as_deref(), steps: &story.steps };
+    Ok(Section { story, selected }.render()? + &data_script("story-data", &data)?)
+}
+
+/// The step whose picture explains most: the latest, preferring one under a fault, then a violation, then
+/// operations.
+fn first_selection(steps: &[Step]) -> Option<usize> {
+    let is_faulty = |node: &NodeView| node.state != Liveness::Up || !node.faults.is_empty();
+    (0..steps.len()).max_by_key(|at| {
+        let Step { event, cluster } = &steps[*at];
+        let has_fault = !cluster.blocked.is_empty() || cluster.nodes.iter().any(is_faulty);
+        (has_fault, event.kind == EventKind::Violation, event.kind == EventKind::Operations)
+    })
+}
