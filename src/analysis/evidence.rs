@@ -170,6 +170,9 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
             "history.jsonl has events that could not be read".into()
         }
         Some(Ending::Complete) => return None,
+        Some(Ending::Interrupted) if has_mark(fail_fast::MARK) && recorded.plan.for_hunt => {
+            "the run stopped at its first failure".into()
+        }
         Some(Ending::Interrupted) if has_mark(fail_fast::MARK) => {
             "--fail-fast stopped the run".into()
         }

@@ -1,22 +1,26 @@
 //! Runs as child processes. The [`Pool`] starts and follows them.
 //!
-//! Every `splitbrain run` enters a sandbox of its own, which a process can do only once.
+//! Every run enters a sandbox of its own, which a process can do only once.
 
+use std::fmt;
+use std::fs::File;
+use std::io::{self, Seek, Write};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use nix::errno::Errno;
+use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::prctl::set_pdeathsig;
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
-use splitbrain_checkers::verdict::Kind;
+use serde::{Deserialize, Serialize};
 
 use super::interrupt::Interrupt;
 use super::pool::{AtOnce, Event, Pool};
 use crate::analysis::Summary;
-use crate::plan;
-use crate::spec::RunRequest;
+use crate::plan::plan_file;
+use crate::spec::RunSpec;
 use crate::spec::command::UserCommand;
 
 /// With more runs than this only those that are up have a bar.
@@ -30,16 +34,36 @@ pub const REPEATS: usize = 2;
 pub struct ChildRun {
     /// What its bar is called.
     pub name: String,
-    pub request: RunRequest,
-    pub command: Option<UserCommand>,
-    /// Verdicts that would be right; if there are none its exit code says only what was refuted.
-    pub expect: Vec<Kind>,
+    pub plan: RunSpec,
     /// Where its results are kept.
     pub results: PathBuf,
 }
 
-/// What a run came to, or all that it said instead.
-pub type Outcome = Result<Summary, String>;
+pub type Outcome = Result<Summary, RunError>;
+
+/// Why a run has no verdict.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RunError {
+    /// Its first line is a summary.
+    pub reason: String,
+    /// `None` if the run did not start.
+    pub directory: Option<String>,
+}
+
+impl RunError {
+    pub fn new(reason: impl fmt::Display) -> RunError {
+        RunError { reason: reason.to_string(), directory: None }
+    }
+}
+
+impl fmt::Display for RunError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.reason.trim_end())?;
+        self.directory
+            .iter()
+            .try_for_each(|directory| write!(f, "\nthe recording is in {directory}"))
+    }
+}
 
 /// Makes all runs, `at_once` at a time; the outcomes are in their order, `None` for a run that an
 /// interrupt ended or kept from being made. `ended` is told of each of the others as soon as it has
@@ -58,7 +82,7 @@ pub fn play(
     loop {
         for (number, run) in waiting.by_ref().take(at_once.max(1) - pool.running()) {
             let bar = bars.get(number).cloned().unwrap_or_else(|| pool.bar(run));
-            pool.start_on(bar, number, run, &[]);
+            pool.start_on(bar, number, run);
         }
         let Some(event) = pool.next(false) else { return outcomes };
         let Event::Ended(number, finished) = event else { continue };
@@ -78,14 +102,16 @@ pub fn play(
 }
 
 impl ChildRun {
-    /// Its arguments, without the user's command.
-    pub fn words(&self) -> Vec<String> {
-        let mut words = self.request.words();
-        for kind in &self.expect {
-            words.extend(["--expect".to_string(), plan::word(*kind)]);
-        }
-        words.extend(["--results".to_string(), self.results.to_string_lossy().into_owned()]);
-        words
+    /// The child process, with the plan on its standard input and both outputs piped.
+    pub fn command(&self) -> io::Result<Command> {
+        // A large plan would block a pipe.
+        let mut plan = File::from(memfd_create("plan", MFdFlags::MFD_CLOEXEC)?);
+        plan.write_all(plan_file::to_yaml(&self.plan).map_err(io::Error::other)?.as_bytes())?;
+        plan.rewind()?;
+        let mut command = command(&["child-run".into(), "--results".into()]);
+        command.arg(&self.results).args(self.plan.command.iter().flat_map(UserCommand::words));
+        command.stdin(plan).stderr(Stdio::piped());
+        Ok(command)
     }
 }
 

@@ -5,15 +5,14 @@
 
 use std::path::Path;
 use std::time::Duration;
-use std::{fmt, fs, io};
+use std::{fmt, io};
 
 use splitbrain_checkers::history::Time;
 
 use super::child_runs::{self, ChildRun};
 use super::interrupt::Interrupt;
 use crate::analysis::{Source, Status, Summary};
-use crate::compat::messages::run_errors;
-use crate::plan::workload_yaml;
+use crate::plan::Planner;
 use crate::spec::{Check, PhaseSpec, RatePolicy, RunRequest, RunSpec, WorkloadSpec};
 use crate::store::RunFolder;
 use crate::store::command::{CommandRecord, CommandStatus, LOG, assertion};
@@ -168,6 +167,7 @@ pub struct Controls<'a> {
     pub plan: &'a RunSpec,
     /// `NAME=VALUE` of the target's settings.
     pub set: Vec<String>,
+    pub planner: &'a Planner,
     pub directory: &'a Path,
     pub interrupt: &'a Interrupt,
 }
@@ -271,36 +271,31 @@ impl Controls<'_> {
         set: &[String],
         phases: &[Duration],
     ) -> Result<Control, Stop> {
-        let path = self.directory.join("control.yaml");
-        let failed = |error: io::Error| Stop::Error(format!("{}: {error}", path.display()));
-        let target = self.plan.absolute_target(std::path::absolute);
+        let failed =
+            |error: io::Error| Stop::Error(format!("{}: {error}", self.directory.display()));
         let mut workload = without_faults(workload, phases);
         // The control has no limits that would keep its rate.
         if !self.plan.adapts_rate() {
             workload.load.policy = RatePolicy::Kept;
         }
-        fs::write(&path, workload_yaml(&workload, &target, set, "A control run, without faults."))
-            .map_err(failed)?;
-        let workload = path.to_string_lossy().into_owned();
-        let run = ChildRun {
-            name: "without faults".into(),
-            request: RunRequest { workload, seed: Some(self.plan.seed), ..RunRequest::default() },
-            command: self.plan.command.clone(),
-            expect: Vec::new(),
-            results: self.directory.to_path_buf(),
+        let request = RunRequest {
+            workload: "control".into(),
+            target: self.plan.request.target.clone(),
+            set: set.to_vec(),
+            seed: Some(self.plan.seed),
+            ..RunRequest::default()
         };
+        let plan = self
+            .planner
+            .plan_generated(&request, &workload)
+            .map_err(|errors| Stop::Error(errors.to_string()))?;
+        let run = ChildRun { name: "without faults".into(), plan, results: self.directory.into() };
         let outcome = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten();
-        let summary = outcome.ok_or(Stop::Interrupted)?.map_err(|stderr| {
-            Stop::Error(run_errors(&stderr).unwrap_or("the run printed no result".into()))
-        })?;
+        let summary =
+            outcome.ok_or(Stop::Interrupted)?.map_err(|error| Stop::Error(error.to_string()))?;
         let folder = RunFolder::open(Path::new(&summary.scope.folder)).map_err(failed)?;
-        // A container that has stayed down may not be discovered at all.
-        let nodes = folder.spec().map_err(failed)?.target.nodes;
-        let expected = self.plan.target.nodes.topology();
-        let missing = (expected.long_running().len() > nodes.topology().long_running().len())
-            .then(|| "some nodes were missing".to_string());
         let command = CommandExit::read(&folder).map_err(failed)?;
-        Ok(Control { command, outage: missing.or_else(|| outage(&summary)) })
+        Ok(Control { command, outage: outage(&summary) })
     }
 }
 
@@ -321,10 +316,9 @@ pub fn time_before_faults(workload: &WorkloadSpec) -> Duration {
 
 fn without_faults(workload: &WorkloadSpec, phases: &[Duration]) -> WorkloadSpec {
     let mut control = WorkloadSpec { expect: Vec::new(), ..workload.clone() };
-    control.load.phase_rates.clear();
     control.phases.retain(PhaseSpec::is_settle);
     let lengths = phases.iter().map(|length| Duration::from_millis(length.as_millis() as u64));
-    control.phases.splice(..0, lengths.map(|length| PhaseSpec::Healthy { length }));
+    control.phases.splice(..0, lengths.map(PhaseSpec::healthy));
     // `available` needs a partition, and clients need some check.
     if control.checks == [Check::Available] {
         let applicable = Check::applicable(control.data_type, control.data_type.properties());

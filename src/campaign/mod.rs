@@ -1,6 +1,7 @@
 //! Commands that make many runs, each in a child process, and what they share.
 
 pub mod audit;
+pub mod bundle;
 pub mod child_runs;
 pub mod control;
 pub mod hunt;

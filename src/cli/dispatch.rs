@@ -44,6 +44,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         }
         CommandArgs::Check(arguments) => commands::check::command(&arguments),
         CommandArgs::Report(arguments) => commands::report::execute(&arguments),
+        CommandArgs::Bundle(arguments) => commands::bundle::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
         CommandArgs::Plan(WithTarget { target, arguments }) => {
             commands::plan::execute(&target, &arguments.plan, &arguments.options, arguments.rules)
@@ -60,6 +61,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::DriverTest(arguments) => commands::driver_test::execute(&arguments),
         CommandArgs::Heal(WithTarget { target, .. }) => commands::heal::execute(&target),
         CommandArgs::Shell(arguments) => commands::shell::shell(&arguments),
+        CommandArgs::ChildRun(arguments) => commands::child_run::execute(&arguments),
         CommandArgs::ReferenceNode(arguments) => commands::reference_node::serve(arguments),
         CommandArgs::ReferenceMember(arguments) => commands::reference_node::change(&arguments),
         CommandArgs::ReferenceAdmin(arguments) => commands::reference_node::admin(&arguments),

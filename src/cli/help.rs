@@ -24,7 +24,7 @@ const FLAG_HEADINGS: [(&str, &[&str]); 8] = [
     ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),
     ("Search", &["for", "keep-going", "no-shrink"]),
     ("Clients", &["rate", "concurrency", "routing", "command-timeout", "after-recovery"]),
-    ("Checks", &["expect", "assume", "diverges", "fail-fast"]),
+    ("Checks", &["expect", "assume", "diverges", "fail-fast", "for-hunt"]),
     ("Parallel runs", &["at-once", "plan", "image", "parts", "part", "collect"]),
     ("Output", &["results", "json", "cuts-per-year", "rules"]),
 ];

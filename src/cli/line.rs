@@ -7,6 +7,8 @@ use clap::{Parser, Subcommand};
 use splitbrain_targets::{maelstrom, reference};
 
 use super::check::CheckArgs;
+use super::commands::bundle::BundleArgs;
+use super::commands::child_run::ChildRunArgs;
 use super::commands::init::InitArgs;
 use super::commands::list::ListArgs;
 use super::commands::report::ReportArgs;
@@ -112,6 +114,11 @@ pub(crate) enum CommandArgs {
     ///
     /// For the directory of an audit or a hunt, prints its result again.
     Report(ReportArgs),
+    /// Turn a failed run into a portable directory for a bug report
+    ///
+    /// It has the workload, the target's files, the report and a text for an issue tracker. It is run
+    /// to measure how often the failure reproduces. Nothing is sent anywhere.
+    Bundle(BundleArgs),
     /// Show the differences between two recorded runs
     ///
     /// Both runs are checked again, so that the same rules apply to them. Their directories are not
@@ -132,6 +139,9 @@ pub(crate) enum CommandArgs {
     /// partition is injected.
     #[command(mut_args(|flag| TargetUse::Cost.adapt(flag)), mut_arg("target", |flag| flag.required_unless_present("source")))]
     Cost(CostArgs),
+    /// Run the plan on standard input for `audit`, `hunt`, `matrix` or `demo`
+    #[command(hide = true)]
+    ChildRun(ChildRunArgs),
     /// Run one node of the reference cluster
     #[command(hide = true)]
     ReferenceNode(reference::Arguments),

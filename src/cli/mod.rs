@@ -26,8 +26,8 @@ use crate::support::screen::{Screen, say};
 pub(crate) use check::CheckFlags;
 pub(crate) use line::{AFTER_HELP, CommandArgs, Invocation, TargetsArgs, parse};
 pub(crate) use options::{
-    COST_EXIT_CODES, CostArgs, DivergesOption, DriverTestArgs, HuntArgs, PlanArgs, RunArgs, UpArgs,
-    UpOptions,
+    COST_EXIT_CODES, CostArgs, DivergesOption, DriverTestArgs, HuntArgs, OverrideOptions, PlanArgs,
+    RunArgs, UpArgs, UpOptions,
 };
 pub use options::{CommandOptions, HuntOptions, RunOptions};
 pub use target::{ExistingCluster, TargetSource};

@@ -11,7 +11,7 @@ use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource
 use crate::campaign::hunt::FAMILIES;
 use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
-use crate::spec::{Assumed, Diverges, LoadFlags, Tolerance};
+use crate::spec::{Assumed, Diverges, Overrides, Tolerance};
 
 // Comments on these structs are not doc comments: clap would make them the description of the command.
 
@@ -39,15 +39,15 @@ pub(crate) struct PlanArgs {
 pub struct RunOptions {
     #[command(flatten)]
     pub source: TargetSource,
-    /// Number of nodes, as with `--set n=N`. The IDs of a Maelstrom program then start at n0
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=25))]
+    // `overrides` declares these two flags. The released fields come first, and take their values.
+    /// `--node-count`.
+    #[arg(from_global)]
     pub node_count: Option<u8>,
-    /// One-way delay between the nodes for the whole run. It is not a fault. A bare number is in
-    /// milliseconds
-    #[arg(long, value_name = "DURATION")]
+    /// `--latency`.
+    #[arg(from_global)]
     pub latency: Option<String>,
     #[command(flatten)]
-    pub(crate) load: LoadOptions,
+    pub(crate) overrides: OverrideOptions,
     /// Excuse what this verdict implies (AP, mixed or neither), without requiring it
     #[arg(long, value_name = "VERDICT")]
     pub(crate) assume: Option<Assumed>,
@@ -57,8 +57,8 @@ pub struct RunOptions {
     /// history so far
     #[arg(long)]
     pub fail_fast: bool,
-    /// Play the schedule as `hunt` does
-    #[arg(long, hide = true)]
+    /// Run as `hunt` does: compare the replicas after each episode, and stop if the cluster does not recover
+    #[arg(long)]
     pub(crate) for_hunt: bool,
     /// Time limit of the command, from its start [default: until 60s after the schedule]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
@@ -78,22 +78,12 @@ pub struct RunOptions {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-pub(crate) struct LoadOptions {
-    /// Operations per second of all clients together. It is not lowered if the store falls behind
-    #[arg(long, value_name = "N", allow_negative_numbers = true)]
-    rate: Option<String>,
-    /// Number of clients in total, or per node as in `2n`. Without --rate, each keeps the workload's
-    /// rate, which is then not lowered
-    #[arg(long, value_name = "N", allow_negative_numbers = true)]
-    concurrency: Option<String>,
-    /// Where clients send requests: sticky (to one node), failover (to the next node after an error)
-    /// or per-request (to a random node)
-    #[arg(long, value_name = "POLICY")]
-    routing: Option<String>,
-    /// How long a partition may be extended while evidence is missing, such as a failover [default: 3m; three
-    /// times its length with --time, and for your own schedule on an existing cluster]
-    #[arg(long, value_name = "DURATION")]
-    max_partition: Option<String>,
+pub(crate) struct OverrideOptions {
+    /// Number of nodes, as with `--set n=N`. The IDs of a Maelstrom program then start at n0
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=25))]
+    node_count: Option<u8>,
+    #[command(flatten)]
+    workload: Overrides,
 }
 
 #[derive(Debug, Clone, Default, Args)]
@@ -110,10 +100,13 @@ impl DivergesOption {
     }
 }
 
-impl LoadOptions {
-    pub fn flags(&self) -> LoadFlags {
-        let LoadOptions { rate, concurrency, routing, max_partition } = self.clone();
-        LoadFlags { rate, concurrency, routing, max_partition }
+impl OverrideOptions {
+    /// The request must have its target and settings.
+    pub fn apply(&self, request: &mut RunRequest) {
+        request.overrides = self.workload.clone();
+        if let Some(count) = self.node_count {
+            crate::plan::set_node_count(request, count);
+        }
     }
 }
 
@@ -134,12 +127,10 @@ pub struct CommandOptions {
 }
 
 impl RunOptions {
-    /// Adds `--node-count` and `--latency` to a request.
-    pub(crate) fn set_topology(&self, request: &mut RunRequest) {
-        request.latency = self.latency.clone().or(request.latency.take());
-        if let Some(count) = self.node_count {
-            crate::plan::set_node_count(request, count);
-        }
+    pub(crate) fn overrides(&self) -> OverrideOptions {
+        let workload =
+            Overrides { latency: self.latency.clone(), ..self.overrides.workload.clone() };
+        OverrideOptions { node_count: self.node_count, workload }
     }
 }
 
@@ -189,7 +180,7 @@ pub(crate) struct HuntArgs {
 #[non_exhaustive]
 pub struct HuntOptions {
     #[command(flatten)]
-    pub(crate) load: LoadOptions,
+    pub(crate) overrides: OverrideOptions,
     /// Do not report what this CAP verdict implies, such as the stale reads of AP, or add this limit
     /// (repeatable)
     #[arg(long, value_name = "VERDICT|LIMIT")]

@@ -28,17 +28,6 @@ pub fn named_revisions(sentence: &str) -> NamedRevisions {
     named
 }
 
-/// The standard error of a failed `splitbrain run`, without the notes that it printed before it started.
-/// `None` if nothing else is left.
-pub fn run_errors(stderr: &str) -> Option<String> {
-    let lines = stderr.lines().map(|line| line.strip_prefix("splitbrain: ").unwrap_or(line));
-    let is_preamble = |line: &&str| {
-        ["note: ", "warning: ", "this run affects ", "  "].iter().any(|it| line.starts_with(it))
-    };
-    let lines: Vec<&str> = lines.skip_while(is_preamble).collect();
-    (!lines.is_empty()).then(|| lines.join("\n"))
-}
-
 #[cfg(test)]
 mod tests {
     use splitbrain_checkers::verdict::{Inputs, verdict_of_part};
@@ -68,13 +57,5 @@ mod tests {
              revision 7, then revision 9 (put a=2).",
         );
         assert_eq!((named.events, named.notifications), (vec![9], vec![7]));
-    }
-
-    #[test]
-    fn the_notes_before_a_run_are_no_errors() {
-        let notes = "splitbrain: note: adapted\nsplitbrain: warning: too short\n  for a verdict\n";
-        assert_eq!(run_errors(notes), None);
-        let stderr = format!("{notes}splitbrain: n1 did not start\n  | no disk\n");
-        assert_eq!(run_errors(&stderr).unwrap(), "n1 did not start\n  | no disk");
     }
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::document::source::Source;
-use crate::spec::{RunRequest, TargetRef};
+use crate::spec::{Override, RunRequest, TargetRef};
 
 /// The command line as a source of its own, with the place of every argument.
 pub struct Arguments {
@@ -17,11 +17,9 @@ pub struct Arguments {
     pub named: Named,
     pub control: Option<Range<usize>>,
     pub time: Option<(String, Range<usize>)>,
-    pub latency: Option<(String, Range<usize>)>,
     pub expect: Vec<(String, Range<usize>)>,
     pub fault: Vec<(String, Range<usize>)>,
-    /// `--rate`, `--concurrency` and `--routing`, by flag.
-    pub load: BTreeMap<&'static str, (String, Range<usize>)>,
+    pub(crate) overrides: BTreeMap<Override, (String, Range<usize>)>,
 }
 
 impl Arguments {
@@ -43,14 +41,14 @@ impl Arguments {
         let set = request.set.iter().map(|value| (value.clone(), push("--set ", value))).collect();
         let control = request.control.then(|| push("", "--control"));
         let time = request.time.as_ref().map(|time| (time.clone(), push("--time ", time)));
-        let latency = request.latency.as_ref().map(|it| (it.clone(), push("--latency ", it)));
         let expect = request.expect.iter();
         let expect = expect.map(|value| (value.clone(), push("--expect ", value))).collect();
         let fault = request.fault.iter();
         let fault = fault.map(|value| (value.clone(), push("--fault ", value))).collect();
-        let load = request.load.given();
-        let load =
-            load.map(|(flag, it)| (flag, (it.into(), push(&format!("{flag} "), it)))).collect();
+        let overrides = request.overrides.given();
+        let overrides = overrides
+            .map(|(flag, it)| (flag, (it.into(), push(&format!("{flag} "), it))))
+            .collect();
         let source = Source::new("command line", text);
         Arguments {
             source,
@@ -59,10 +57,9 @@ impl Arguments {
             named: Named { target, set },
             control,
             time,
-            latency,
             expect,
             fault,
-            load,
+            overrides,
         }
     }
 
@@ -93,11 +90,10 @@ mod tests {
             control: true,
             time: Some("30s".to_string()),
             seed: None,
-            latency: None,
             tolerance: Default::default(),
             expect: vec!["lost=0".to_string()],
             fault: vec!["kill: one".to_string()],
-            load: Default::default(),
+            overrides: Default::default(),
         });
         let text = &arguments.source.text;
         assert_eq!(

@@ -44,6 +44,7 @@ pub use crate::spec::{
 };
 pub use crate::support::names::nearest;
 pub use load::kinds::Kind;
+pub(crate) use load::planner::Planner;
 pub(crate) use load::settings::{Setting, load_settings};
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
@@ -54,7 +55,9 @@ pub use output::schema::schema;
 #[cfg(test)]
 pub(crate) use output::schema::validator::violations;
 pub use output::workload_file::in_yaml;
-pub(crate) use output::workload_file::{name_drawn_nodes, workload_yaml};
+pub(crate) use output::workload_file::{
+    name_drawn_nodes, phase_line, target_fields, workload_yaml,
+};
 pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
 pub(crate) use target::attached::{project_containers, stopped_containers};

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
 use splitbrain_checkers::verdict::Missing;
+use splitbrain_targets::maelstrom::trace::Trace;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
@@ -25,7 +26,7 @@ use super::session::{Session, is_missing_leader};
 use super::{recovery, stopped};
 use crate::spec::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
-use crate::store::{Ending, MESSAGES};
+use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 use crate::support::screen::say;
@@ -169,13 +170,13 @@ impl<'a> Timeline<'a> {
             self.set_phase_rate(number)?;
             let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
-                PhaseSpec::Healthy { length } if is_after_fault && self.for_hunt => {
+                PhaseSpec::Healthy { length, .. } if is_after_fault && self.for_hunt => {
                     let ended = self.end_episode(*length, phases.get(number + 1), progress, &stop);
                     if let Some(shortcut) = ended.await? {
                         return self.cut_short(shortcut, progress, &stop).await;
                     }
                 }
-                PhaseSpec::Healthy { length } => {
+                PhaseSpec::Healthy { length, .. } => {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
 
@@ -261,7 +262,10 @@ impl<'a> Timeline<'a> {
         self.controller.finish()?;
         self.session.pause_clients().await;
         self.session.mark("end", Value::Nil)?;
-        let write = |counts| self.session.folder.write_json(MESSAGES, &counts);
+        let write = |counts| {
+            let trace = Trace::collect(self.session.shared.clock.origin())?;
+            self.session.folder.write_messages(counts, &trace)
+        };
         let messages = self.session.shared.registers.messages();
         messages.map_or(Ok(()), write).map_err(HarnessFault::unwritten)
     }

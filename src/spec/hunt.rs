@@ -7,10 +7,14 @@ use splitbrain_checkers::history::{History, Time};
 use crate::spec::expect::Quantity::{Agreed, Lost, MadeUp};
 use crate::spec::{RunSpec, expect};
 
-/// The flag of `splitbrain run` that sets [`RunSpec::for_hunt`].
-pub(crate) const FLAG: &str = "--for-hunt";
 /// The nemesis event that records that the cluster recovered only after the load was lowered.
 pub(crate) const LIGHT_LOAD_MARK: &str = "recovered-under-light-load";
+
+/// The flags of `splitbrain run` that set these fields of a plan.
+pub(crate) fn mode_flags(for_hunt: bool, fail_fast: bool) -> Vec<String> {
+    let flags = [for_hunt.then_some("--for-hunt"), fail_fast.then_some("--fail-fast")];
+    flags.into_iter().flatten().map(String::from).collect()
+}
 
 /// For how long replicas may differ between two episodes. `None` if the run does not compare them: it
 /// pauses the clients for that, which would distort limits on availability and latency.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::expect::{self, Quantity};
-use super::{RunSpec, WorkloadSpec};
+use super::{PhaseSpec, RunSpec, WorkloadSpec};
 
 /// The nemesis event for a change of the rate. Its value is the operations per second of all clients, or nil
 /// for a closed loop.
@@ -13,12 +13,10 @@ pub(crate) const RATE_MARK: &str = "rate";
 /// The nemesis event for a change by the rate controller. Its value is the percentage of the planned rate.
 pub(crate) const PACE_MARK: &str = "pace";
 
-/// The default is one rate for the whole run, and sticky clients.
+/// The default is a fixed rate, and sticky clients.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Load {
     pub policy: RatePolicy,
-    /// Operations per second per client, by the index of each phase that has its own rate.
-    pub phase_rates: BTreeMap<usize, f64>,
     pub routing: Routing,
 }
 
@@ -53,35 +51,6 @@ pub(crate) enum Routing {
     PerRequest,
 }
 
-/// The values of `--rate`, `--concurrency`, `--routing` and `--max-partition`, as written.
-#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct LoadFlags {
-    pub rate: Option<String>,
-    pub concurrency: Option<String>,
-    pub routing: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub max_partition: Option<String>,
-}
-
-impl LoadFlags {
-    pub fn is_empty(&self) -> bool {
-        self.given().next().is_none()
-    }
-
-    /// The flags that are given, with their values.
-    pub fn given(&self) -> impl Iterator<Item = (&'static str, &str)> {
-        let LoadFlags { rate, concurrency, routing, max_partition } = self;
-        let all = [
-            ("--rate", rate),
-            ("--concurrency", concurrency),
-            ("--routing", routing),
-            ("--max-partition", max_partition),
-        ];
-        all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)))
-    }
-}
-
 impl Routing {
     pub const ALL: [(&'static str, Routing); 3] = [
         ("sticky", Routing::Sticky),
@@ -111,22 +80,23 @@ impl Load {
 impl WorkloadSpec {
     /// The rate per client in the phase with this index. `None`: a closed loop.
     pub fn rate_in(&self, phase: usize) -> Option<f64> {
-        self.load.phase_rates.get(&phase).copied().or(self.rate)
+        self.phases.get(phase).and_then(PhaseSpec::rate).or(self.rate)
     }
 
     /// The highest rate per client of any open loop.
     pub fn peak_rate(&self) -> Option<f64> {
-        self.load.phase_rates.values().copied().chain(self.rate).reduce(f64::max)
+        self.phases.iter().filter_map(PhaseSpec::rate).chain(self.rate).reduce(f64::max)
     }
 
-    /// Keeps the phases whose index `keep` accepts, each with its rate.
+    /// The rates of the phases that have their own, by index.
+    pub fn phase_rates(&self) -> BTreeMap<usize, f64> {
+        self.phases.iter().enumerate().filter_map(|(index, it)| Some((index, it.rate()?))).collect()
+    }
+
+    /// Keeps the phases whose index `keep` accepts.
     pub fn retain_phases(&mut self, keep: impl Fn(usize) -> bool) {
-        let rates = std::mem::take(&mut self.load.phase_rates);
-        let phases = std::mem::take(&mut self.phases).into_iter().enumerate();
-        for (index, phase) in phases.filter(|(index, _)| keep(*index)) {
-            self.load.phase_rates.extend(rates.get(&index).map(|rate| (self.phases.len(), *rate)));
-            self.phases.push(phase);
-        }
+        let mut indices = 0..;
+        self.phases.retain(|_| indices.next().is_some_and(&keep));
     }
 }
 
@@ -156,7 +126,7 @@ impl RunSpec {
         workload.load.policy == RatePolicy::UpTo
             && workload.rate.is_some()
             && workload.clients > 0
-            && workload.load.phase_rates.is_empty()
+            && workload.phase_rates().is_empty()
             && !expect::limits(&workload.expect).any(|it| it.figure.quantity.depends_on_load())
     }
 

@@ -8,7 +8,7 @@ use crate::faults::{FaultSpec, Timing};
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum PhaseSpec {
     /// Clients run without faults.
-    Healthy { length: Duration },
+    Healthy { length: Duration, rate: Option<f64> },
     /// Clients run under these faults. All are healed when the phase ends.
     Faults {
         /// [Plain partitions](is_plain_partition) come first, as [`PhaseSpec::set_faults`] orders them.
@@ -18,15 +18,40 @@ pub(crate) enum PhaseSpec {
         length: Duration,
         /// The limit of that extension. There is none unless it exceeds `length`.
         most: Duration,
+        rate: Option<f64>,
     },
     /// No writes: every key is read on every node until all agree or the limit is reached.
     Settle { limit: Duration },
 }
 
 impl PhaseSpec {
+    pub const fn healthy(length: Duration) -> PhaseSpec {
+        PhaseSpec::Healthy { length, rate: None }
+    }
+
+    /// A healthy phase with its length and rate.
+    pub fn without_faults(&self) -> PhaseSpec {
+        PhaseSpec::Healthy { length: self.length(), rate: self.rate() }
+    }
+
+    /// Operations per second of each client. `None`: the workload's rate.
+    pub fn rate(&self) -> Option<f64> {
+        match self {
+            PhaseSpec::Healthy { rate, .. } | PhaseSpec::Faults { rate, .. } => *rate,
+            PhaseSpec::Settle { .. } => None,
+        }
+    }
+
+    /// A settle phase has no rate, and stays as it is.
+    pub fn set_rate(&mut self, new: Option<f64>) {
+        if let PhaseSpec::Healthy { rate, .. } | PhaseSpec::Faults { rate, .. } = self {
+            *rate = new;
+        }
+    }
+
     /// A fault phase that is not extended.
     pub fn of_faults(faults: impl IntoIterator<Item = FaultSpec>, length: Duration) -> PhaseSpec {
-        let mut phase = PhaseSpec::Faults { faults: Vec::new(), length, most: length };
+        let mut phase = PhaseSpec::Faults { faults: Vec::new(), length, most: length, rate: None };
         phase.set_faults(faults);
         phase
     }
@@ -42,7 +67,7 @@ impl PhaseSpec {
     /// Its length: the minimum of a fault phase, and the maximum of a settle phase.
     pub fn length(&self) -> Duration {
         match self {
-            PhaseSpec::Healthy { length } | PhaseSpec::Faults { length, .. } => *length,
+            PhaseSpec::Healthy { length, .. } | PhaseSpec::Faults { length, .. } => *length,
             PhaseSpec::Settle { limit } => *limit,
         }
     }

@@ -54,11 +54,24 @@ impl RunSpec {
         file.map_or(target.clone(), |file| target.at(&file))
     }
 
+    /// The requested target of a stored plan, whose run may have started in another directory.
+    pub fn recorded_target(&self) -> TargetRef {
+        let target = &self.request.target;
+        let Some(folder) = &self.target.folder else { return target.clone() };
+        let Some(name) = Path::new(&target.base).file_name() else { return target.at(folder) };
+        let file = folder.join(name);
+        target.at(if folder.ends_with(name) && !file.is_file() { folder } else { &file })
+    }
+
     /// The command line that repeats the run from any directory. Files may change, so a run that used
-    /// one is repeated from its `directory`. So is a run that lowered its rate.
+    /// one is repeated from its `directory`. So is a run that lowered its rate, and that of a hunt.
     pub fn again(&self, directory: &Path) -> String {
         let is_built_in = built_in::text(&self.request.workload).is_some();
-        if is_built_in && self.target.folder.is_none() && self.lowered_rate().is_none() {
+        if is_built_in
+            && !self.for_hunt
+            && self.target.folder.is_none()
+            && self.lowered_rate().is_none()
+        {
             return with_command(self.request.command(self.seed), self.command.as_ref());
         }
         let again = format!("splitbrain run {}", quoted(&directory.to_string_lossy()));

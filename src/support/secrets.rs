@@ -110,6 +110,18 @@ impl Secrets {
         String::from_utf8_lossy(&self.mask(text.as_bytes())).into_owned()
     }
 
+    /// As [`mask_text`](Self::mask_text), with another word in place of `***`.
+    pub(crate) fn substitute(&self, text: &str, word: &str) -> String {
+        let (mut result, mut end) = (String::new(), 0);
+        for place in self.find(text.as_bytes()) {
+            if place.start >= end {
+                result.extend([&text[end..place.start], word]);
+            }
+            end = end.max(place.end);
+        }
+        result + &text[end..]
+    }
+
     /// The places of all secrets, ordered by their start.
     fn find(&self, bytes: &[u8]) -> Vec<Range<usize>> {
         let (mut found, mut offset) = (Vec::new(), 0);

@@ -178,6 +178,7 @@ fn a_run_stops_at_its_first_violation_and_the_others_are_cancelled() {
     let printed = hunt(&format!("{} {options}", workload.display()), results.path(), 1);
     assert!(began.elapsed() < Duration::from_secs(120), "{printed}");
     assert_eq!(printed.matches("FAIL").count(), 1, "{printed}");
+    assert!(!printed.contains("stopped"), "{printed}");
 }
 
 #[test]
@@ -191,6 +192,9 @@ fn a_drawn_power_cut_finds_a_missing_sync() {
     let page = printed.lines().find_map(|line| line.strip_prefix("hunt page  ")).expect(&printed);
     let page = fs::read_to_string(page).unwrap();
     assert!(page.contains("/report.html") && page.contains("found.yaml --seed"), "{page}");
+    for noise in ["--fail-fast stopped", "not covered", "hunt hunt"] {
+        assert!(!page.contains(noise), "{noise}");
+    }
     let plan =
         splitbrain().arg("plan").arg(results.path().join("hunt/found.yaml")).output().unwrap();
     assert!(plan.status.success() && said(&plan).contains("power"), "{}", said(&plan));

@@ -13,14 +13,13 @@ use super::report;
 use super::result::{Anomaly, Cause, Finding, ScheduleResult, Unsupported};
 use super::scorecard::{Scorecard, Subject};
 use crate::analysis::judge_run;
-use crate::campaign::child_runs::{ChildRun, Outcome};
+use crate::campaign::child_runs::{ChildRun, Outcome, RunError};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
-use crate::compat::messages::run_errors;
-use crate::plan::maelstrom;
+use crate::plan::{Planner, maelstrom};
 use crate::report::conclude::conclude;
-use crate::spec::{RunRequest, RunSpec};
+use crate::spec::RunSpec;
 use crate::store::RunFolder;
 use crate::support::screen::say;
 use crate::support::text;
@@ -33,6 +32,8 @@ pub struct Audit<'a> {
     pub schedules: &'a [Planned],
     /// Those that need the leader, planned once more for a leader query that finds none.
     pub without_leader: &'a [Planned],
+    /// The one that planned the schedules.
+    pub planner: &'a Planner,
     pub folder: &'a RunFolder,
     pub at_once: AtOnce,
     pub interrupt: &'a Interrupt,
@@ -160,9 +161,9 @@ impl<'a> Execution<'a> {
 
     /// `None` without a command: the clients of each run have keys of their own.
     fn controls(&self, job: &Job<'a>) -> Option<Controls<'a>> {
-        let (plan, Audit { folder, interrupt, .. }) = (job.plan, self.audit);
+        let (plan, Audit { planner, folder, interrupt, .. }) = (job.plan, self.audit);
         let (set, directory) = (plan.request.set.clone(), folder.path());
-        plan.command.as_ref().map(|_| Controls { plan, set, directory, interrupt })
+        plan.command.as_ref().map(|_| Controls { plan, set, planner, directory, interrupt })
     }
 
     /// On an existing cluster, a schedule may break the command for all later ones, so each is followed
@@ -277,20 +278,6 @@ impl<'a> Execution<'a> {
 
     /// Starts no further job once the one that measures availability has ended in an error.
     fn attempt(&self, jobs: &[Job<'_>], at_once: AtOnce, retries: u64) {
-        let child = |job: &Job<'_>| ChildRun {
-            name: job.name(),
-            request: RunRequest {
-                // Episodes with the same faults get different nodes.
-                seed: Some(job.plan.seed.wrapping_add(retries + job.run as u64)),
-                set: (job.plan.request.set.iter().cloned())
-                    .chain(job.episode().map(maelstrom::episode_setting))
-                    .collect(),
-                ..job.plan.request.clone()
-            },
-            command: job.plan.command.clone(),
-            expect: Vec::new(),
-            results: self.directory(job),
-        };
         let mut pool = Pool::new(at_once, self.audit.interrupt).measuring_first();
         let style = ProgressStyle::with_template("{elapsed} elapsed{msg}")
             .unwrap_or_else(|_| ProgressStyle::default_spinner());
@@ -302,10 +289,13 @@ impl<'a> Execution<'a> {
             self.state().clusters = pool.size();
             match event {
                 Event::Room => {
-                    waiting
-                        .next()
-                        .into_iter()
-                        .for_each(|it| pool.start(it, &child(&jobs[it]), &[]));
+                    let Some(number) = waiting.next() else { continue };
+                    match self.child(&jobs[number], retries) {
+                        Ok(run) => pool.start(number, &run),
+                        Err(error) => {
+                            self.keep(&jobs[number], self.result(&jobs[number], &Err(error)))
+                        }
+                    }
                 }
                 Event::Suspects(..) => {}
                 Event::Ended(number, finished) => {
@@ -325,6 +315,15 @@ impl<'a> Execution<'a> {
         for result in self.state().results.iter_mut().flatten() {
             *result = result.clone().requiring_failover(&schedules);
         }
+    }
+
+    fn child(&self, job: &Job<'_>, retries: u64) -> Result<ChildRun, RunError> {
+        let mut request = job.plan.request.clone();
+        // Episodes with the same faults get different nodes.
+        request.seed = Some(job.plan.seed.wrapping_add(retries + job.run as u64));
+        request.set.extend(job.episode().map(maelstrom::episode_setting));
+        let plan = self.audit.planner.plan(&request).map_err(RunError::new)?;
+        Ok(ChildRun { name: job.name(), plan, results: self.directory(job) })
     }
 
     fn ended(&self, job: &Job<'_>, Finished { outcome, was_stopped, took }: &Finished) {
@@ -366,9 +365,7 @@ impl<'a> Execution<'a> {
         let error = |why: &str| ScheduleResult::not_tested(job.schedule, Cause::Error, why);
         match outcome {
             Ok(_) => self.judge(job).unwrap_or_else(|why| error(&format!("{why:#}"))),
-            Err(stderr) => self.violation(job).unwrap_or_else(|| {
-                error(run_errors(stderr).as_deref().unwrap_or("the run ended without a result"))
-            }),
+            Err(why) => self.violation(job).unwrap_or_else(|| error(&why.to_string())),
         }
     }
 

@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Proof;
 
+use super::faults::kind_name;
 use crate::analysis::{Excused, Recorded, Role};
-use crate::faults::{At, Edge, FaultRecord, TriggerEvent};
+use crate::faults::{At, Edge, TriggerEvent};
 use crate::spec::Check;
+use crate::spec::built_in::AUDIT_PREFIX;
 use crate::store::CrashPoint;
 use crate::store::node_logs::pattern;
 use crate::support::screen::wrap_beside;
@@ -32,6 +34,13 @@ pub struct Coverage {
     checks: BTreeSet<String>,
     /// Injections by fault. A fault that could be drawn has an entry from the start.
     faults: BTreeMap<String, usize>,
+    /// The tested episodes of the opening, by their schedule in the audit.
+    audit_episodes: BTreeMap<String, usize>,
+    /// The estimated time for the rest of the opening, on one cluster.
+    opening_left_ms: u64,
+    /// The duration of all runs, and of their faults and recoveries.
+    cluster_ms: u64,
+    episodes_ms: u64,
     overlapping: usize,
     during_recovery: usize,
     /// Faults that had no verified effect.
@@ -58,12 +67,10 @@ pub struct Coverage {
 /// The verified faults of a run that began before `end`, each with its name and the time in which it was
 /// in effect.
 pub fn verified_faults(run: &Recorded, end: Time) -> Vec<(String, Range<Time>)> {
-    let name = |fault: &FaultRecord| match fault.options.text("operation") {
-        Some(operation) => format!("{} {operation}", fault.fault),
-        None => fault.fault.clone(),
-    };
     let faults = run.faults.iter().filter(|fault| fault.unverified().is_none());
-    let faults = faults.map(|fault| (name(fault), fault.commanded..fault.heal_commanded));
+    let faults = faults.map(|fault| {
+        (kind_name(&fault.fault, &fault.options), fault.commanded..fault.heal_commanded)
+    });
     let partitions = run.partitions.iter().filter(|it| !matches!(it.proof, Proof::Missing { .. }));
     faults
         .chain(partitions.map(|it| ("partition".into(), it.commanded..it.heal_commanded)))
@@ -137,6 +144,42 @@ impl Coverage {
         }
     }
 
+    pub fn add_time(&mut self, run: Duration, episodes: Duration) {
+        self.cluster_ms += run.as_millis() as u64;
+        self.episodes_ms += episodes.as_millis() as u64;
+    }
+
+    pub(super) fn set_opening(&mut self, audit_episodes: BTreeMap<String, usize>, left: Duration) {
+        (self.audit_episodes, self.opening_left_ms) = (audit_episodes, left.as_millis() as u64);
+    }
+
+    /// The faults and the schedules of the audit that could be drawn, but were not tested.
+    fn not_covered(&self) -> Vec<String> {
+        let missed = |counts: &BTreeMap<String, usize>| {
+            Vec::from_iter(counts.iter().filter(|it| *it.1 == 0).map(|it| it.0.clone()))
+        };
+        let mut names = missed(&self.faults);
+        names.extend(missed(&self.audit_episodes).iter().map(|it| format!("{AUDIT_PREFIX}{it}")));
+        if !self.crash_points.is_empty() && self.crashed_at.is_empty() {
+            names.push("crash points".into());
+        }
+        names
+    }
+
+    /// Adds to the headline of a pass what was not tested, and how long that would take.
+    pub fn qualify(&self, headline: &str) -> String {
+        let names = self.not_covered();
+        if names.is_empty() {
+            return headline.into();
+        }
+        let time = match self.opening_left_ms.div_ceil(1000) {
+            0 => String::new(),
+            seconds @ ..=90 => format!(" (about {} s more)", seconds.next_multiple_of(10)),
+            seconds => format!(" (about {} min more)", seconds.div_ceil(60)),
+        };
+        format!("{headline}. Not tried{time}: {}", names.join(", "))
+    }
+
     pub fn add_unknown(&mut self, reason: &str) {
         self.unknown.entry(pattern(reason)).or_insert_with(|| (reason.into(), 0)).1 += 1;
     }
@@ -148,6 +191,9 @@ impl Coverage {
     pub fn merge(&mut self, other: &Coverage) {
         let other = other.clone();
         self.operations += other.operations;
+        self.cluster_ms += other.cluster_ms;
+        self.episodes_ms += other.episodes_ms;
+        self.opening_left_ms = self.opening_left_ms.max(other.opening_left_ms);
         self.overlapping += other.overlapping;
         self.during_recovery += other.during_recovery;
         self.unverified += other.unverified;
@@ -163,6 +209,9 @@ impl Coverage {
         self.skipped.extend(other.skipped);
         for (name, count) in other.faults {
             *self.faults.entry(name).or_default() += count;
+        }
+        for (name, count) in other.audit_episodes {
+            *self.audit_episodes.entry(name).or_default() += count;
         }
         for (name, values) in other.settings {
             self.settings.entry(name).or_default().extend(values);
@@ -199,7 +248,7 @@ impl Coverage {
     /// Labels and values. A value may be empty.
     pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
         let count = |number: usize| text::thousands(number as u64);
-        let (hit, missed): (Vec<_>, Vec<_>) = self.faults.iter().partition(|(_, it)| **it > 0);
+        let hit = Vec::from_iter(self.faults.iter().filter(|(_, it)| **it > 0));
         let mut rows = Vec::new();
         if self.operations > 0 {
             let operations = text::count(self.operations, "operation", "operations");
@@ -232,7 +281,16 @@ impl Coverage {
             self.preloaded_keys.last().map(|keys| format!("up to {} preloaded keys", count(*keys))),
         ];
         rows.push(("load", joined(load.into_iter().flatten())));
-        rows.push(("not covered", joined(missed.iter().map(|(name, _)| name))));
+        if let Some(percent) =
+            (100 * self.episodes_ms).checked_div(self.cluster_ms).filter(|_| !hit.is_empty())
+        {
+            let total = text::duration(Duration::from_millis(self.cluster_ms));
+            rows.push((
+                "cluster time",
+                format!("{total}, {percent} % of it in faults and recovery"),
+            ));
+        }
+        rows.push(("not covered", self.not_covered().join(", ")));
         if self.unverified > 0 {
             let faults = text::count(self.unverified, "fault", "faults");
             rows.push(("not counted", format!("{faults} without a verified effect")));
@@ -275,6 +333,20 @@ mod tests {
         };
         let expected = "crashed at 1 of the 1 that were seen. No crash before rename state";
         assert_eq!(coverage.crash_point_row(), expected);
+    }
+
+    #[test]
+    fn the_headline_names_what_no_part_has_tried() {
+        let part = |tried: usize, seconds| {
+            let mut part =
+                Coverage { faults: [("pause".into(), tried)].into(), ..Coverage::default() };
+            part.set_opening([("clock-jump".into(), tried)].into(), Duration::from_secs(seconds));
+            part
+        };
+        let mut all = part(0, 100);
+        assert_eq!(all.qualify("ok"), "ok. Not tried (about 2 min more): pause, audit/clock-jump");
+        all.merge(&part(1, 0));
+        assert_eq!(all.qualify("ok"), "ok");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Which episodes a hunt draws, and in which order.
 //!
-//! The deck is dealt in rounds. The first, the opening, has every pattern that follows from the properties
+//! The deck is dealt in rounds. The first has every pattern that follows from the properties
 //! of the faults. Later rounds add crash points, the audit's schedules and all other pairs.
 
 use super::crash_points::Progress;
@@ -10,6 +10,8 @@ use super::effects::{
 };
 use super::faults::Random;
 use super::novelty::Novelty;
+use crate::faults::NodeState;
+use crate::spec::PhaseSpec;
 use Effect::{
     ClockSkew, Crash, Delay, Isolation, LateMessages, Maintenance, Membership, Pause, SlowSync,
     Truncation, WriteError,
@@ -51,10 +53,21 @@ pub enum Focus {
     Durability,
 }
 
+impl Focus {
+    pub fn of(phase: &PhaseSpec) -> Focus {
+        let mut kinds = phase.faults().iter().filter_map(|fault| fault.kind());
+        if kinds.any(|it| it.leaves == NodeState::Ended) {
+            Focus::Durability
+        } else {
+            Focus::Consistency
+        }
+    }
+}
+
 /// Makes a pattern of two effects.
 type Order = fn(Effect, Effect) -> Pattern;
 
-/// The pairs of the opening, each with its weight.
+/// The pairs of the first round, each with its weight.
 const PAIRS: &[(Order, Property, Property, u32)] = &[
     // A delay widens the window between two steps of a protocol, and the second fault falls into it.
     (During, &[Delay, SlowSync], ENDS_PROCESS, 6),
@@ -75,7 +88,7 @@ const PAIRS: &[(Order, Property, Property, u32)] = &[
 /// Makes a pattern of one effect.
 type Form = fn(Effect) -> Pattern;
 
-/// The single faults of the opening, each with its weight.
+/// The single faults of the first round, each with its weight.
 const SINGLES: &[(Form, Property, u32)] = &[
     (Alone, &[Isolation], 8),
     (Alone, ENDS_PROCESS, 4),
@@ -123,7 +136,7 @@ impl Pattern {
 struct Card {
     pattern: Pattern,
     weight: u32,
-    /// 0 is the opening.
+    /// Counted from 0.
     first_round: u32,
 }
 
@@ -179,8 +192,8 @@ impl Deck {
         Deck { cards, others }
     }
 
-    /// Whether patterns of the opening are left that `fits` accepts.
-    pub fn is_opening(&self, novelty: &Novelty, fits: &dyn Fn(Pattern) -> bool) -> bool {
+    /// Whether patterns of the first round are left that `fits` accepts.
+    pub fn is_first_round(&self, novelty: &Novelty, fits: &dyn Fn(Pattern) -> bool) -> bool {
         self.cards.iter().any(|card| fits(card.pattern) && card.round(novelty) == 0)
     }
 
@@ -221,9 +234,9 @@ mod tests {
     }
 
     #[test]
-    fn the_opening_comes_first_and_has_only_what_the_target_supports() {
+    fn the_first_round_comes_first_and_has_only_what_the_target_supports() {
         let deck = Deck::new(&[Crash, Delay], 1, Progress::Explored);
-        let opening = [
+        let round = [
             Alone(Crash),
             Alone(Delay),
             Alone(Delay),
@@ -234,9 +247,9 @@ mod tests {
         ];
         for seed in 0..20 {
             let all = dealt(&deck, seed, 40);
-            let (first, later) = all.split_at(opening.len());
-            assert!(opening.iter().all(|it| first.contains(it)), "{first:?}");
-            assert!(first.iter().all(|it| opening.contains(it)), "{first:?}");
+            let (first, later) = all.split_at(round.len());
+            assert!(round.iter().all(|it| first.contains(it)), "{first:?}");
+            assert!(first.iter().all(|it| round.contains(it)), "{first:?}");
             assert!(later.contains(&CrashPoints(Crash)), "{later:?}");
             assert!(later.iter().any(|it| deck.others.contains(it)), "{later:?}");
         }

@@ -34,19 +34,6 @@ impl HuntDirectory {
         &self.own
     }
 
-    /// A copy of the workload, if it is a finding that this or a later hunt may replace.
-    pub fn keep_input(&self, workload: &Path) -> io::Result<Option<PathBuf>> {
-        let is_finding = |path: &PathBuf| {
-            path.is_file() && path.file_name().and_then(|it| it.to_str()).is_some_and(is_found_name)
-        };
-        let Some(file) = workload.canonicalize().ok().filter(is_finding) else { return Ok(None) };
-        let directory = self.own.join("input");
-        fs::create_dir(&directory)?;
-        let copy = directory.join(file.file_name().unwrap_or_default());
-        fs::copy(&file, &copy)?;
-        Ok(Some(copy))
-    }
-
     /// Writes the record and the workload of each finding. The first call makes this the newest hunt.
     pub fn store(&self, record: Record, workloads: &[String]) -> io::Result<()> {
         let origin = Some(Origin { updated_ms: now_ms(), ..self.origin.clone() });

@@ -11,6 +11,7 @@ use super::effects::{DEGRADES, DEPOSES, ENDS_PROCESS, Effect, OUTAGE};
 use super::faults::{Random, Variant, Victim, millis};
 use super::menu::Menu;
 use super::novelty::Novelty;
+use super::opening::Goal;
 use super::scale::Scale;
 use super::services;
 use crate::faults::{Choice, FaultSpec, FaultTarget, NodeState, Trigger, TriggerEvent};
@@ -19,7 +20,7 @@ use crate::spec::{Partition, PhaseSpec, Topology};
 
 const SECOND: Duration = Duration::from_secs(1);
 /// The least time between two episodes. The run extends it until the cluster has recovered.
-const REST: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_millis(300) };
+const REST: PhaseSpec = PhaseSpec::healthy(Duration::from_millis(300));
 /// The length of a phase whose fault has no duration.
 const MOMENT: Duration = Duration::from_millis(200);
 /// The most services that one backlog episode pauses in turn.
@@ -54,11 +55,27 @@ impl Scene {
 }
 
 impl Episodes<'_> {
-    /// An episode and the rest after it. `None` if the pattern does not apply, or the target does not accept
+    /// An episode and the rest after it. `None` if the goal does not apply, or the target does not accept
     /// what was drawn.
-    pub fn draw(&mut self, pattern: Pattern) -> Option<Vec<PhaseSpec>> {
+    pub fn draw(&mut self, goal: &Goal) -> Option<Vec<PhaseSpec>> {
+        let mut phases = match goal {
+            Goal::Audit { phase, .. } => vec![self.fitted(phase)],
+            Goal::Pattern(pattern) => self.of_pattern(*pattern)?,
+            Goal::Kind(name, pattern) => {
+                let menu = &self.menu.only(name);
+                let Episodes { space, topology, scale, crash_points, novelty, random, .. } = self;
+                Episodes { space, topology, menu, scale, crash_points, novelty, random }
+                    .of_pattern(*pattern)?
+            }
+        };
+        phases.extend(self.provoking_operation());
+        phases.push(self.rest_after(&phases));
+        self.space.fault_rejection(&phases).is_none().then_some(phases)
+    }
+
+    fn of_pattern(&mut self, pattern: Pattern) -> Option<Vec<PhaseSpec>> {
         let scene = &mut Scene { pattern, victim: self.victim(pattern)?, last: None };
-        let mut phases = match pattern {
+        Some(match pattern {
             Pattern::Alone(Effect::Truncation) => vec![self.truncation(scene)?],
             Pattern::Alone(effect) | Pattern::Prolonged(effect) => vec![self.alone(effect, scene)?],
             Pattern::Repeated(Effect::Isolation) => self.successive_leaders(scene)?,
@@ -71,10 +88,7 @@ impl Episodes<'_> {
             Pattern::CrashPoints(effect) => vec![self.at_crash_points(effect)?],
             Pattern::Audit(focus) => vec![self.audit(focus)?],
             Pattern::AnyOther(_) => return None,
-        };
-        phases.extend(self.provoking_operation());
-        phases.push(self.rest_after(&phases));
-        self.space.fault_rejection(&phases).is_none().then_some(phases)
+        })
     }
 
     /// A new member gets time to join. If it crashed before that, it would restart as the old one.
@@ -82,7 +96,7 @@ impl Episodes<'_> {
         let since_rest = phases.iter().rev().take_while(|phase| phase.is_fault());
         let mut kinds = since_rest.flat_map(PhaseSpec::faults).filter_map(FaultSpec::kind);
         match kinds.any(|kind| kind.leaves == NodeState::Outside) {
-            true => PhaseSpec::Healthy { length: self.scale.steps(1.0, 1.5, self.random) },
+            true => PhaseSpec::healthy(self.scale.steps(1.0, 1.5, self.random)),
             false => REST,
         }
     }
@@ -359,22 +373,28 @@ impl Episodes<'_> {
     }
 
     fn audit(&mut self, focus: Focus) -> Option<PhaseSpec> {
-        let ends_process =
-            |it: &FaultSpec| it.kind().is_some_and(|it| it.leaves == NodeState::Ended);
         let is_usable = |phase: &&PhaseSpec| {
             self.space.plan.target.driver.is_some()
-                && phase.faults().iter().any(ends_process) == (focus == Focus::Durability)
-                && phase.faults().iter().all(|fault| self.menu.has(&fault.fault))
+                && Focus::of(phase) == focus
+                && self.menu.has_all(phase)
         };
         let phases = Vec::from_iter(AUDIT_PHASES.iter().filter(is_usable));
         let describe = |phase: &&PhaseSpec| (phase.faults_in_words(), 1);
-        let mut phase = (*self.novelty.choose(&phases, describe, self.random)?).clone();
+        let phase = self.novelty.choose(&phases, describe, self.random)?;
+        Some(self.fitted(phase))
+    }
+
+    /// A phase of the audit, shortened to the target's time scale.
+    fn fitted(&self, phase: &PhaseSpec) -> PhaseSpec {
+        let mut phase = phase.clone();
+        let waits = phase.faults().iter().any(|fault| fault.timing.until.is_some());
+        let wait = self.space.audit_limit().filter(|_| waits).unwrap_or_default();
         let limit = match phase.faults().iter().any(|fault| !fault.timing.rolling.is_zero()) {
             true => phase.length(),
-            false => phase.length().min(self.scale.limit() + 2 * SECOND),
+            false => phase.length().min(wait.max(self.scale.limit() + 2 * SECOND)),
         };
         phase.set_lengths(limit, limit);
-        Some(phase)
+        phase
     }
 
     /// Half of the episodes end in the `admin` operation that most bugs of the data type need.

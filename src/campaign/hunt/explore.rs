@@ -1,4 +1,4 @@
-//! Draws one case per seed: stress settings, the next episodes of the deck, and a load that suits them.
+//! Draws one case per seed: stress settings, the next episodes of the opening or the deck, and a load that suits them.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -8,14 +8,15 @@ use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 
 use super::coverage::Coverage;
-use super::crash_points::CrashPoints;
+use super::crash_points::{CrashPoints, Progress};
 use super::deck::{Deck, Focus, Pattern};
 use super::episodes::Episodes;
 use super::faults::Random;
 use super::load::Load;
+use super::measurements::Measurements;
 use super::menu::{HostCheck, Menu};
 use super::novelty::Novelty;
-use super::scale::Scale;
+use super::opening::{Goal, Opening};
 use super::services;
 use super::shrink::Case;
 use crate::analysis::Recorded;
@@ -27,6 +28,8 @@ use crate::store::RunFolder;
 const ATTEMPTS: usize = 30;
 /// The same for the faults of one pattern.
 const EPISODE_ATTEMPTS: usize = 5;
+/// The most episodes that are drawn for one run.
+const MOST_EPISODES: usize = 60;
 /// The episodes of a run take at least this long, so that they are worth the start of a cluster.
 const SHORTEST: Duration = Duration::from_secs(6);
 
@@ -40,7 +43,7 @@ pub struct Explorer<'a> {
     /// By the user.
     excluded: &'a [String],
     novelty: Novelty,
-    scale: Scale,
+    opening: Opening,
     crash_points: CrashPoints,
     /// By stress settings. `None` if the target rejects them.
     menus: BTreeMap<Vec<String>, Option<Rc<(SearchSpace, Menu)>>>,
@@ -53,7 +56,8 @@ pub struct Explorer<'a> {
 struct Schedule {
     phases: Vec<PhaseSpec>,
     focus: Focus,
-    is_opening: bool,
+    is_first_round: bool,
+    has_audit: bool,
 }
 
 impl<'a> Explorer<'a> {
@@ -64,14 +68,14 @@ impl<'a> Explorer<'a> {
         excluded: &'a [String],
     ) -> Explorer<'a> {
         let (novelty, crash_points, menus, was_overloaded, command_length) = Default::default();
-        let scale = Scale::new(space.failover_allowance());
+        let opening = Opening::new(space, &Menu::new(space, excluded, host), required_focus(space));
         Explorer {
             space,
             reload,
             host,
             excluded,
             novelty,
-            scale,
+            opening,
             crash_points,
             menus,
             was_overloaded,
@@ -102,12 +106,26 @@ impl<'a> Explorer<'a> {
         self.command_length = Some(length);
     }
 
-    /// Learns the target's failover time and crash points from a run. Runs may come in any order.
+    /// Learns the target's crash points from a run. Runs may come in any order.
     pub fn observe(&mut self, run: &Recorded, folder: &RunFolder, was_overloaded: bool) {
-        self.scale.observe(&run.triggers);
         // Points that cannot be read only guide no later run.
         self.crash_points.observe(&folder.crash_points().unwrap_or_default(), &run.triggers);
         self.was_overloaded = was_overloaded || run.plan.workload.load.lowered_from().is_some();
+    }
+
+    /// Call when the run of a seed has ended. `is_tested`: it played all its episodes and has a result.
+    pub fn finish(&mut self, seed: u64, is_tested: bool) {
+        self.opening.finish(seed, is_tested);
+    }
+
+    /// Records how far the opening has come.
+    pub fn report_opening(&self, measured: &Measurements, coverage: &mut Coverage) {
+        let remaining = self.opening.remaining(measured, self.has_crash_points());
+        coverage.set_opening(self.opening.audit_episodes(), remaining);
+    }
+
+    fn has_crash_points(&self) -> bool {
+        self.crash_points.progress() != Progress::NoneSeen
     }
 
     #[cfg(test)]
@@ -115,9 +133,21 @@ impl<'a> Explorer<'a> {
         self.crash_points.observe(&points, &[]);
     }
 
+    /// [`Explorer::draw`] without measurements, and with an hour left.
+    pub fn example(&mut self, seed: u64) -> Result<Case, String> {
+        self.draw(seed, &Measurements::new(&self.space.plan.target), Duration::from_secs(3600))
+    }
+
+    /// The case has at least one episode, and more as far as they fit into the time that is `left`.
+    ///
     /// # Errors
     /// The reason, if no schedule fits the target and the checks.
-    pub fn draw(&mut self, seed: u64) -> Result<Case, String> {
+    pub fn draw(
+        &mut self,
+        seed: u64,
+        measured: &Measurements,
+        left: Duration,
+    ) -> Result<Case, String> {
         let random = &mut Random::seed_from_u64(seed);
         let mut stress = self.stress(random);
         let stressed = self.stressed(&stress).or_else(|| {
@@ -125,12 +155,13 @@ impl<'a> Explorer<'a> {
             self.stressed(&[])
         });
         let (space, menu) = &*stressed.expect("the initial settings are valid");
-        let mut rejection = match is_for_durability(space) {
+        let mut rejection = match required_focus(space).is_some() {
             true => "a hunt for `durable` alone requires a fault that stops nodes".to_string(),
             false => "all faults are skipped".to_string(),
         };
         for _ in 0..ATTEMPTS {
-            let Some(Schedule { phases, focus, is_opening }) = self.schedule(space, menu, random)
+            let Some(Schedule { phases, focus, is_first_round, has_audit }) =
+                self.schedule((space, menu), seed, measured, left, random)
             else {
                 continue;
             };
@@ -138,11 +169,12 @@ impl<'a> Explorer<'a> {
                 space.with_phases(&phases, random.random_range(0..usize::from(u16::MAX)));
             if let Some(length) = self.command_length {
                 let length = Duration::from_millis(length.as_millis() as u64 / 3);
-                workload.phases[0] = PhaseSpec::Healthy { length };
+                workload.phases[0] = PhaseSpec::healthy(length);
             }
             if workload.clients > 0 {
                 let (is_slow, novelty) = (self.was_overloaded, &mut self.novelty);
-                Load { space, focus, is_opening, is_slow, novelty, random }.draw(&mut workload);
+                Load { space, focus, is_first_round, has_audit, is_slow, novelty, random }
+                    .draw(&mut workload);
             }
             let plan = RunSpec { workload, ..space.plan.clone() };
             // The menu has checked one example, but the nodes of an existing cluster may differ.
@@ -151,6 +183,7 @@ impl<'a> Explorer<'a> {
                 None => return Ok(Case { stress, ..Case::of(&plan) }),
                 Some(why) => rejection = why,
             }
+            self.opening.finish(seed, false);
         }
         Err(rejection)
     }
@@ -174,65 +207,90 @@ impl<'a> Explorer<'a> {
         self.space.stress.iter().filter_map(setting).collect()
     }
 
-    /// The next episodes of the deck that have the focus of the first. `None` if none could be drawn.
+    /// The next episodes that have the focus of the first. `None` if none could be drawn.
     fn schedule(
         &mut self,
-        space: &SearchSpace,
-        menu: &Menu,
+        (space, menu): (&SearchSpace, &Menu),
+        seed: u64,
+        measured: &Measurements,
+        left: Duration,
         random: &mut Random,
     ) -> Option<Schedule> {
-        let topology = &space.plan.target.nodes.topology();
-        let Explorer { novelty, scale, crash_points, command_length, .. } = self;
+        let (topology, scale) = (&space.plan.target.nodes.topology(), &measured.scale);
+        let has_crash_points = self.has_crash_points();
+        let Explorer { novelty, opening, crash_points, command_length, .. } = self;
         let deck =
             Deck::new(&menu.effects(), services::groups(topology).len(), crash_points.progress());
-        let mut focus = is_for_durability(space).then_some(Focus::Durability);
-        let is_opening =
-            deck.is_opening(novelty, &|it| focus.is_none_or(|focus| it.focus() == focus));
-        let mut least = SHORTEST + space.plan.target.warm_up;
-        // Without a live check, a violation shows only when the run ends.
-        if !is_opening || fail_fast::applies(&space.plan) {
-            least += 2 * scale.failover();
-        }
-        // A command has a long setup, and some bugs need a history of earlier faults.
-        if space.plan.command.is_some() || (!is_opening && random.random()) {
-            least *= 2;
-        }
+        let mut focus = required_focus(space);
+        let is_first_round =
+            deck.is_first_round(novelty, &|it| focus.is_none_or(|focus| it.focus() == focus));
+        let least = least_length(&space.plan, measured, is_first_round, random);
         let mut drawer = Episodes { space, topology, menu, scale, crash_points, novelty, random };
         let (mut episodes, mut length) = (Vec::<(Pattern, Vec<PhaseSpec>)>::new(), Duration::ZERO);
-        for _ in 0..ATTEMPTS {
+        let mut stage = None;
+        for _ in 0..MOST_EPISODES {
             let is_damaged = episodes.iter().any(|(it, _)| it.damages_files());
             let fits = |it: Pattern| {
                 focus.is_none_or(|focus| it.focus() == focus) && !(is_damaged && it.damages_files())
             };
-            let Some(pattern) = deck.deal(&fits, drawer.novelty, drawer.random) else { continue };
-            let Some(phases) = (0..EPISODE_ATTEMPTS).find_map(|_| drawer.draw(pattern)) else {
+            let item = opening.next(&fits, has_crash_points);
+            let continues_stage =
+                item.as_ref().is_some_and(|it| *stage.get_or_insert(it.stage) == it.stage);
+            if length >= least && !continues_stage {
+                break;
+            }
+            let dealt = || deck.deal(&fits, drawer.novelty, drawer.random).map(Goal::Pattern);
+            let Some(goal) = item.as_ref().map(|it| it.goal.clone()).or_else(dealt) else {
                 continue;
             };
-            length += phases.iter().map(|it| likely_length(it, drawer.scale)).sum::<Duration>();
-            focus = Some(pattern.focus());
-            episodes.push((pattern, phases));
-            if length >= least || command_length.is_some() {
+            let Some(phases) = (0..EPISODE_ATTEMPTS).find_map(|_| drawer.draw(&goal)) else {
+                item.into_iter().for_each(|it| it.give_up());
+                continue;
+            };
+            length += scale.likely_length(&phases);
+            if length > measured.room(left) && !episodes.is_empty() {
+                break;
+            }
+            item.into_iter().for_each(|it| it.start(seed));
+            focus = Some(goal.pattern().focus());
+            episodes.push((goal.pattern(), phases));
+            if command_length.is_some() {
                 break;
             }
         }
         // A damaged node may stay down, and would excuse the outages of later episodes.
         episodes.sort_by_key(|(pattern, _)| pattern.damages_files());
+        let has_audit = episodes.iter().any(|(pattern, _)| matches!(pattern, Pattern::Audit(_)));
         let phases = Vec::from_iter(episodes.into_iter().flat_map(|(_, phases)| phases));
-        Some(Schedule { focus: focus.filter(|_| !phases.is_empty())?, phases, is_opening })
+        Some(Schedule {
+            focus: focus.filter(|_| !phases.is_empty())?,
+            phases,
+            is_first_round,
+            has_audit,
+        })
     }
 }
 
-/// Whether only faults that end processes can lead to a finding.
-fn is_for_durability(space: &SearchSpace) -> bool {
-    space.plan.workload.checks == [Check::Durable]
+/// How long the episodes of a run should take at least.
+fn least_length(
+    plan: &RunSpec,
+    measured: &Measurements,
+    is_first_round: bool,
+    random: &mut Random,
+) -> Duration {
+    let mut least = SHORTEST + plan.target.warm_up;
+    // Without a live check, a violation shows only when the run ends.
+    if !is_first_round || fail_fast::applies(plan) {
+        least += 2 * measured.scale.failover();
+    }
+    // A command has a long setup, and some bugs need a history of earlier faults.
+    if plan.command.is_some() || (!is_first_round && random.random()) {
+        least *= 2;
+    }
+    least.max(measured.worthwhile())
 }
 
-/// A phase with an `until` ends before its limit, and a healthy one waits for the recovery.
-fn likely_length(phase: &PhaseSpec, scale: &Scale) -> Duration {
-    let waits = phase.faults().iter().filter_map(|fault| fault.timing.until.as_ref());
-    match waits.map(|until| until.plus).reduce(|sum, plus| sum + plus) {
-        Some(plus) => phase.length().min(scale.failover() + plus),
-        None if phase.is_fault() => phase.length(),
-        None => phase.length().max(scale.failover() / 2),
-    }
+/// With `durable` as the only check, only faults that end processes can lead to a finding.
+fn required_focus(space: &SearchSpace) -> Option<Focus> {
+    (space.plan.workload.checks == [Check::Durable]).then_some(Focus::Durability)
 }

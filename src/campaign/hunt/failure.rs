@@ -261,7 +261,7 @@ mod tests {
     fn a_fault_phase_ends_when_the_next_healthy_one_began() {
         let seconds = Duration::from_secs;
         let (healthy, fault) =
-            (PhaseSpec::Healthy { length: seconds(1) }, PhaseSpec::of_faults([], seconds(9)));
+            (PhaseSpec::healthy(seconds(1)), PhaseSpec::of_faults([], seconds(9)));
         let times = phase_times(&[healthy.clone(), fault, healthy], &[seconds(0), seconds(4)]);
         assert_eq!(times, [(0, 1), (1, 4), (4, 5)].map(|(from, to)| seconds(from)..seconds(to)));
     }

@@ -14,8 +14,8 @@ use super::effects::Effect::{
 };
 use super::scale::Scale;
 use super::services;
-use crate::faults::FaultSpec;
 use crate::faults::admin::TRANSFER_LEADER;
+use crate::faults::{FaultSpec, Options};
 use crate::plan::in_yaml;
 use crate::plan::search_space::{SearchSpace, parse_fault};
 use crate::spec::Topology;
@@ -237,6 +237,11 @@ impl Variant {
         let value = value.replace("$PERIOD", &duration::format(period)).replace("$NODE", &node);
         parse_fault(&format!("{}: {value}", self.name))
     }
+}
+
+/// The name under which the coverage counts a fault: `kill`, or `admin compact`.
+pub fn kind_name(fault: &str, options: &Options) -> String {
+    options.text("operation").map_or(fault.into(), |operation| format!("{fault} {operation}"))
 }
 
 /// A duration between these numbers of milliseconds, in steps of 10 ms.

@@ -8,12 +8,14 @@ use crate::spec::WorkloadSpec;
 use crate::spec::data::{Data, Preload};
 use crate::workload::AUTO_WRITES_PER_KEY;
 
-/// Operations per second of all clients together. A light opening leaves CPU time for more clusters.
-const OPENING_RATES: &[usize] = &[200, 300];
+/// Operations per second of all clients together. A light first round leaves CPU time for more clusters.
+const FIRST_RATES: &[usize] = &[200, 300];
 const RATES: &[usize] = &[150, 200, 300, 400, 800];
 /// Of all nodes together. A fault blocks many until their timeout, and the others must reach every node.
 const CLIENTS: &[usize] = &[18, 30];
 const MOST_CLIENTS_PER_NODE: usize = 10;
+/// As in the audit's schedules for stale reads.
+const AUDIT_KEYS: usize = 2;
 const KIB: usize = 1024;
 /// Per second. The highest rates do not get the largest values.
 const MOST_BYTES: f64 = 2.5e6;
@@ -21,7 +23,9 @@ const MOST_BYTES: f64 = 2.5e6;
 pub struct Load<'a> {
     pub space: &'a SearchSpace,
     pub focus: Focus,
-    pub is_opening: bool,
+    pub is_first_round: bool,
+    /// Whether the run has episodes of the audit.
+    pub has_audit: bool,
     /// Whether the latest run was overloaded.
     pub is_slow: bool,
     pub novelty: &'a mut Novelty,
@@ -49,6 +53,7 @@ impl Load<'_> {
             if !fixed.keys && data_type.is_of_registers() {
                 // Few keys expose stale reads, and many keep a lost write from being overwritten.
                 workload.keys = match self.focus {
+                    Focus::Consistency if self.has_audit => AUDIT_KEYS,
                     Focus::Consistency => self.pick("keys", &[1, 2, 4, 8]),
                     Focus::Durability => self.pick("keys", &[10, 40]),
                 };
@@ -78,7 +83,7 @@ impl Load<'_> {
         workload.clients = (total / nodes).clamp(3, MOST_CLIENTS_PER_NODE);
         if !fixed.rate {
             let total =
-                self.pick("rate", if self.is_opening { OPENING_RATES } else { RATES }) as f64;
+                self.pick("rate", if self.is_first_round { FIRST_RATES } else { RATES }) as f64;
             let each = total / (workload.clients * nodes) as f64;
             workload.rate = Some(each.round().max(1.0));
         }
@@ -86,7 +91,7 @@ impl Load<'_> {
 
     fn data(&mut self, workload: &mut WorkloadSpec) {
         let (space, data) = (self.space, workload.data);
-        let is_light = self.is_opening || self.is_slow;
+        let is_light = self.is_first_round || self.is_slow;
         let mut size = if is_light { 0 } else { self.pick("value-size", &[0, KIB, 8 * KIB]) };
         let clients = workload.clients * space.plan.target.nodes.database().len();
         if workload.rate.unwrap_or(0.0) * (clients * size) as f64 > MOST_BYTES {

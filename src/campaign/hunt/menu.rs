@@ -6,7 +6,7 @@ use std::time::Duration;
 use rand::SeedableRng;
 
 use super::effects::Effect;
-use super::faults::{FAMILIES, Family, Random, Variant, Victim};
+use super::faults::{FAMILIES, Family, Random, Variant, Victim, kind_name};
 use super::scale::Scale;
 use crate::plan::search_space::SearchSpace;
 use crate::spec::{PhaseSpec, RunSpec};
@@ -79,6 +79,24 @@ impl Menu {
 
     pub fn has(&self, name: &str) -> bool {
         self.variants.iter().any(|variant| variant.name == name)
+    }
+
+    pub fn has_all(&self, phase: &PhaseSpec) -> bool {
+        phase.faults().iter().all(|fault| self.has(&fault.fault))
+    }
+
+    /// The menu of one of its [names](Menu::names).
+    pub fn only(&self, name: &str) -> Menu {
+        let is_named = |(_, example): &(Variant, PhaseSpec)| {
+            example.faults().iter().all(|it| kind_name(&it.fault, &it.options) == name)
+        };
+        let all = self.variants.iter().cloned().zip(self.examples.iter().cloned());
+        let (variants, examples) = all.filter(is_named).unzip();
+        Menu { variants, examples, skipped: BTreeMap::new() }
+    }
+
+    pub fn usual_effect(&self, name: &str) -> Option<Effect> {
+        self.only(name).variants.first().map(|variant| variant.effect)
     }
 
     pub fn effects(&self) -> Vec<Effect> {

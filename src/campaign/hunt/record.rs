@@ -16,8 +16,10 @@ use super::failure::Failure;
 use super::minimise::Rate;
 use super::shrink::Case;
 use crate::plan::command;
+use crate::plan::search_space::DEFAULT;
 use crate::spec::command::{UserCommand, with_command};
-use crate::spec::{Assumed, Diverges, LoadFlags, RunRequest, TargetRef, Tolerance};
+use crate::spec::hunt::mode_flags;
+use crate::spec::{Assumed, Diverges, Overrides, RunRequest, TargetRef, Tolerance};
 use crate::support::duration;
 use crate::support::text::count;
 
@@ -48,8 +50,8 @@ pub struct Asked {
     pub no_shrink: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at_once: Option<u16>,
-    #[serde(default, skip_serializing_if = "LoadFlags::is_empty")]
-    pub(crate) load: LoadFlags,
+    #[serde(default, rename = "load", skip_serializing_if = "Overrides::is_empty")]
+    pub(crate) overrides: Overrides,
     /// Each `--expect`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub expect: Vec<String>,
@@ -146,6 +148,9 @@ pub struct Shown {
     /// How often this case failed.
     #[serde(default)]
     pub rate: Rate,
+    /// Whether those runs stopped at their first failure.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub fail_fast: bool,
     /// The other seeds that failed in the same way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub duplicates: Vec<u64>,
@@ -164,6 +169,7 @@ impl Shown {
             witness: failure.evidence.clone(),
             signature: failure.signature(),
             rate,
+            fail_fast: false,
             duplicates: Vec::new(),
         }
     }
@@ -231,7 +237,6 @@ impl Asked {
     pub(crate) fn request(&self, seed: u64) -> RunRequest {
         let (workload, target, set) =
             (self.workload.clone(), self.target.clone(), self.set.clone());
-        let load = self.load.clone();
         // Most schedules get no CAP verdict, so it is assumed.
         let verdicts: Vec<Kind> = self.expect.iter().filter_map(|it| it.parse().ok()).collect();
         let tolerance =
@@ -241,7 +246,7 @@ impl Asked {
             workload,
             target,
             set,
-            load,
+            overrides: self.overrides.clone(),
             expect,
             tolerance,
             seed: Some(seed),
@@ -251,7 +256,8 @@ impl Asked {
 
     /// The words behind `splitbrain` that make a part of the hunt, with its results below that folder.
     pub fn words(&self, part: Part, results: &str) -> Vec<String> {
-        let mut words = vec!["hunt".to_string(), self.workload.clone()];
+        let mut words = vec!["hunt".to_string()];
+        words.extend((self.workload != DEFAULT).then(|| self.workload.clone()));
         words.extend(self.target.words());
         let mut option = |name: &str, value: String| words.extend([name.into(), value]);
         self.set.iter().for_each(|setting| option("--set", setting.clone()));
@@ -260,7 +266,7 @@ impl Asked {
         if part != Part::WHOLE {
             option("--part", part.to_string());
         }
-        self.load.given().for_each(|(flag, value)| option(flag, value.into()));
+        self.overrides.given().for_each(|(it, value)| option(it.flag(), value.into()));
         self.exclude.iter().for_each(|fault| option("--exclude", fault.clone()));
         self.at_once.iter().for_each(|count| option("--at-once", count.to_string()));
         self.expect.iter().for_each(|expected| option("--expect", expected.clone()));
@@ -272,11 +278,14 @@ impl Asked {
         words
     }
 
-    /// The command line that runs the workload of a finding.
-    pub fn again(&self, found: &Path, seed: u64) -> String {
-        let found = found.to_string_lossy().into_owned();
-        let line = command(&["run".into(), found, "--seed".into(), seed.to_string()]);
-        with_command(line, self.command.as_ref())
+    /// The command line that runs the workload of a finding as the hunt did.
+    pub(crate) fn again(&self, found: &Path, shown: &Shown) -> String {
+        let (workload, overrides) =
+            (found.to_string_lossy().into(), self.overrides.without_field());
+        let request =
+            RunRequest { workload, overrides, seed: Some(shown.seed), ..RunRequest::default() };
+        let words = [request.words(), mode_flags(true, shown.fail_fast)].concat();
+        with_command(command(&words), self.command.as_ref())
     }
 }
 

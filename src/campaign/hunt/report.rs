@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use askama::Template;
+use splitbrain_checkers::finding::Validity;
 
 use super::failure::Failure;
 use super::record::{Asked, Ended, Part, Record, Shown, found};
@@ -91,6 +92,9 @@ pub fn write_page(
     directory: &Path,
 ) -> io::Result<PathBuf> {
     let (status, mut headline) = outcome(record);
+    if status == Status::Pass {
+        headline = record.coverage.qualify(&headline);
+    }
     if !findings.is_empty() {
         headline = text::count(findings.len(), "finding", "findings");
     }
@@ -113,7 +117,12 @@ pub fn write_page(
 impl<'a> Finding<'a> {
     pub fn new(asked: &Asked, shown: &'a Shown, file: PathBuf) -> Finding<'a> {
         let run = file.parent().and_then(|directory| smallest_run(directory, shown));
-        Finding { shown, command: asked.again(&file, shown.seed), file, run }
+        Finding { shown, command: asked.again(&file, shown), file, run }
+    }
+
+    /// The directory of the run with its smallest case.
+    pub fn run_directory(&self) -> Option<&Path> {
+        self.run.as_ref().map(|(_, directory)| directory.as_path())
     }
 
     /// `1 fault, 3 nodes, 1 client per node, 4 keys. It failed in 5 of 6 runs.`
@@ -173,7 +182,16 @@ fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
     let runs = runs.filter(|folder| has_evidence(folder).is_some());
     let folder = runs.max_by(|a, b| a.path().file_name().cmp(&b.path().file_name()))?;
     let (data, _) = judge_run(&folder, folder.spec().ok()?).ok()?;
-    Some((data, folder.path().into()))
+    Some((without_unfinished_checks(data), folder.path().into()))
+}
+
+/// Omits the checks that are unknown because the run ended at its failure.
+pub fn without_unfinished_checks(mut data: RunData) -> RunData {
+    if data.incomplete.is_some() {
+        data.findings.retain(|it| !matches!(it.validity, Validity::Unknown { .. }));
+        data.outcome.reasons.retain(|it| it.status == Status::Fail);
+    }
+    data
 }
 
 impl Page<'_> {
@@ -185,6 +203,11 @@ impl Page<'_> {
 
     fn digest(&self, data: &RunData, run: &Path) -> askama::Result<(String, String)> {
         page::digest(data, &self.link(run))
+    }
+
+    /// That of a search which ended at its first finding says nothing about the target.
+    fn shows_coverage(&self) -> bool {
+        self.findings.is_empty() || self.record.asked.keep_going
     }
 
     fn status_style(&self) -> &'static str {

@@ -6,6 +6,7 @@ use rand::Rng;
 
 use super::faults::Random;
 use crate::faults::{Edge, TriggerEvent, TriggerRecord};
+use crate::spec::PhaseSpec;
 
 /// A write elsewhere that succeeds sooner did not depend on the leader.
 const SHORTEST_FAILOVER: Duration = Duration::from_millis(250);
@@ -51,6 +52,20 @@ impl Scale {
     /// How long a fault waits for a failover.
     pub fn limit(&self) -> Duration {
         in_steps(self.allowance.max(2 * self.failover()))
+    }
+
+    /// A phase with an `until` ends before its limit, and a healthy one waits for the recovery. The final
+    /// reads do not count.
+    pub fn likely_length(&self, phases: &[PhaseSpec]) -> Duration {
+        let length = |phase: &PhaseSpec| {
+            let waits = phase.faults().iter().filter_map(|fault| fault.timing.until.as_ref());
+            match waits.map(|until| until.plus).reduce(|sum, plus| sum + plus) {
+                Some(plus) => phase.length().min(self.failover() + plus),
+                None if phase.is_fault() => phase.length(),
+                None => phase.length().max(self.failover() / 2),
+            }
+        };
+        phases.iter().filter(|phase| !phase.is_settle()).map(length).sum()
     }
 
     /// Between these multiples of the failover time.

@@ -234,7 +234,7 @@ fn halve(phase: &mut PhaseSpec) {
     let half =
         |length: Duration| Duration::from_secs(length.as_secs() / 2).max(SHORTEST).min(length);
     match phase {
-        PhaseSpec::Healthy { length } => *length = half(*length),
+        PhaseSpec::Healthy { length, .. } => *length = half(*length),
         PhaseSpec::Faults { .. } => {
             // A later start would no longer fit into the phase.
             let starts_at_once = |it: &FaultSpec| {
@@ -276,7 +276,7 @@ mod tests {
     #[test]
     fn two_faults_of_twelve_are_found_to_matter() {
         let mut workload = synthetic::consistent().plan.workload;
-        let healthy = PhaseSpec::Healthy { length: Duration::from_secs(3) };
+        let healthy = PhaseSpec::healthy(Duration::from_secs(3));
         let names: Vec<Name> = (1..=12).map(|number| Name::from(format!("n{number}"))).collect();
         let cuts = names.iter().map(|name| cut(name));
         workload.phases = cuts.flat_map(|cut| [healthy.clone(), cut]).collect();
@@ -297,7 +297,7 @@ mod tests {
         let found = shrink(Case::new(workload, names), &[1, 2, 3, 5, 12], &mut shows);
         assert_eq!(found.steps(), 2);
         assert_eq!(found.nodes.join(" "), "n1 n2 n3");
-        assert_eq!(found.workload.phases[0], PhaseSpec::Healthy { length: SHORTEST });
+        assert_eq!(found.workload.phases[0], PhaseSpec::healthy(SHORTEST));
         assert_eq!((found.workload.clients, found.workload.keys), (1, 1));
         assert!(asked < 70, "{asked} runs");
     }
@@ -305,7 +305,7 @@ mod tests {
     #[test]
     fn the_faults_of_the_violation_are_tried_first() {
         let mut workload = synthetic::consistent().plan.workload;
-        let healthy = PhaseSpec::Healthy { length: Duration::from_secs(2) };
+        let healthy = PhaseSpec::healthy(Duration::from_secs(2));
         let cuts = ["n1", "n2", "n3", "n4", "n5"].map(cut);
         workload.phases = cuts.into_iter().flat_map(|cut| [healthy.clone(), cut]).collect();
         let case = Case::new(workload, Vec::new());
@@ -338,7 +338,7 @@ mod tests {
     fn a_run_that_ended_early_keeps_only_the_episodes_that_it_began() {
         let mut workload = synthetic::consistent().plan.workload;
         let (rest, settle) =
-            (|| PhaseSpec::Healthy { length: SHORTEST }, PhaseSpec::Settle { limit: SHORTEST });
+            (|| PhaseSpec::healthy(SHORTEST), PhaseSpec::Settle { limit: SHORTEST });
         let episodes = [cut("n1"), rest(), cut("n2"), cut("n3"), rest(), cut("n1"), rest()];
         workload.phases = [rest()].into_iter().chain(episodes).chain([settle]).collect();
         let played = |marks: &str| {
@@ -357,7 +357,7 @@ mod tests {
     fn what_needs_no_fault_is_left_without() {
         let mut workload = synthetic::consistent().plan.workload;
         let settle = PhaseSpec::Settle { limit: Duration::from_secs(10) };
-        let healthy = PhaseSpec::Healthy { length: Duration::from_secs(3) };
+        let healthy = PhaseSpec::healthy(Duration::from_secs(3));
         workload.phases = vec![healthy.clone(), cut("n1"), healthy, settle];
         let case = Case::new(workload, vec!["n1".into(), "n2".into()]);
         let found = shrink(case, &[], &mut |_| Some(true));
@@ -367,7 +367,7 @@ mod tests {
     #[test]
     fn a_command_keeps_its_healthy_phases_and_gets_no_clients() {
         let mut workload = synthetic::consistent().plan.workload;
-        let healthy = |seconds| PhaseSpec::Healthy { length: Duration::from_secs(seconds) };
+        let healthy = |seconds| PhaseSpec::healthy(Duration::from_secs(seconds));
         workload.phases =
             vec![healthy(4), cut("n1"), healthy(1), cut("n2"), healthy(1), healthy(3)];
         workload.clients = 0;

@@ -150,7 +150,7 @@ fn the_results_of_a_release_are_collected_and_survive() {
 }
 
 #[test]
-fn an_edited_finding_and_the_input_are_kept() {
+fn an_edited_finding_is_kept() {
     let results = Results::new();
     results.hunt("", Some("first"));
     for name in ["found.yaml", "found-by-me.yaml"] {
@@ -158,11 +158,9 @@ fn an_edited_finding_and_the_input_are_kept() {
     }
     let subject = Subject { target: "etcd".into(), settings: Default::default() };
     let hunt = HuntDirectory::create(results.0.path(), subject).unwrap();
-    assert_eq!(hunt.keep_input(&results.path("found-by-me.yaml")).unwrap(), None);
-    let input = hunt.keep_input(&results.path("found.yaml")).unwrap().unwrap();
     store(&hunt, "", clean(), &[]);
     let saved = fs::read_dir(results.path("earlier")).unwrap().next().unwrap().unwrap().path();
-    for file in [input, saved.join("found.yaml"), results.path("found-by-me.yaml")] {
+    for file in [saved.join("found.yaml"), results.path("found-by-me.yaml")] {
         assert_eq!(fs::read_to_string(file).unwrap(), "edited");
     }
 }

@@ -10,18 +10,16 @@ mod capacity;
 mod usage;
 
 use std::io::{BufRead, BufReader, Read};
-use std::process::{Child, Stdio};
+use std::process::Child;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget};
 
-use super::child_runs::{self, ChildRun, Outcome};
+use super::child_runs::{ChildRun, Outcome, RunError};
 use super::interrupt::Interrupt;
-use crate::analysis::Summary;
 use crate::spec::TargetSpec;
-use crate::spec::command::UserCommand;
 use crate::support::cpu::{Cpus, Reading};
 use crate::support::memory;
 use crate::support::progress::{self, Update};
@@ -82,7 +80,6 @@ pub struct Finished {
 /// From the thread that reads a child's output.
 enum Message {
     Update(Update),
-    /// The summary, or else the standard error.
     Closed(Box<Outcome>),
 }
 
@@ -156,17 +153,18 @@ impl<'a> Pool<'a> {
         self.bars.add(progress::bar()).with_prefix(run.name.clone()).with_message("waiting")
     }
 
-    /// Starts a run with these additional flags of `splitbrain run`. No active run may have this number.
-    pub fn start(&mut self, number: usize, run: &ChildRun, flags: &[&str]) {
-        self.start_on(self.bar(run), number, run, flags);
+    /// No active run may have this number.
+    pub fn start(&mut self, number: usize, run: &ChildRun) {
+        self.start_on(self.bar(run), number, run);
     }
 
     /// As [`start`](Pool::start). The bar disappears with its last handle.
-    pub fn start_on(&mut self, bar: ProgressBar, number: usize, run: &ChildRun, flags: &[&str]) {
-        let mut command = child_runs::command(&run.words());
-        command.args(["--json", "--progress-json"]).args(flags).stderr(Stdio::piped());
-        command.args(run.command.iter().flat_map(UserCommand::words));
-        let Some(child) = self.interrupt.start(&mut command) else { return };
+    pub fn start_on(&mut self, bar: ProgressBar, number: usize, run: &ChildRun) {
+        let child = match run.command() {
+            Ok(mut command) => self.interrupt.start(&mut command),
+            Err(error) => Some(Err(error)),
+        };
+        let Some(child) = child else { return };
         let sender = self.channel.0.clone();
         // An error means that the pool is gone.
         let send = move |message| drop(sender.send((number, message)));
@@ -178,7 +176,7 @@ impl<'a> Pool<'a> {
                 Some(child)
             }
             Err(error) => {
-                send(Message::Closed(Box::new(Err(error.to_string()))));
+                send(Message::Closed(Box::new(Err(RunError::new(error)))));
                 None
             }
         };
@@ -259,7 +257,7 @@ impl<'a> Pool<'a> {
             Message::Closed(outcome) => {
                 let Running { child, started, is_cancelled, .. } = self.running.remove(position);
                 let outcome = match child.map(|child| self.interrupt.wait(child)) {
-                    Some(Err(error)) => Err(error.to_string()),
+                    Some(Err(error)) => Err(RunError::new(error)),
                     _ => *outcome,
                 };
                 let is_whole = outcome.as_ref().is_ok_and(|summary| summary.incomplete.is_none());
@@ -291,6 +289,9 @@ fn follow(mut stdout: impl Read + Send, stderr: impl Read, send: &dyn Fn(Message
             }
         }
     });
-    let outcome = serde_json::from_slice::<Summary>(&printed).map_err(|_| errors);
+    // Only a child that panicked or was killed has no outcome.
+    let outcome = serde_json::from_slice(&printed).unwrap_or_else(|_| {
+        Err(RunError::new(format!("the run exited without a result\n{errors}")))
+    });
     send(Message::Closed(Box::new(outcome)));
 }

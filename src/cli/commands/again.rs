@@ -5,7 +5,7 @@ use std::{fs, io};
 
 use splitbrain_checkers::partition::Partition;
 
-use super::loading::{Planned, with_registry};
+use super::loading::{Planned, registry, with_registry};
 use super::refuse;
 use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
 use crate::spec::{NodeRole, NodeSpec, RatePolicy, RunRequest, RunSpec};
@@ -64,15 +64,9 @@ pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
     plan.request.tolerance.override_with(&request.tolerance);
     plan.workload.tolerate(&request.tolerance).map_err(refuse)?;
     with_registry(|_| add_expectations(&mut plan, &request.expect))?;
-    let base = &plan.request.target.base;
-    if let (Some(folder), Some(name)) = (&plan.target.folder, Path::new(base).file_name()) {
-        // What was written began in the folder where the run was started.
-        let file = folder.join(name);
-        let is_directory = folder.ends_with(name) && !file.is_file();
-        plan.request.target = plan.request.target.at(if is_directory { folder } else { &file });
-    }
+    plan.request.target = plan.recorded_target();
     if plan.target.is_attached() {
-        find_nodes_again(&mut plan)?;
+        find_nodes_again(&mut plan).map_err(refuse)?;
     }
     Ok(Planned { plan, cut_before: cuts.into_iter().map(|cut| cut.name).collect() })
 }
@@ -86,10 +80,9 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         ("--fault", !fault.is_empty()),
         ("--seed", seed.is_some()),
         ("--time", time.is_some()),
-        ("--latency", request.latency.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
-    given.extend(request.load.given().map(|(flag, _)| flag));
+    given.extend(request.overrides.given().map(|(it, _)| it.flag()));
     if !(target.is_empty()
         || *target == plan.request.target
         || target.to_string() == plan.target.name)
@@ -119,9 +112,10 @@ fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
 
 /// Where the nodes of a cluster that runs already are now is up to its file, which is checked as for
 /// a new run.
-fn find_nodes_again(plan: &mut RunSpec) -> Result<(), Exit> {
+pub(super) fn find_nodes_again(plan: &mut RunSpec) -> Result<(), String> {
     let RunRequest { target, set, .. } = &plan.request;
-    let now = with_registry(|registry| load_target_spec(target, set, registry))?;
+    let now = load_target_spec(target, set, &registry())
+        .map_err(|errors| format!("cannot find the nodes of {target}\n{errors}"))?;
     let (before, names) = (plan.target.nodes.all_names(), now.nodes.all_names());
     // Supporting nodes may be new: earlier releases recorded none, and a setup job may be running.
     let is_gone = |name| {
@@ -130,11 +124,11 @@ fn find_nodes_again(plan: &mut RunSpec) -> Result<(), Exit> {
     };
     let is_new = |node: &NodeSpec| !before.contains(&node.name);
     if before.iter().any(|name| is_gone(name)) || now.nodes.database().iter().any(is_new) {
-        return Err(refuse(format!(
-            "cannot reproduce the run: {target} now has the nodes {}, but the run had {}",
+        return Err(format!(
+            "{target} now has the nodes {}, but the plan has {}",
             names.join(", "),
             before.join(", ")
-        )));
+        ));
     }
     plan.target.nodes = now.nodes;
     Ok(())

@@ -16,10 +16,10 @@ use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::audit;
 use crate::compat::cli::messages::rejection_reason;
 use crate::plan::maelstrom::{names_workload, workload_setting};
-use crate::plan::{EVERY_NODE, Mistakes, add_expectations, load_with_command};
+use crate::plan::{EVERY_NODE, Mistakes, Planner, add_expectations};
 use crate::spec::command::with_command;
 use crate::spec::expect::Expectation;
-use crate::spec::{RunRequest, RunSpec, TargetSpec, quoted};
+use crate::spec::{Overrides, RunRequest, RunSpec, TargetSpec, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -36,7 +36,10 @@ fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRe
     let workload = arguments.workload.as_deref().map(workload_setting);
     let set = workload.into_iter().chain(set).collect();
     let tolerance = arguments.diverges.tolerance();
-    Ok(RunRequest { target: target.unwrap_or_default(), set, tolerance, ..RunRequest::default() })
+    let mut request =
+        RunRequest { target: target.unwrap_or_default(), set, tolerance, ..RunRequest::default() };
+    arguments.overrides.apply(&mut request);
+    Ok(request)
 }
 
 fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> {
@@ -56,12 +59,13 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
     }
     command::executable(user_command.as_ref())?;
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
-    let mut schedules = plans(base, &target, arguments, seed)?;
+    let planner = &Planner::new(loading::registry(), user_command.clone());
+    let mut schedules = plans(planner, base, &target, arguments, seed)?;
     let expected = expectations(&arguments.expect, &mut schedules)?;
     // Two instances of a command would share their files.
     let at_once =
         AtOnce::new(arguments.at_once, &target, user_command.is_some()).map_err(refuse)?;
-    programs_present(&target, &base.target)?;
+    programs_present(&target, &base.target).map_err(refuse)?;
     for (_, plan) in &mut schedules {
         if let Some(why) = plan.as_ref().ok().and_then(|plan| missing_here(plan, base)) {
             *plan = Err(why);
@@ -76,7 +80,7 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
             attach::preflight(&all).map_err(refuse)?;
         }
     }
-    let without_leader = &without_leader(&schedules)?;
+    let without_leader = &without_leader(planner, &schedules);
     let folder = RunFolder::create_for_audit(&arguments.results, &target.name)
         .and_then(|folder| folder.become_latest().map(|()| folder))
         .map_err(|error| refuse(unwritable(&arguments.results, &error)))?;
@@ -96,7 +100,8 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
         ),
     };
     let (schedules, interrupt) = (&schedules, &Interrupt::listen().map_err(fault)?);
-    let audit = Audit { subject, schedules, without_leader, folder: &folder, at_once, interrupt };
+    let audit =
+        Audit { subject, schedules, without_leader, planner, folder: &folder, at_once, interrupt };
     Ok(conclude(&audit.run(), folder.path(), arguments.json))
 }
 
@@ -120,8 +125,9 @@ pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
 }
 
 /// The selected schedules. The target is known to be valid, so whatever the planner rejects is a
-/// schedule that the target does not support.
+/// schedule that the target does not support, unless an override is the cause.
 fn plans(
+    planner: &Planner,
     base: &RunRequest,
     target: &TargetSpec,
     arguments: &AuditArguments,
@@ -129,32 +135,36 @@ fn plans(
 ) -> Result<Vec<Planned>, Exit> {
     let is_selected =
         |it: &&Schedule| arguments.only.is_empty() || arguments.only.contains(&it.class);
-    let command = arguments.command.given();
-    let battery = battery(&target.nodes.topology(), command.is_some());
-    with_registry(|registry| {
-        let plan = |schedule: &'static Schedule| {
-            let request =
-                RunRequest { workload: schedule.workload(), seed: Some(seed), ..base.clone() };
-            let plan = load_with_command(&request, registry, command.clone());
-            (schedule, plan.map_err(|errors| rejection(schedule, &errors)))
-        };
-        Ok(battery.into_iter().filter(is_selected).map(plan).collect())
-    })
+    let battery = battery(&target.nodes.topology(), arguments.command.given().is_some());
+    let plan = |schedule: &'static Schedule| {
+        let request =
+            RunRequest { workload: schedule.workload(), seed: Some(seed), ..base.clone() };
+        if let Err(errors) =
+            planner.plan(&RunRequest { overrides: Overrides::default(), ..request.clone() })
+        {
+            return Ok((schedule, Err(rejection(schedule, &errors))));
+        }
+        let plan = with_registry(|_| planner.plan(&request))?;
+        if schedule.measures_availability() && plan.workload.load.routing.moves() {
+            return Err(refuse(
+                "the class `network` measures availability, which requires sticky clients. Remove \
+                 `--routing`, or select other classes with `--only`",
+            ));
+        }
+        Ok((schedule, Ok(plan)))
+    };
+    battery.into_iter().filter(is_selected).map(plan).collect()
 }
 
 /// The schedules that need the leader, planned as for a target without a leader query.
-fn without_leader(schedules: &[Planned]) -> Result<Vec<Planned>, Exit> {
-    with_registry(|registry| {
-        let replan = |(schedule, plan): &Planned| {
-            let RunSpec { request, command, .. } =
-                plan.as_ref().ok().filter(|plan| plan.needs_leader())?;
-            let request =
-                RunRequest { workload: schedule.workload() + EVERY_NODE, ..request.clone() };
-            let plan = load_with_command(&request, registry, command.clone());
-            Some((*schedule, plan.map_err(|it| rejection(schedule, &it))))
-        };
-        Ok(schedules.iter().filter_map(replan).collect())
-    })
+fn without_leader(planner: &Planner, schedules: &[Planned]) -> Vec<Planned> {
+    let replan = |(schedule, plan): &Planned| {
+        let plan = plan.as_ref().ok().filter(|plan| plan.needs_leader())?;
+        let request =
+            RunRequest { workload: schedule.workload() + EVERY_NODE, ..plan.request.clone() };
+        Some((*schedule, planner.plan(&request).map_err(|it| rejection(schedule, &it))))
+    };
+    schedules.iter().filter_map(replan).collect()
 }
 
 /// The planner's reasons, without its advice to use another workload.
@@ -253,6 +263,7 @@ fn words(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Vec<String
     let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
     base.set.iter().for_each(|setting| option("--set", setting));
     arguments.only.iter().for_each(|class| option("--only", class.as_str()));
+    base.overrides.given().for_each(|(it, value)| option(it.flag(), value));
     option("--seed", &seed.to_string());
     arguments.expect.iter().for_each(|expected| option("--expect", expected));
     words.extend(base.tolerance.flags());
@@ -268,12 +279,25 @@ mod tests {
     use crate::plan::{AUDIT_PREFIX, WORKLOADS, partition_length};
     use crate::spec::Topology;
 
+    fn planner() -> Planner {
+        Planner::new(loading::registry(), None)
+    }
+
     fn planned(options: &str) -> Vec<Planned> {
+        try_to_plan(options).unwrap()
+    }
+
+    fn try_to_plan(options: &str) -> Result<Vec<Planned>, Exit> {
         let line: Invocation = parse(format!("splitbrain audit {options}").split(' ')).unwrap();
         let CommandArgs::Audit(audit) = line.command else { panic!("{options}") };
         let base = base_request(&audit.target, &audit.arguments).unwrap();
-        plans(&base, &loading::target(&base.target, &base.set).unwrap(), &audit.arguments, 1)
-            .unwrap()
+        plans(
+            &planner(),
+            &base,
+            &loading::target(&base.target, &base.set).unwrap(),
+            &audit.arguments,
+            1,
+        )
     }
 
     fn unsupported(options: &str) -> Vec<(&'static str, String)> {
@@ -356,7 +380,7 @@ mod tests {
             assert!(
                 with_leader.iter().flat_map(|it| &it.1).all(|plan| !plan.decisions.rotates_leader)
             );
-            let plans = without_leader(&with_leader).unwrap();
+            let plans = without_leader(&planner(), &with_leader);
             let plan = |name| plans.iter().find(|it| it.0.name == name).unwrap().1.as_ref();
             assert!(plan("leadership-transfer").is_err());
             for (name, kinds, written) in [
@@ -381,10 +405,26 @@ mod tests {
     #[test]
     fn a_target_without_a_leader_query_rotates_from_the_start() {
         let all = planned("-t reference --set mode=quorum");
-        assert_eq!(without_leader(&all).unwrap(), []);
+        assert_eq!(without_leader(&planner(), &all), []);
         let (_, plan) = all.iter().find(|it| it.0.name == "late-packets").unwrap();
         let note = plan.as_ref().unwrap().adaptation().unwrap();
         assert!(note.ends_with("every node in turn instead of the leader"), "{note}");
+    }
+
+    #[test]
+    fn overrides_reach_every_schedule_or_are_rejected() {
+        for (schedule, plan) in
+            planned("-t etcd --rate 30 --concurrency 2n --latency 5 --node-count 5")
+        {
+            let plan = plan.expect(schedule.name);
+            assert_eq!((plan.workload.clients, plan.workload.rate), (2, Some(3.0)));
+            assert!(!plan.adapts_rate() && !plan.workload.network.is_empty());
+        }
+        let moving = planned("-t etcd --only process --routing failover");
+        assert!(moving.into_iter().all(|it| it.1.unwrap().workload.load.routing.moves()));
+        for flag in ["--rate x", "--concurrency 4", "--routing failover"] {
+            assert_eq!(try_to_plan(&format!("-t etcd {flag}")), Err(Exit::BadArguments));
+        }
     }
 
     #[test]

@@ -45,8 +45,7 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
         return Ok(());
     }
     let runtime = runtime()?;
-    let signalled = runtime.block_on(attach::check_supervision(plan)).map_err(refuse)?;
-    drivers::check(&plan.target).map_err(refuse)?;
+    let signalled = runtime.block_on(check(plan)).map_err(refuse)?;
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
@@ -59,6 +58,8 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if yes || !io::stdin().is_terminal() || agreed.as_ref().is_some_and(is_known) {
         return Ok(());
     }
+    // Without a prompt, the run itself reports this.
+    runtime.block_on(attach::require_root(&plan.target)).map_err(refuse)?;
     eprint!("Continue? [y/N] ");
     let mut answer = String::new();
     // Without an answer there is no consent.
@@ -74,6 +75,14 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
         let _ = opened.and_then(|mut file| writeln!(file, "{nodes}"));
     }
     Ok(())
+}
+
+/// Checks the containers and the driver of an existing cluster. Returns the units and containers that faults
+/// may kill or stop.
+pub(super) async fn check(plan: &RunSpec) -> Result<Vec<String>, String> {
+    let signalled = attach::check_supervision(plan).await?;
+    drivers::check(&plan.target)?;
+    Ok(signalled)
 }
 
 /// `signalled` lists the units and containers that faults may kill or stop.

@@ -32,8 +32,9 @@ pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
         Ok(target) => target,
         Err(exit) => return exit,
     };
-    if let Err(exit) =
-        super::images::prepare(&mut target).and_then(|()| programs_present(&target, &name))
+    if let Err(exit) = super::images::prepare(&mut target)
+        .and_then(|()| programs_present(&target, &name))
+        .map_err(refuse)
     {
         return exit;
     }

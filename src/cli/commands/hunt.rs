@@ -1,7 +1,7 @@
 //! `splitbrain hunt`: searches for fault schedules that fail, then shrinks them. Also plans a hunt for
 //! several machines and collects their results.
 
-mod budget;
+mod assessment;
 mod clusters;
 mod collected;
 pub(super) mod ending;
@@ -11,23 +11,22 @@ mod search;
 #[cfg(test)]
 mod tests;
 
-use std::cell::OnceCell;
 use std::io;
-use std::path::Path;
 
 use super::consent::{self, Faults};
-use super::loading::{programs_present, with_registry};
+use super::loading::{programs_present, registry, with_registry};
 use super::{command, fault, print_plan, refuse, unwritable};
 use crate::backend::attach;
 use crate::campaign::control::Controls;
-use crate::campaign::hunt::{Asked, Case, Coverage, Explorer, HuntDirectory, Part, Subject};
+use crate::campaign::hunt::{
+    Asked, Case, Coverage, Explorer, HuntDirectory, Measurements, Part, Subject,
+};
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::AtOnce;
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::{hunt, hunt_with};
-use crate::plan::load_target_spec;
-use crate::plan::search_space::{DEFAULT, HuntInput, SearchSpace, load_for_hunt};
-use crate::spec::command::UserCommand;
+use crate::plan::search_space::{DEFAULT, HuntInput, SearchSpace};
+use crate::plan::{Planner, load_target_spec};
 use crate::spec::{RunRequest, RunSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -59,12 +58,14 @@ fn hunted(
     options: &HuntOptions,
 ) -> Result<Exit, Exit> {
     let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    let mut given = RunRequest { target: target.unwrap_or_default(), set, ..RunRequest::default() };
+    options.overrides.apply(&mut given);
     let is_planned = arguments.planning.plan.is_some();
     let part = arguments.part.unwrap_or(Part::WHOLE);
     let mut asked = Asked {
         workload: arguments.workload.clone(),
-        target: target.unwrap_or_default(),
-        set,
+        target: given.target,
+        set: given.set,
         length: arguments.length,
         seed: arguments.seed.unwrap_or_else(|| rand::random::<u32>().into()),
         parts: if is_planned { arguments.parts } else { part.of },
@@ -73,23 +74,19 @@ fn hunted(
         no_shrink: options.no_shrink,
         at_once: options.at_once,
         command: options.command.given(),
-        load: options.load.flags(),
+        overrides: given.overrides,
         expect: options.expect.clone(),
         diverges: options.diverges.tolerance().diverges,
         project: None,
     };
-    let input = loaded(&asked, is_planned)?;
+    let planner = &Planner::new(registry(), asked.command.clone());
+    let input = loaded(planner, &asked, is_planned)?;
     let target = &input.plan().target;
     asked.project = (!target.stack.compose_files.is_empty()).then(|| target.name.clone());
     // Two instances of a command would share their files, and another cluster could violate a limit.
     let is_exclusive = asked.command.is_some() || !input.plan().workload.expect.is_empty();
     let at_once = AtOnce::new(asked.at_once, &input.plan().target, is_exclusive).map_err(refuse)?;
-    let input_copy = OnceCell::<String>::new();
-    let request = || {
-        let workload = input_copy.get().unwrap_or(&asked.workload).clone();
-        RunRequest { workload, ..asked.request(asked.seed) }
-    };
-    let reload = |stress: &[String]| with_stress(request(), stress, asked.command.clone());
+    let reload = |stress: &[String]| with_stress(planner, &input.plan().request, stress);
     let this_host = Host::default();
     // A planned hunt runs on other machines.
     let host = |plan: &RunSpec| if is_planned { None } else { this_host.rejection(plan) };
@@ -107,7 +104,7 @@ fn hunted(
             ));
         }
         explorer
-            .draw(asked.seed)
+            .example(asked.seed)
             .map_err(|why| refuse(format!("cannot generate a schedule: {why}")))?;
         coverage = explorer.coverage();
     }
@@ -129,21 +126,15 @@ fn hunted(
         consent::ask(&plan, faults, options.yes)?;
         attach::preflight(&plan).map_err(refuse)?;
     }
-    let clusters = &Clusters::of(input.plan(), explorer.is_some());
+    let clusters = &Clusters::of(planner, input.plan(), explorer.is_some());
     let shared = part.folder(&arguments.results.join("hunt"));
     let unwritten = |error: io::Error| fault(unwritable(&shared, &error));
     let interrupt = &Interrupt::listen().map_err(fault)?;
     let directory = &HuntDirectory::create(&shared, subject(input.plan())).map_err(unwritten)?;
-    if let Some(copy) = directory.keep_input(Path::new(&asked.workload)).map_err(unwritten)? {
-        let copy = input_copy.get_or_init(|| copy.to_string_lossy().into_owned());
-        say(format!("splitbrain: note: the workload is kept as {}", plain(copy)));
-    }
-    let (asked, request) = (&asked, request());
     let (plan, set) = (input.plan(), clusters.settings(&Case::of(input.plan())));
-    let controls = &Controls { plan, set, directory: directory.path(), interrupt };
+    let controls = &Controls { plan, set, planner, directory: directory.path(), interrupt };
     let search = Search {
-        asked,
-        request,
+        asked: &asked,
         part,
         directory,
         interrupt,
@@ -151,15 +142,23 @@ fn hunted(
         clusters,
         controls,
         explorer,
+        measured: Measurements::new(&plan.target),
         coverage,
     };
     search.run().map_err(unwritten)
 }
 
 /// Rejects what every run would reject.
-fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
+fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
     let request = asked.request(asked.seed);
-    let input = with_registry(|registry| load_for_hunt(&request, registry, asked.command.clone()))?;
+    let input = with_registry(|_| planner.hunt_input(&request))?;
+    if let Some((flag, _)) = asked.overrides.given().find(|(it, _)| it.needs_clients())
+        && input.plan().workload.clients == 0
+    {
+        return Err(refuse(format!(
+            "`{flag}` has no effect without clients. To add them, name a data type: `hunt register`"
+        )));
+    }
     let mut target = input.plan().target.clone();
     if target.is_attached() && is_planned {
         return Err(refuse(
@@ -195,7 +194,7 @@ fn loaded(asked: &Asked, is_planned: bool) -> Result<HuntInput, Exit> {
         ));
     }
     if !is_planned {
-        programs_present(&target, &asked.target)?;
+        programs_present(&target, &asked.target).map_err(refuse)?;
         command::executable(asked.command.as_ref())?;
     }
     Ok(input)
@@ -211,13 +210,9 @@ fn subject(plan: &RunSpec) -> Subject {
     Subject { target: plan.absolute_target(std::fs::canonicalize).to_string(), settings }
 }
 
-fn with_stress(
-    mut request: RunRequest,
-    stress: &[String],
-    command: Option<UserCommand>,
-) -> Option<SearchSpace> {
-    request.set.extend_from_slice(stress);
-    match with_registry(|registry| Ok(load_for_hunt(&request, registry, command))).ok()?.ok()? {
+fn with_stress(planner: &Planner, request: &RunRequest, stress: &[String]) -> Option<SearchSpace> {
+    let request = RunRequest { set: [&request.set, stress].concat(), ..request.clone() };
+    match planner.hunt_input(&request).ok()? {
         HuntInput::Open(space) => Some(*space),
         HuntInput::Scheduled(_) => None,
     }

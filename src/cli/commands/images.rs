@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use super::refuse;
 use crate::image::{self, ImageError, Tree, User, signal_number};
 use crate::sandbox::container::{bind_source, is_mounted};
 use crate::sandbox::ids::IdRange;
 use crate::spec::{ContainerSpec, ImageRef, Mount, MountSource, ServerSpec, Site, TargetSpec};
-use crate::support::exit::Exit;
 use crate::support::screen::say;
 
 /// Why an image has no digest.
@@ -18,8 +16,8 @@ enum Problem {
 }
 
 /// Records the digest of each image that is found, and returns a message for each missing one. A replay
-/// keeps its recorded digests. On `Err`, the unusable images and mounts have been printed to standard error.
-pub(super) fn pin(target: &mut TargetSpec) -> Result<BTreeSet<String>, Exit> {
+/// keeps its recorded digests. The error lists the unusable images and mounts.
+pub(super) fn pin(target: &mut TargetSpec) -> Result<BTreeSet<String>, String> {
     let (mut digests, mut missing, mut unusable) =
         (BTreeMap::new(), BTreeSet::new(), BTreeSet::new());
     for ContainerSpec { image, mounts, .. } in target.containers_mut() {
@@ -34,9 +32,9 @@ pub(super) fn pin(target: &mut TargetSpec) -> Result<BTreeSet<String>, Exit> {
     if unusable.is_empty() { Ok(missing) } else { Err(reject(target, &(&unusable | &missing))) }
 }
 
-fn reject(target: &TargetSpec, problems: &BTreeSet<String>) -> Exit {
+fn reject(target: &TargetSpec, problems: &BTreeSet<String>) -> String {
     let lines: String = problems.iter().map(|problem| format!("\n  {problem}")).collect();
-    refuse(format!("cannot start {}:{lines}", target.name))
+    format!("cannot start {}:{lines}", target.name)
 }
 
 fn digest(image: &ImageRef) -> Result<String, Problem> {
@@ -81,8 +79,8 @@ fn describe(image: &ImageRef, error: &ImageError) -> String {
     format!("the image {} {error}", image.source)
 }
 
-/// Pins and unpacks every image. All problems have been printed to standard error.
-pub(super) fn prepare(target: &mut TargetSpec) -> Result<(), Exit> {
+/// Pins and unpacks every image. The error lists all problems.
+pub(super) fn prepare(target: &mut TargetSpec) -> Result<(), String> {
     let mut problems = pin(target)?;
     if problems.is_empty() {
         let mut unpacked = BTreeMap::new();
@@ -99,7 +97,7 @@ pub(super) fn prepare(target: &mut TargetSpec) -> Result<(), Exit> {
 }
 
 /// Like [`prepare`], for a command whose child runs pin the images themselves.
-pub(super) fn require(target: &TargetSpec) -> Result<(), Exit> {
+pub(super) fn require(target: &TargetSpec) -> Result<(), String> {
     let mut target = target.clone();
     let is_pinned = target.containers_mut().all(|container| container.image.digest.is_some());
     if is_pinned { Ok(()) } else { prepare(&mut target) }

@@ -2,7 +2,9 @@
 
 mod again;
 pub mod audit;
+pub(super) mod bundle;
 pub mod check;
+pub(super) mod child_run;
 pub mod clock;
 pub(super) mod command;
 pub mod compare;

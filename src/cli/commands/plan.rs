@@ -23,11 +23,11 @@ pub(crate) fn execute(
     with_rules: bool,
 ) -> Exit {
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
-    match planned.and_then(|it| it.with_fail_fast(options)) {
+    match planned.and_then(|it| it.with_mode(options)) {
         Ok(Planned { mut plan, .. }) => {
-            let has_allowed = plan.command.as_ref().is_some_and(|it| !it.allow.is_empty());
-            let validated = if has_allowed { command::console(&mut plan) } else { Ok(None) };
-            let pinned = validated.and_then(|_| images::pin(&mut plan.target));
+            let validated = command::allowed_faults(&mut plan);
+            let pinned =
+                validated.and_then(|_| images::pin(&mut plan.target).map_err(super::refuse));
             let missing = match pinned {
                 Ok(missing) => missing,
                 Err(exit) => return exit,

@@ -1,5 +1,6 @@
 //! `splitbrain run`: plan, record inside the sandbox, conclude outside of it.
 
+use std::fmt::Display;
 use std::path::Path;
 
 use nix::sys::signal::Signal;
@@ -18,7 +19,8 @@ use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
 use crate::run::console::Console;
 use crate::run::recording;
-use crate::sandbox::{self, Running, Side};
+use crate::sandbox::{self, MemoryGroups, Running, Side};
+use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
 use crate::store::{RunFolder, SQL_ERRORS};
 use crate::support::exit::Exit;
@@ -74,10 +76,10 @@ pub(crate) fn test(
 ) -> Result<Conclusion, Exit> {
     let planned = planned_with(&request(target, &arguments.plan)?, options)?;
     command::check(&planned.plan, &arguments.plan.workload, options)?;
-    let mut planned = planned.with_fail_fast(options)?;
-    planned.plan.for_hunt |= options.for_hunt;
+    let mut planned = planned.with_mode(options)?;
     // An audit or a hunt attributes a failure to its own faults, and its control runs must have none.
-    let console = if arguments.progress_json { None } else { command::console(&mut planned.plan)? };
+    let is_scheduled_only = arguments.progress_json || planned.plan.for_hunt;
+    let console = if is_scheduled_only { None } else { command::console(&mut planned.plan)? };
     play(planned, &RunSettings::of(arguments, verbose), Purpose::Test, console)
 }
 
@@ -88,12 +90,9 @@ pub(super) fn play(
     purpose: Purpose,
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
-    images::prepare(&mut plan.target)?;
-    let expanded = Expanded::of(&plan.target).map_err(refuse)?;
-    programs_present(&plan.target, &plan.request.target)?;
+    let resources = prepare(&mut plan, console.as_ref()).map_err(refuse)?;
     let prepared = Console::prepared(console.as_ref(), &plan);
     let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
-    let memory = faults_possible(&prepared)?;
     for told in if is_interactive { target_warnings(&plan.target) } else { outlook(&plan) } {
         screen::say(format!("splitbrain: {told}"));
     }
@@ -103,8 +102,7 @@ pub(super) fn play(
         None => Faults::Planned,
     };
     consent::ask(&prepared, faults, settings.yes)?;
-    // The parent of a child run has done this, and the cluster may still be recovering since.
-    if plan.request.target.attaches() && !settings.progress_json {
+    if plan.request.target.attaches() {
         attach::preflight(&prepared).map_err(refuse)?;
     }
     let folder = RunFolder::for_run(settings.results, &plan)
@@ -112,11 +110,53 @@ pub(super) fn play(
     if purpose != Purpose::Test {
         folder.write_json(PURPOSE, &purpose).map_err(fault)?;
     }
-    let node_data = (!plan.target.is_attached()).then(NodeData::new).transpose().map_err(fault)?;
+    let conclusion =
+        record(plan, resources, &folder, settings, console).map_err(|(exit, why)| {
+            screen::say(format!("splitbrain: {why}"));
+            without_verdict(settings, &folder, exit, &why)
+        })?;
+    // The rows as recorded: the analysis merges them with overlapping faults.
+    let rows = folder.partitions().unwrap_or_default();
+    for difference in again::differences(&cut_before, &rows) {
+        screen::say(format!("splitbrain: {difference}"));
+    }
+    Ok(conclusion)
+}
+
+/// What a run needs from outside its sandbox.
+pub(super) struct Resources {
+    expanded: Expanded,
+    memory: Option<MemoryGroups>,
+}
+
+/// Pins the images, and checks that this host can run the plan.
+pub(super) fn prepare(plan: &mut RunSpec, console: Option<&Console>) -> Result<Resources, String> {
+    images::prepare(&mut plan.target)?;
+    let expanded = Expanded::of(&plan.target)?;
+    programs_present(&plan.target, &plan.request.target)?;
+    let memory = faults_possible(&Console::prepared(console, plan))?;
+    Ok(Resources { expanded, memory })
+}
+
+/// Records and judges the run in `folder`. The error has the exit code and the reason for no verdict.
+pub(super) fn record(
+    plan: RunSpec,
+    Resources { expanded, memory }: Resources,
+    folder: &RunFolder,
+    settings: &RunSettings,
+    console: Option<Console>,
+) -> Result<Conclusion, (Exit, String)> {
+    let failed = |error: &dyn Display| {
+        (Exit::HarnessFault, format!("{}: {error:#}", folder.path().display()))
+    };
+    let node_data = (!plan.target.is_attached())
+        .then(NodeData::new)
+        .transpose()
+        .map_err(|error| failed(&error))?;
     let exit_code = if plan.target.is_attached() {
         let exit = recording::record(
             None,
-            &folder,
+            folder,
             &expanded,
             settings.progress_json,
             console.as_ref(),
@@ -132,7 +172,7 @@ pub(super) fn play(
                 }
                 let exit = recording::record(
                     Some(&inside),
-                    &folder,
+                    folder,
                     &expanded,
                     settings.progress_json,
                     console.as_ref(),
@@ -145,8 +185,7 @@ pub(super) fn play(
             Ok(Side::Outside { exit_code }) => exit_code,
             Err(refusal) => {
                 let why = format!("{refusal}\nrun `splitbrain doctor` for details");
-                fault(&why);
-                return Err(without_verdict(settings, &folder, Exit::HarnessFault, &why));
+                return Err((Exit::HarnessFault, why));
             }
         }
     };
@@ -154,26 +193,11 @@ pub(super) fn play(
     Running::remove(folder.path());
     drop(memory);
     // The run has rewritten the plan with the faults that were injected, or with the rate that it used.
-    let is_rewritten = is_interactive || plan.adapts_rate();
-    let plan = if is_rewritten { folder.spec().map_err(fault)? } else { plan };
-    if let Some((exit, why)) = nothing_to_conclude(exit_code, &folder) {
-        screen::say(format!("splitbrain: {why}"));
-        return Err(without_verdict(settings, &folder, exit, &why));
-    }
-    match conclude_keeping(&folder, plan, node_data) {
-        Ok(conclusion) => {
-            // The rows as recorded: the analysis merges them with overlapping faults.
-            let rows = folder.partitions().unwrap_or_default();
-            for difference in again::differences(&cut_before, &rows) {
-                screen::say(format!("splitbrain: {difference}"));
-            }
-            Ok(conclusion)
-        }
-        Err(error) => {
-            let why = format!("{}: {error:#}", folder.path().display());
-            fault(&why);
-            Err(without_verdict(settings, &folder, Exit::HarnessFault, &why))
-        }
+    let is_rewritten = console.as_ref().is_some_and(Console::is_interactive) || plan.adapts_rate();
+    let plan = if is_rewritten { folder.spec().map_err(|error| failed(&error))? } else { plan };
+    match nothing_to_conclude(exit_code, folder) {
+        Some(ending) => Err(ending),
+        None => conclude_keeping(folder, plan, node_data).map_err(|error| failed(&error)),
     }
 }
 

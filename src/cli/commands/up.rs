@@ -27,7 +27,7 @@ const TARGET: &str = "reference";
 const ANY_FAULT: &str = "pause: one";
 const COMMAND_LIMIT: Duration = Duration::from_secs(3600);
 /// The only phase before `settle` in a session with a command. The run then waits for the command.
-const LEAD_IN: PhaseSpec = PhaseSpec::Healthy { length: Duration::from_secs(2) };
+const LEAD_IN: PhaseSpec = PhaseSpec::healthy(Duration::from_secs(2));
 
 pub(crate) fn execute(
     target: &TargetArgs,
@@ -101,7 +101,6 @@ fn run_command(
     let workload = &mut plan.workload;
     workload.phases.retain(PhaseSpec::is_settle);
     workload.phases.insert(0, LEAD_IN);
-    workload.load.phase_rates.clear();
     workload.load.policy = RatePolicy::Kept;
     workload.checks.retain(|check| *check != Check::Available);
     plan.decisions = Default::default();

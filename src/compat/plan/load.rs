@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::implied;
 use super::model::is_default;
-use crate::spec::{Load, RatePolicy, Routing};
+use crate::spec::{Load, PhaseSpec, RatePolicy, Routing};
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -28,21 +28,22 @@ enum StoredPolicy {
     Decided(RatePolicy),
 }
 
-impl From<Load> for StoredLoad {
-    fn from(Load { policy, phase_rates, routing }: Load) -> StoredLoad {
+impl StoredLoad {
+    pub fn new(Load { policy, routing }: Load, phase_rates: BTreeMap<usize, f64>) -> StoredLoad {
         StoredLoad { policy: StoredPolicy::Decided(policy), phase_rates, routing }
     }
-}
 
-impl StoredLoad {
-    /// `workload` is the name or path in the plan's request.
-    pub fn resolve(self, workload: &str) -> Load {
+    /// Also gives the `phases` their rates. `workload` is the name or path in the plan's request.
+    pub fn resolve(self, workload: &str, phases: &mut [PhaseSpec]) -> Load {
         let StoredLoad { policy, phase_rates, routing } = self;
         let policy = match policy {
             StoredPolicy::IfBuiltIn => implied::rate_policy(workload),
             StoredPolicy::Decided(policy) => policy,
         };
-        Load { policy, phase_rates, routing }
+        for (index, phase) in phases.iter_mut().enumerate() {
+            phase.set_rate(phase_rates.get(&index).copied());
+        }
+        Load { policy, routing }
     }
 
     pub fn omit_implied(&mut self, workload: &str) {

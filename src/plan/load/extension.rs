@@ -7,7 +7,7 @@ use super::Context;
 use crate::plan::rules::Cluster;
 use crate::plan::workload::Draft;
 use crate::plan::workload::adapt::partition_length::{self, LONGEST_ADVISED, STRETCH, whole};
-use crate::spec::{LONGEST_PARTITION, cap_phases};
+use crate::spec::{LONGEST_PARTITION, Override, cap_phases};
 use crate::support::duration;
 
 /// Call once the expectations are complete.
@@ -40,7 +40,7 @@ pub fn set_maximum(context: &Context, draft: &mut Draft, cluster: &Cluster) {
 }
 
 fn flag(Context { arguments, line, .. }: &Context) -> Option<Duration> {
-    let (written, bytes) = arguments.load.get("--max-partition")?;
+    let (written, bytes) = arguments.overrides.get(&Override::MaxPartition)?;
     let parsed = duration::parse(written);
     parsed
         .map_err(|error| line.refuse(bytes, format!("--max-partition: {error}"), error.accepted()))

@@ -8,7 +8,7 @@ use crate::plan::workload::AUTO;
 use crate::plan::workload::load::UP_TO;
 use crate::plan::workload::sql;
 use crate::plan::workload::timing::EVENTS;
-use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec, cap_phases};
+use crate::spec::{Load, Partition, PhaseSpec, WorkloadSpec};
 use crate::spec::{RatePolicy, TargetRef};
 use crate::support::duration::format as time;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
@@ -52,87 +52,119 @@ pub fn workload_yaml(
     set: &[String],
     about: &str,
 ) -> String {
+    // Every field is named, so that a new one does not compile until it is written.
+    let WorkloadSpec {
+        name: _,
+        checks: _,
+        data_type,
+        promise,
+        operations,
+        keys,
+        writes_per_key,
+        transaction,
+        hold,
+        clients,
+        rate,
+        load: Load { policy, routing },
+        timeout,
+        network,
+        phases,
+        expect,
+        tolerance,
+        data,
+        await_recovery,
+        sql,
+    } = workload;
     let mut text: String = about.lines().map(|line| format!("# {line}\n")).collect();
-    text += &format!("\ntarget: {}\n", in_yaml(&target.to_string()));
-    if !set.is_empty() {
-        let set = set.iter().filter_map(|setting| setting.split_once('='));
-        let set = set.map(|(name, value)| format!("{}: {}", in_yaml(name.trim()), in_yaml(value)));
-        text += &format!("set: {{ {} }}\n", joined(set));
-    }
-    text += &format!("\ntype: {}\n", workload.data_type.name);
-    if let Some(promise) = &workload.promise {
+    text += &format!("\n{}", target_fields(target, set));
+    text += &format!("\ntype: {}\n", data_type.name);
+    if let Some(promise) = promise {
         text += &format!("promise: {}\n", in_yaml(promise));
     }
-    let weights = workload.operations.iter().map(|(name, weight)| format!("{name}: {weight}"));
+    let weights = operations.iter().map(|(name, weight)| format!("{name}: {weight}"));
     text += &format!("operations: {{ {} }}\n", joined(weights));
-    if workload.transaction != Transaction::default() {
-        let Transaction { length: (least, most), reads_percent, appends_alone } =
-            workload.transaction;
+    if *transaction != Transaction::default() {
+        let Transaction { length: (least, most), reads_percent, appends_alone } = *transaction;
         let appends = if appends_alone { "alone" } else { "mixed" };
         text += &format!(
             "transaction: {{ length: {least}..{most}, reads: {reads_percent}%, appends: {appends} }}\n"
         );
     }
-    if !workload.data_type.features().unsupported_fields.contains(&"keys") {
-        text += &format!("keys: {}\n", workload.keys);
+    if !data_type.features().unsupported_fields.contains(&"keys") {
+        text += &format!("keys: {keys}\n");
     }
-    match workload.writes_per_key {
+    match *writes_per_key {
         Some(AUTO_WRITES_PER_KEY) => text += &format!("writes-per-key: {AUTO}\n"),
         Some(writes) => text += &format!("writes-per-key: {writes}\n"),
         None => {}
     }
-    if workload.hold != HOLD {
-        text += &format!("hold: {}\n", time(workload.hold));
+    if *hold != HOLD {
+        text += &format!("hold: {}\n", time(*hold));
     }
-    text += &format!("\nclients: {}\n", workload.clients);
-    if let Some(rate) = workload.rate {
-        let up_to = if workload.load.policy == RatePolicy::UpTo { UP_TO } else { "" };
+    text += &format!("\nclients: {clients}\n");
+    if let Some(rate) = rate {
+        let up_to = if *policy == RatePolicy::UpTo { UP_TO } else { "" };
         text += &format!("rate: {up_to}{rate}/s\n");
     }
-    if workload.load.routing.moves() {
-        text += &format!("routing: {}\n", workload.load.routing.word());
+    if routing.moves() {
+        text += &format!("routing: {}\n", routing.word());
     }
-    text += &format!("timeout: {}\n\nphases:\n", time(workload.timeout));
-    for (number, phase) in workload.phases.iter().enumerate() {
-        text += &written_phase(phase, workload.load.phase_rates.get(&number));
-    }
-    // A minimised schedule may have lost the faults that a check requires.
-    let applies = |check: &&Check| match check {
-        Check::Durable => workload.is_durable_by_default(),
-        Check::Available => !cap_phases(&workload.phases).is_empty(),
-        _ => true,
-    };
-    let checks = workload.checks.iter().filter(applies).map(|check| match check {
+    text += &format!("timeout: {}\n\nphases:\n", time(*timeout));
+    text.extend(phases.iter().map(written_phase));
+    let checks = workload.supported_checks().into_iter().map(|check| match check {
         check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
         _ => check.as_str().to_string(),
     });
-    text + &format!("\ncheck: [{}]\n", joined(checks)) + &optional_fields(workload)
-}
-
-fn optional_fields(workload: &WorkloadSpec) -> String {
-    let mut text = String::new();
-    if !workload.expect.is_empty() {
-        let expected = workload.expect.iter().map(|it| in_yaml(&it.to_string()));
+    text += &format!("\ncheck: [{}]\n", joined(checks));
+    if !expect.is_empty() {
+        let expected = expect.iter().map(|it| in_yaml(&it.to_string()));
         text += &format!("expect: [{}]\n", joined(expected));
     }
-    text.extend(workload.tolerance.fields().map(|(name, value)| format!("{name}: {value}\n")));
-    for (name, value) in workload.data.fields() {
+    text.extend(tolerance.fields().map(|(name, value)| format!("{name}: {value}\n")));
+    for (name, value) in data.fields() {
         text += &format!("{name}: {value}\n");
     }
-    if !workload.network.is_empty() {
-        let options = workload.network.0.iter().map(|(name, value)| format!("{name}: {value}"));
+    if !network.is_empty() {
+        let options = network.0.iter().map(|(name, value)| format!("{name}: {value}"));
         text += &format!("network: {{ {} }}\n", joined(options));
     }
-    if workload.await_recovery {
+    if *await_recovery {
         text += "await-recovery: true\n";
     }
-    text + &workload.sql.as_ref().map(sql::written).unwrap_or_default()
+    text + &sql.as_ref().map(sql::written).unwrap_or_default()
 }
 
-fn written_phase(phase: &PhaseSpec, rate: Option<&f64>) -> String {
-    let rate = rate.map(|rate| format!("    rate: {rate}/s\n")).unwrap_or_default();
+/// A phase as a file has it, on one line: `partition: { isolate: leader }, for: 5s`.
+pub fn phase_line(phase: &PhaseSpec) -> String {
+    let yaml = written_phase(phase);
+    let lines = yaml.lines().map(|line| line.trim_start_matches([' ', '-']));
+    let line = Vec::from_iter(lines).join(", ").replacen("faults:, ", "faults: ", 1);
+    let line = line.strip_prefix("{ ").and_then(|it| it.strip_suffix(" }")).unwrap_or(&line);
+    let separators = [' ', ',', '[', ']'];
+    let respell = |piece: &str| {
+        let word = piece.trim_end_matches(separators);
+        crate::faults::spelt(word).to_string() + &piece[word.len()..]
+    };
+    line.split_inclusive(separators).map(respell).collect()
+}
+
+/// The lines of `target` and `set`, as a workload and its `control` have them.
+pub(crate) fn target_fields(target: &TargetRef, set: &[String]) -> String {
+    let mut text = format!("target: {}\n", in_yaml(&target.to_string()));
+    if !set.is_empty() {
+        let set = set.iter().filter_map(|setting| setting.split_once('='));
+        let set = set.map(|(name, value)| format!("{}: {}", in_yaml(name.trim()), in_yaml(value)));
+        text += &format!("set: {{ {} }}\n", joined(set));
+    }
+    text
+}
+
+fn written_phase(phase: &PhaseSpec) -> String {
+    let rate = phase.rate().map(|rate| format!("    rate: {rate}/s\n")).unwrap_or_default();
     let faults: Vec<String> = match phase {
-        PhaseSpec::Healthy { length } => return format!("  - healthy: {}\n{rate}", time(*length)),
+        PhaseSpec::Healthy { length, .. } => {
+            return format!("  - healthy: {}\n{rate}", time(*length));
+        }
         PhaseSpec::Settle { limit } => return format!("  - settle: {}\n", time(*limit)),
         PhaseSpec::Faults { .. } => phase.faults().iter().map(written_fault).collect(),
     };

@@ -4,8 +4,8 @@ use super::{Cluster, Problems, Subject};
 use crate::spec::{Check, WorkloadSpec};
 
 pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Problems) {
-    for (&phase, rate) in &workload.load.phase_rates {
-        if *rate <= 0.0 || !rate.is_finite() {
+    for (phase, rate) in workload.phase_rates() {
+        if rate <= 0.0 || !rate.is_finite() {
             let accepted = "use a rate per client such as `50/s`";
             problems.add(Subject::Phase(phase), "the rate must be greater than zero", accepted);
         }

@@ -71,8 +71,9 @@ fn built_in_workloads_state_how_they_adapt() {
             false => Mode::Target,
         };
         assert_eq!(draft.adapt, mode, "`adapt` of {name}");
-        let load = draft.workload.load;
-        let needs_its_rate = name.starts_with("findings/") || !load.phase_rates.is_empty();
+        let load = &draft.workload.load;
+        let needs_its_rate =
+            name.starts_with("findings/") || !draft.workload.phase_rates().is_empty();
         let policy = if needs_its_rate { RatePolicy::Kept } else { RatePolicy::UpTo };
         assert_eq!(load.policy, policy, "`rate` of {name}");
         let maelstrom = splitbrain_targets::maelstrom::workloads().find(|it| it.0 == *name);

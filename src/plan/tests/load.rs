@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::super::{Mistakes, load_spec, plan_file, workload_yaml};
 use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
 use crate::faults::{Choice, FaultTarget};
-use crate::spec::{Check, LoadFlags, RatePolicy, Routing, RunRequest, RunSpec};
+use crate::spec::{Check, Overrides, RatePolicy, Routing, RunRequest, RunSpec};
 
 /// `flags` are such as `--rate 60 --expect lost=0`.
 fn built_in(workload: &str, flags: &str) -> Result<RunSpec, Mistakes> {
@@ -18,7 +18,13 @@ fn built_in(workload: &str, flags: &str) -> Result<RunSpec, Mistakes> {
         target: "store".into(),
         time: value("--time"),
         expect: value("--expect").into_iter().collect(),
-        load: LoadFlags { rate, concurrency, routing, max_partition: value("--max-partition") },
+        overrides: Overrides {
+            latency: None,
+            rate,
+            concurrency,
+            routing,
+            max_partition: value("--max-partition"),
+        },
         ..RunRequest::default()
     };
     load_spec(&request, &registry(&[("store", TARGET)]))

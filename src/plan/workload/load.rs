@@ -9,7 +9,7 @@ use crate::plan::rules::{Cluster, Subject};
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::rate::parse;
 use crate::plan::yaml::shape::{Shape, names};
-use crate::spec::{Check, RatePolicy, Routing};
+use crate::spec::{Check, Override, PhaseSpec, RatePolicy, Routing};
 use crate::support::names::instead_of;
 
 /// Per node.
@@ -64,18 +64,15 @@ pub(super) fn read_phase_rate(
     first: usize,
     draft: &mut Draft,
 ) -> Option<()> {
-    let workload = &mut draft.workload;
-    let phases = (first..workload.phases.len()).filter(|at| !workload.phases[*at].is_settle());
-    if phases.clone().next().is_none() {
+    let phases = &mut draft.workload.phases[first..];
+    if phases.iter().all(PhaseSpec::is_settle) {
         let accepted = "remove it: clients stop before the final reads";
         reader.refuse(&entry.key_bytes, "`settle` does not support `rate`", accepted);
         return None;
     }
     let written = reader.text(&entry.value, "rate", "500/s")?;
     let rate = per_client(reader, &written, &entry.value.bytes)?;
-    for index in phases {
-        workload.load.phase_rates.entry(index).or_insert(rate);
-    }
+    phases.iter_mut().for_each(|phase| phase.set_rate(phase.rate().or(Some(rate))));
     Some(())
 }
 
@@ -91,26 +88,28 @@ pub fn apply_flags(line: &Reader, arguments: &Arguments, draft: &mut Draft, clus
     let Some(nodes) = cluster.database().map(<[_]>::len) else { return };
     let workload = &mut draft.workload;
     if workload.clients == 0 || nodes == 0 {
-        for (flag, (_, bytes)) in &arguments.load {
+        for (flag, (_, bytes)) in arguments.overrides.iter().filter(|it| it.0.needs_clients()) {
             let message = format!("`{flag}` has no effect on a run without clients");
             line.refuse(bytes, message, "remove it, or use a `type` and a target with a driver");
         }
         return;
     }
-    if let Some((written, bytes)) = arguments.load.get("--concurrency") {
+    if let Some((written, bytes)) = arguments.overrides.get(&Override::Concurrency) {
         match clients_per_node(written, nodes) {
             Ok(clients) => (workload.clients, workload.load.policy) = (clients, RatePolicy::Kept),
             Err((message, accepted)) => line.refuse(bytes, message, accepted),
         }
     }
-    if let Some((written, bytes)) = arguments.load.get("--rate") {
+    if let Some((written, bytes)) = arguments.overrides.get(&Override::Rate) {
         let has_unit = written.trim().parse::<f64>().is_err();
         let text = if has_unit { written.clone() } else { format!("{written}/s") };
         match parse(&text) {
             Ok(total) => {
                 let rate = total / (workload.clients * nodes) as f64;
                 if let Some(planned) = workload.rate.replace(rate) {
-                    workload.load.phase_rates.values_mut().for_each(|it| *it *= rate / planned);
+                    for phase in &mut workload.phases {
+                        phase.set_rate(phase.rate().map(|own| own * (rate / planned)));
+                    }
                 }
                 workload.load.policy = RatePolicy::Kept;
             }
@@ -120,7 +119,7 @@ pub fn apply_flags(line: &Reader, arguments: &Arguments, draft: &mut Draft, clus
             }
         }
     }
-    if let Some((written, bytes)) = arguments.load.get("--routing") {
+    if let Some((written, bytes)) = arguments.overrides.get(&Override::Routing) {
         match Routing::ALL.into_iter().find(|(word, _)| word == written) {
             Some((_, routing)) => workload.load.routing = routing,
             None => {

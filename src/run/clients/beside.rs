@@ -242,7 +242,7 @@ impl Beside {
     pub fn final_reads_limit(&self) -> Option<usize> {
         let (workload, rate) = (&self.shared.workload, self.rate.borrow().usual?);
         let is_lowered = workload.load.lowered_from().is_some()
-            || workload.load.phase_rates.is_empty() && workload.rate.is_some_and(|it| rate < it);
+            || workload.phase_rates().is_empty() && workload.rate.is_some_and(|it| rate < it);
         is_lowered.then(|| served_concurrency(rate * workload.clients as f64, workload.timeout))
     }
 

@@ -152,7 +152,7 @@ impl Console {
         service.revert_all().await?;
         let mut ending = run.plan.clone();
         ending.workload.phases.retain(PhaseSpec::is_settle);
-        ending.workload.phases.insert(0, PhaseSpec::Healthy { length: RECOVERY });
+        ending.workload.phases.insert(0, PhaseSpec::healthy(RECOVERY));
         // Ctrl-C is the normal end here. Only a crash cuts the final reads short.
         let has_crashed = run.monitor.first_crash().is_some();
         let crash = or_crash(watch::channel(has_crashed).1, Arc::clone(&run.monitor));

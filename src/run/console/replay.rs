@@ -28,11 +28,11 @@ pub fn phases(faults: &[Injected], start: Time, end: Time) -> Vec<PhaseSpec> {
         while let Some(next) = rest.get(count).filter(|next| next.from < to) {
             (to, count) = (to.max(next.to), count + 1);
         }
-        phases.push(PhaseSpec::Healthy { length: rounded(first.from.since(now)).max(STEP) });
+        phases.push(PhaseSpec::healthy(rounded(first.from.since(now)).max(STEP)));
         phases.push(overlapping(&rest[..count], first.from, to));
         (now, rest) = (to, &rest[count..]);
     }
-    phases.push(PhaseSpec::Healthy { length: rounded(end.since(now)).max(STEP) });
+    phases.push(PhaseSpec::healthy(rounded(end.since(now)).max(STEP)));
     phases
 }
 

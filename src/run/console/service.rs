@@ -238,7 +238,6 @@ impl<'a> Service<'a> {
         let mut plan = self.plan.clone();
         let settle = self.plan.workload.phases.iter().filter(|phase| phase.is_settle()).cloned();
         let workload = &mut plan.workload;
-        workload.load.phase_rates.clear();
         workload.load.policy = RatePolicy::Kept;
         workload.phases = replay::phases(&faults, self.start, now + RECOVERY);
         workload.phases.extend(settle);

@@ -35,7 +35,7 @@ pub fn print(folders: &[PathBuf]) -> Exit {
     for (asked, shown, file) in &earlier {
         let finding = format!("{}: {}", asked.title(), shown.witness);
         paragraph("- ", &finding, 3, Screen::stdout()).iter().for_each(|line| println!("{line}"));
-        println!("  reproduce  {}", asked.again(file, shown.seed));
+        println!("  reproduce  {}", asked.again(file, shown));
     }
     let is_whole = |hunt: &Together| hunt.unknown.is_empty() && hunt.missing.is_empty();
     if hunts.iter().any(|hunt| !hunt.found.is_empty()) {

@@ -13,6 +13,7 @@ use crate::support::text;
 
 /// The outcome of a hunt without findings, and its coverage.
 pub(super) fn print_outcome(status: Status, asked: &Asked, headline: &str, coverage: &Coverage) {
+    let headline = if status == Status::Pass { &coverage.qualify(headline) } else { headline };
     print!("{}", text::ended(&report::header(status, asked, headline, Screen::stdout())));
     print_coverage(coverage);
 }

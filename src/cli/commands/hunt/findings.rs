@@ -14,8 +14,7 @@ use crate::campaign::hunt::{
     minimise, phase_times,
 };
 use crate::campaign::pool::{Event, Pool};
-use crate::spec::hunt;
-use crate::spec::{RunRequest, RunSpec, fail_fast};
+use crate::spec::RunSpec;
 use crate::store::RunFolder;
 use crate::support::text;
 
@@ -46,7 +45,7 @@ impl Finding {
 
 pub struct Findings<'a> {
     directory: &'a HuntDirectory,
-    clusters: &'a Clusters,
+    clusters: &'a Clusters<'a>,
     controls: &'a Controls<'a>,
     all: Vec<Finding>,
 }
@@ -54,7 +53,7 @@ pub struct Findings<'a> {
 impl<'a> Findings<'a> {
     pub fn new(
         directory: &'a HuntDirectory,
-        clusters: &'a Clusters,
+        clusters: &'a Clusters<'a>,
         controls: &'a Controls<'a>,
     ) -> Findings<'a> {
         Findings { directory, clusters, controls, all: Vec::new() }
@@ -78,9 +77,15 @@ impl<'a> Findings<'a> {
         known.is_none()
     }
 
+    /// A stop at another violation would hide a failure that only the end of the run shows.
+    fn fails_fast(&self, finding: &Finding) -> bool {
+        self.clusters.may_fail_fast && finding.failure.is_found_live()
+    }
+
     /// Each with its workload file.
     pub fn shown(&self) -> Vec<(Shown, PathBuf)> {
         let shown = |it: &Finding| Shown {
+            fail_fast: self.fails_fast(it),
             duplicates: it.duplicates.clone(),
             ..Shown::new(&it.case, it.seed, &it.failure, it.rate)
         };
@@ -161,18 +166,14 @@ struct Reruns<'a, 'b> {
 }
 
 impl Reruns<'_, '_> {
-    /// Writes the case, and returns its run.
-    fn child(&self, case: &Case) -> io::Result<ChildRun> {
-        let Findings { directory, clusters, controls, all } = &*self.findings;
-        let path = directory.path().join("smaller.yaml");
-        fs::write(&path, clusters.written(case, "The case that `splitbrain hunt` is trying."))?;
-        let (workload, seed) = (path.to_string_lossy().into_owned(), Some(all[self.position].seed));
-        Ok(ChildRun {
+    /// `None` if the target rejects the case.
+    fn child(&self, case: &Case) -> Option<ChildRun> {
+        let finding = &self.findings.all[self.position];
+        let plan = self.findings.clusters.plan(case, "smaller", finding.seed).ok()?;
+        Some(ChildRun {
             name: text::count(case.workload.faults().count(), "fault", "faults"),
-            request: RunRequest { workload, seed, ..RunRequest::default() },
-            command: controls.plan.command.clone(),
-            expect: Vec::new(),
-            results: directory.path().to_path_buf(),
+            plan: RunSpec { fail_fast: self.findings.fails_fast(finding), ..plan },
+            results: self.findings.directory.path().to_path_buf(),
         })
     }
 
@@ -219,16 +220,16 @@ impl Trials for Reruns<'_, '_> {
             }
             most = most.min(CONTROL_RUNS - self.control_runs);
         }
-        let run = self.child(case).map_err(|error| self.end = Err(error)).ok()?;
-        // A stop at another violation would hide a failure that only the end of the run shows.
-        let flags = run_flags(self.findings.controls.plan, failure.is_found_live());
+        let Some(run) = self.child(case) else {
+            return (stage == Stage::Shrink).then_some(Rate { failed: 0, runs: most });
+        };
         let (mut rate, mut started, mut is_open) = (Rate::default(), 0, true);
         while let Some(event) = self.pool.next(is_open && started < most) {
             match event {
                 Event::Room => {
                     started += 1;
                     let name = format!("{}, run {started}", run.name);
-                    self.pool.start(started, &ChildRun { name, ..run.clone() }, &flags);
+                    self.pool.start(started, &ChildRun { name, ..run.clone() });
                 }
                 Event::Ended(_, finished) if !finished.was_stopped => {
                     let has_failed = self.has_failed(case, &failure, &finished.outcome);
@@ -257,14 +258,6 @@ impl Trials for Reruns<'_, '_> {
             self.end = Err(error);
         }
     }
-}
-
-/// The flags of `splitbrain run` for a run of this hunt.
-pub fn run_flags(plan: &RunSpec, fails_fast: bool) -> Vec<&'static str> {
-    // The next command would begin before an existing cluster has recovered. Clients wait for that.
-    let must_recover = plan.target.is_attached() && plan.command.is_some();
-    let fails_fast = fails_fast && !must_recover && fail_fast::applies(plan);
-    [hunt::FLAG].into_iter().chain(fails_fast.then_some("--fail-fast")).collect()
 }
 
 /// Empty unless the run failed.

@@ -1,30 +1,28 @@
 //! Runs as many seeds at a time as the pool has room for, and records the findings and the coverage.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
-use std::{fs, io};
 
 use splitbrain_checkers::history::Time;
 
-use super::budget::{Budget, planned};
+use super::assessment::{doubt, report_overload};
 use super::clusters::Clusters;
 use super::ending::conclude;
-use super::findings::{Finding, Findings, failures, run_flags};
-use crate::analysis::{self, Reason, Recorded, Role, SevereLines, Source, Status, Summary};
-use crate::campaign::child_runs::{ChildRun, REPEATS};
+use super::findings::{Finding, Findings, failures};
+use crate::analysis::{self, Recorded, SevereLines, Source, Status, Summary};
+use crate::campaign::child_runs::{ChildRun, REPEATS, RunError};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::hunt::{
-    Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Part, Record, has_result,
-    verified_faults,
+    Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Measurements, Part, Record,
+    episode_time, has_result, verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
 use crate::cli::commands::fault;
-use crate::compat::messages::run_errors;
 use crate::plan::name_drawn_nodes;
 use crate::spec::RunRequest;
-use crate::spec::hunt;
 use crate::store::{CrashPoint, RunFolder};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -32,21 +30,20 @@ use crate::support::text;
 
 /// A drawn schedule can be fitted to a command that takes at least this long.
 const SHORTEST_COMMAND: Duration = Duration::from_secs(1);
-/// No further run starts once so many drawn schedules in a row were too long for the rest of `--for`.
-const DRAWS: usize = 4;
+/// The first run is drawn for at least this time, however short `--for` is.
+const FIRST_RUN: Duration = Duration::from_secs(20);
 
 pub struct Search<'a> {
     pub asked: &'a Asked,
     pub part: Part,
-    /// The workload and the target. A finding that is the workload has been replaced by its copy.
-    pub request: RunRequest,
     pub directory: &'a HuntDirectory,
     pub interrupt: &'a Interrupt,
     pub at_once: AtOnce,
-    pub clusters: &'a Clusters,
+    pub clusters: &'a Clusters<'a>,
     pub controls: &'a Controls<'a>,
     /// `None` if the workload has its own schedule.
     pub explorer: Option<Explorer<'a>>,
+    pub measured: Measurements,
     pub coverage: Coverage,
 }
 
@@ -67,7 +64,7 @@ struct Attempt {
     seed: u64,
     /// The stress settings that it drew.
     stress: Vec<String>,
-    planned: Duration,
+    searches_rate: bool,
 }
 
 impl Search<'_> {
@@ -145,21 +142,25 @@ impl Search<'_> {
         tally: &mut Tally,
         findings: &mut Findings<'_>,
     ) -> io::Result<Option<Stop>> {
-        let (began, flags) = (Instant::now(), run_flags(self.controls.plan, true));
-        let mut budget = Budget::new(self.asked.length, self.controls.plan.target.warm_up);
+        let began = Instant::now();
         let (mut active, mut has_time, mut stop) = (BTreeMap::new(), true, None);
         while let Some(event) = pool.next(has_time && stop.is_none() && !self.is_done(findings)) {
             match event {
                 Event::Room => {
                     let number = tally.started;
-                    let fits = |planned| number == 0 || budget.fits(began.elapsed(), planned);
-                    let Some((attempt, run)) = self.draw(self.seed(number), &fits)? else {
-                        has_time = false;
-                        continue;
-                    };
-                    pool.start(number, &run, &flags);
-                    active.insert(number, attempt);
-                    tally.started += 1;
+                    match self.draw(number, self.asked.length.saturating_sub(began.elapsed())) {
+                        Ok(Some((attempt, run))) => {
+                            pool.start(number, &run);
+                            active.insert(number, attempt);
+                        }
+                        Ok(None) => has_time = false,
+                        Err(error) => {
+                            stop = pool
+                                .bars()
+                                .suspend(|| self.failed(self.seed(number), &error, tally))
+                        }
+                    }
+                    tally.started += usize::from(has_time);
                 }
                 Event::Suspects(number, suspicion) => {
                     let seed = self.seed(number);
@@ -167,12 +168,6 @@ impl Search<'_> {
                 }
                 Event::Ended(number, finished) => {
                     let Some(attempt) = active.remove(&number) else { continue };
-                    // A run that stopped early says nothing about the next, unless it was long even so.
-                    let is_complete =
-                        finished.outcome.as_ref().is_ok_and(|it| it.incomplete.is_none());
-                    if is_complete || finished.took > attempt.planned {
-                        budget.add(attempt.planned, finished.took);
-                    }
                     let ended = || self.ended(attempt, *finished, tally, findings);
                     stop = stop.or(pool.bars().suspend(ended)?);
                     findings.store(self.record(Ended::CutShort, None))?;
@@ -196,8 +191,8 @@ impl Search<'_> {
     /// Takes the result of a run. `Some` if the search cannot continue.
     fn ended(
         &mut self,
-        Attempt { seed, stress, .. }: Attempt,
-        Finished { outcome, was_stopped, .. }: Finished,
+        Attempt { seed, stress, searches_rate }: Attempt,
+        Finished { outcome, was_stopped, took }: Finished,
         tally: &mut Tally,
         findings: &mut Findings<'_>,
     ) -> io::Result<Option<Stop>> {
@@ -205,28 +200,16 @@ impl Search<'_> {
         if was_stopped && status != Some(Status::Fail) {
             return Ok(None);
         }
-        tally.runs += 1;
         let summary = match outcome {
             Ok(summary) => summary,
-            Err(said) => {
-                eprint!("{said}");
-                let errors = run_errors(&said).unwrap_or_default();
-                let first = errors.lines().find(|line| !line.is_empty());
-                self.coverage.add_unknown(first.unwrap_or("the run printed no result"));
-                // One error says nothing about the next seed, but several in a row do.
-                tally.errors += 1;
-                let error =
-                    || Stop::Error(format!("{} runs in a row ended in an error", tally.errors));
-                let stop = self.controls.recovered().err();
-                return Ok(stop.or_else(|| (tally.errors > REPEATS).then(error)));
-            }
+            Err(error) => return Ok(self.failed(seed, &error, tally)),
         };
+        tally.runs += 1;
         tally.errors = 0;
         tally.severe.merge(&summary.severe_log_lines);
         let folder = RunFolder::open(Path::new(&summary.scope.folder))?;
         let points = folder.crash_points()?;
         let run = analysis::read(&folder, folder.spec()?).map_err(io::Error::other)?;
-        let reasons = summary.outcome.as_ref().map_or(&[][..], |outcome| &outcome.reasons);
         let mut case = Case { stress, ..Case::of(&run.plan) };
         case.workload.phases = name_drawn_nodes(&case.workload.phases, &case.nodes);
         case.keep_fired(|phase, fault| analysis::has_fired(&run, phase, fault));
@@ -245,16 +228,18 @@ impl Search<'_> {
         if let Some(Stop::CommandFails(_)) = stop {
             failures.retain(|failure| failure.command.is_none());
         }
-        let needed_light_load = hunt::light_load_recovery(&run.reading.history).is_some();
-        if needed_light_load {
-            say(format!(
-                "splitbrain: seed {seed}: the cluster recovered under light load. It was overloaded \
-                 or slow, which is not a finding"
-            ));
+        let (is_complete, was_overloaded) =
+            (summary.incomplete.is_none(), report_overload(&summary, &run));
+        self.coverage.add_time(took, episode_time(&run));
+        self.measured.add_times(&run, took, is_complete);
+        if was_overloaded {
+            self.measured.forget_rate();
+        } else if searches_rate {
+            self.measured.add_rate(&run.plan);
         }
         if let Some(explorer) = &mut self.explorer {
-            let lacked_responses = reasons.iter().any(|reason| reason.source == Source::Responses);
-            explorer.observe(&run, &folder, lacked_responses || needed_light_load);
+            explorer.observe(&run, &folder, was_overloaded);
+            explorer.finish(seed, is_complete && (is_clean || has_failed));
         }
         let mut is_new = false;
         for failure in failures {
@@ -270,6 +255,18 @@ impl Search<'_> {
             let _ = folder.remove_data();
         }
         Ok(stop)
+    }
+
+    /// Takes a run that ended in an error. `Some` if the search cannot continue.
+    fn failed(&mut self, seed: u64, error: &RunError, tally: &mut Tally) -> Option<Stop> {
+        say(format!("splitbrain: seed {seed}: {error}"));
+        self.coverage.add_unknown(error.reason.lines().next().unwrap_or_default());
+        self.explorer.iter_mut().for_each(|explorer| explorer.finish(seed, false));
+        tally.runs += 1;
+        // One error says nothing about the next seed, but several in a row do.
+        tally.errors += 1;
+        let error = || Stop::Error(format!("{} runs in a row ended in an error", tally.errors));
+        self.controls.recovered().err().or_else(|| (tally.errors > REPEATS).then(error))
     }
 
     /// Adds a run to the coverage. Returns whether it has a result, which a failure always is.
@@ -323,46 +320,37 @@ impl Search<'_> {
         }
     }
 
-    /// The run of a seed. `None` if no schedule `fits` by its length.
+    /// The run with this number. `None` if it would not end in the time that is `left`, unless it is the first.
     fn draw(
         &mut self,
-        seed: u64,
-        fits: &dyn Fn(Duration) -> bool,
-    ) -> io::Result<Option<(Attempt, ChildRun)>> {
-        let planned_as_given = planned(&self.controls.plan.workload);
-        let mut attempt = Attempt { seed, stress: Vec::new(), planned: planned_as_given };
-        let mut request = self.request.clone();
-        if let Some(explorer) = &mut self.explorer {
-            let is_usable = |drawn: &Result<Case, String>| {
-                drawn.as_ref().map_or(true, |case| fits(planned(&case.workload)))
-            };
-            let Some(case) = (0..DRAWS).map(|_| explorer.draw(seed)).find(is_usable) else {
-                return Ok(None);
-            };
-            let case = case.map_err(io::Error::other)?;
-            // The file's name is that of the workload, which all runs share.
-            let directory = self.directory.path().join(format!("seeds/{seed}"));
-            let path = directory.join("drawn.yaml");
-            fs::create_dir_all(directory)?;
-            fs::write(&path, self.clusters.written(&case, &format!("Generated for seed {seed}.")))?;
-            request =
-                RunRequest { workload: path.to_string_lossy().into(), ..RunRequest::default() };
-            attempt = Attempt { seed, planned: planned(&case.workload), stress: case.stress };
-        } else if !fits(attempt.planned) {
+        number: usize,
+        left: Duration,
+    ) -> Result<Option<(Attempt, ChildRun)>, RunError> {
+        let seed = self.seed(number);
+        let (plan, stress) = match &mut self.explorer {
+            Some(explorer) => {
+                // The margin is for the phases around the episodes.
+                let time = if number == 0 { left.max(FIRST_RUN) } else { left.mul_f64(0.9) };
+                let case = explorer.draw(seed, &self.measured, time).map_err(RunError::new)?;
+                (self.clusters.plan(&case, "drawn", seed), case.stress)
+            }
+            None => {
+                let request = RunRequest { seed: Some(seed), ..self.controls.plan.request.clone() };
+                (self.clusters.plan_scheduled(&request), Vec::new())
+            }
+        };
+        let plan = self.measured.reuse_rate(plan.map_err(RunError::new)?);
+        if number > 0 && self.measured.expected(&plan.workload) > left {
             return Ok(None);
         }
-        let run = ChildRun {
-            name: format!("seed {seed}"),
-            request: RunRequest { seed: Some(seed), ..request },
-            command: self.asked.command.clone(),
-            expect: Vec::new(),
-            results: self.directory.path().to_path_buf(),
-        };
-        Ok(Some((attempt, run)))
+        let attempt = Attempt { seed, stress, searches_rate: plan.adapts_rate() };
+        let results = self.directory.path().to_path_buf();
+        Ok(Some((attempt, ChildRun { name: format!("seed {seed}"), plan, results })))
     }
 
     fn record(&self, ended: Ended, stop: Option<&Stop>) -> Record {
-        let (asked, coverage) = (self.asked.clone(), self.coverage.clone());
+        let (asked, mut coverage) = (self.asked.clone(), self.coverage.clone());
+        self.explorer.iter().for_each(|it| it.report_opening(&self.measured, &mut coverage));
         let stop = stop.filter(|stop| **stop != Stop::Interrupted);
         let stopped = stop.map(|stop| text::plain(&stop.to_string()));
         Record {
@@ -373,58 +361,6 @@ impl Search<'_> {
             more: Vec::new(),
             coverage,
             origin: None,
-        }
-    }
-}
-
-/// Why a run without a failure does not count as clean. A hunt needs neither a CAP verdict nor a result
-/// for `available`.
-fn doubt(summary: &Summary, tolerates_unverified: bool) -> Option<&str> {
-    let Some(outcome) = &summary.outcome else { return Some("the run has no outcome") };
-    let matters = |it: &&Reason| match it.source {
-        _ if it.status == Status::Fail => true,
-        Source::Verdict => false,
-        Source::Fault => !tolerates_unverified,
-        _ => it.role() != Some(Role::Availability),
-    };
-    // A server's state explains why the run ended early.
-    let reason = outcome.reasons.iter().filter(matters).min_by_key(|it| !it.is_of_server());
-    reason.map(|reason| reason.message.as_str())
-}
-
-#[cfg(test)]
-mod tests {
-    use splitbrain_checkers::verdict::Kind;
-
-    use super::*;
-    use crate::campaign::matrix::sample;
-
-    #[test]
-    fn a_run_without_a_result_is_not_clean() {
-        let is_clean = |unknown: &[(Source, &str)], tolerates_unverified| {
-            let reason = |&(source, name): &(Source, &str)| Reason {
-                source,
-                name: name.into(),
-                status: Status::Unknown,
-                message: String::new(),
-            };
-            let reasons = unknown.iter().map(reason).collect();
-            let outcome = Some(analysis::Outcome { reasons, ..Default::default() });
-            let summary = Summary { outcome, ..sample::run(Kind::Inconclusive) };
-            doubt(&summary, tolerates_unverified).is_none()
-        };
-        assert!(is_clean(&[], false));
-        assert!(is_clean(&[(Source::Verdict, "verdict"), (Source::Check, "available")], false));
-        let unverified = [(Source::Fault, "faults")];
-        assert!(is_clean(&unverified, true) && !is_clean(&unverified, false));
-        for unknown in [
-            (Source::Check, "linearizable"),
-            (Source::Check, "crash-free"),
-            (Source::Check, "recovers"),
-            (Source::Incomplete, "complete"),
-            (Source::Responses, "responses"),
-        ] {
-            assert!(!is_clean(&[unknown], true), "{unknown:?}");
         }
     }
 }

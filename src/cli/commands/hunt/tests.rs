@@ -1,18 +1,25 @@
 //! What the seeds draw for built-in targets.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde_json::{from_value, json};
 
 use super::*;
 use crate::campaign::hunt::{Case, FAMILIES};
+use crate::cli::commands::loading;
+use crate::cli::{CommandArgs, Invocation, parse};
 use crate::faults::{Call, FaultSpec, TriggerEvent};
-use crate::plan::{load_spec, load_with_command};
+use crate::plan::{load_with_command, plan_file};
+use crate::spec::command::UserCommand;
 use crate::spec::{Check, PhaseSpec, RunRequest};
 use crate::store::CrashPoint;
+use crate::variables::words;
 
 fn input(workload: &str, target: &str, set: &[String]) -> HuntInput {
     let (workload, target, set) = (workload.into(), target.into(), set.to_vec());
     let request = RunRequest { workload, target, set, ..RunRequest::default() };
-    with_registry(|registry| load_for_hunt(&request, registry, None)).expect("it is valid")
+    Planner::new(registry(), None).hunt_input(&request).expect("it is valid")
 }
 
 fn space(workload: &str, target: &str, set: &[String]) -> SearchSpace {
@@ -26,15 +33,20 @@ fn settings(set: &str) -> Vec<String> {
     set.split_whitespace().map(String::from).collect()
 }
 
-/// The cases of the seeds from 0 on, with one frequent and one rare crash point known.
+/// A frequent and a rare one.
+fn points() -> Vec<CrashPoint> {
+    let point = |file: &str, call, count| CrashPoint { file: file.into(), call, count };
+    vec![point("*.wal", Call::Fsync, 900), point("snap/*", Call::Rename, 2)]
+}
+
+/// The cases of the seeds from 0 on, with the crash [`points`] known.
 fn cases(workload: &str, target: &str, set: &str, count: u64) -> Vec<Case> {
     let set = settings(set);
     let space = space(workload, target, &set);
     let reload = |more: &[String]| Some(self::space(workload, target, &[&set, more].concat()));
     let mut explorer = Explorer::new(&space, &reload, &|_| None, &[]);
-    let point = |file: &str, call, count| CrashPoint { file: file.into(), call, count };
-    explorer.add_points(vec![point("*.wal", Call::Fsync, 900), point("snap/*", Call::Rename, 2)]);
-    (0..count).map(|seed| explorer.draw(seed).expect("a schedule")).collect()
+    explorer.add_points(points());
+    (0..count).map(|seed| explorer.example(seed).expect("a schedule")).collect()
 }
 
 fn names(cases: &[Case]) -> BTreeSet<String> {
@@ -51,28 +63,125 @@ fn path(file: &tempfile::NamedTempFile) -> &str {
     file.path().to_str().unwrap()
 }
 
+/// The plan of a `splitbrain run` command line.
+fn planned(line: &str) -> RunSpec {
+    let parsed: Invocation = parse(words::split(line).unwrap().0).unwrap();
+    let CommandArgs::Run(run) = parsed.command else { panic!("{line}") };
+    let (arguments, options) = (&run.arguments.run.plan, &run.arguments.options);
+    let planned =
+        loading::planned_with(&loading::request(&run.target, arguments).unwrap(), options);
+    planned.and_then(|it| it.with_mode(options)).expect(line).plan
+}
+
 #[test]
-fn every_drawn_case_loads_as_a_workload_file() {
-    for (workload, target, set) in [
-        ("hunt", "etcd", ""),
-        ("lock", "etcd", "n=5"),
-        ("watch", "etcd", ""),
-        ("hunt", "reference", "mode=single"),
-        ("hunt", "reference", "mode=abd"),
-        ("bank", "reference", "mode=two-phase-commit"),
+fn the_printed_command_plans_what_the_hunt_ran() {
+    let overrides =
+        json!({ "rate": "3000", "latency": "5", "routing": "failover", "max_partition": "9s" });
+    for (workload, target, set, overrides) in [
+        ("hunt", "etcd", "", json!({})),
+        ("lock", "etcd", "n=5", json!({})),
+        ("watch", "etcd", "", json!({})),
+        ("hunt", "reference", "", overrides),
+        ("hunt", "reference", "mode=single", json!({})),
+        ("hunt", "reference", "mode=abd", json!({})),
+        ("bank", "reference", "mode=two-phase-commit", json!({})),
+        ("broadcast", "maelstrom --node /bin/sh", "", json!({ "latency": "100ms" })),
     ] {
-        let clusters = Clusters::of(input(workload, target, &settings(set)).plan(), true);
-        for case in cases(workload, target, set, 25) {
+        let asked = json!({
+            "workload": workload, "target": target, "set": settings(set), "load": overrides,
+            "length": "1m", "seed": 0, "parts": 1,
+        });
+        let (asked, planner): (Asked, _) =
+            (from_value(asked).unwrap(), Planner::new(registry(), None));
+        let space = with_stress(&planner, &asked.request(0), &[]).unwrap();
+        let reload = |stress: &[String]| with_stress(&planner, &asked.request(0), stress);
+        let mut explorer = Explorer::new(&space, &reload, &|_| None, &[]);
+        explorer.add_points(points());
+        let clusters = Clusters::of(&planner, &space.plan, true);
+        for seed in 0..25 {
+            let case = explorer.example(seed).unwrap();
             let text = clusters.written(&case, "");
-            let file = file(&text);
-            let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
-            let plan = with_registry(|registry| load_spec(&request, registry)).expect(&text);
-            assert_eq!(plan.workload.faults().count(), case.workload.faults().count(), "{text}");
-            assert!(
-                plan.workload.await_recovery && plan.workload.data == case.workload.data,
-                "{text}"
-            );
+            let shown = json!({
+                "faults": 1, "nodes": 1, "length": "1s", "clients": 1, "keys": 1, "witness": "",
+                "seed": seed, "fail_fast": clusters.may_fail_fast,
+            });
+            let replay = planned(&asked.again(file(&text).path(), &from_value(shown).unwrap()));
+            let sent = clusters.plan(&case, &replay.workload.name, seed).expect(&text);
+            let run = plan_file::parse("plan", &plan_file::to_yaml(&sent).unwrap()).unwrap();
+            assert_eq!(run.workload, replay.workload, "{text}");
+            assert_eq!(run, RunSpec { request: run.request.clone(), ..replay }, "{text}");
+            assert_eq!(run.workload.faults().count(), case.workload.faults().count(), "{text}");
+            assert!(run.workload.await_recovery && run.workload.data == case.workload.data);
+            assert_eq!(run.workload.network.is_empty(), asked.overrides.latency.is_none());
+            if asked.overrides.rate.is_some() {
+                assert!(!run.adapts_rate() && run.total_rate(run.workload.rate.unwrap()) == 3000.0);
+            }
         }
+    }
+}
+
+#[test]
+fn editing_the_files_changes_no_later_run() {
+    let recipe = |word| format!("extends: reference\nstart: echo {word}; {{inherited}}");
+    let (target, workload) = (file(&recipe("old")), file("type: register\nphases: [healthy: 1s]"));
+    let request = RunRequest {
+        workload: path(&workload).into(),
+        target: path(&target).into(),
+        seed: Some(1),
+        ..RunRequest::default()
+    };
+    let planner = Planner::new(registry(), None);
+    let first = planner.plan(&request).unwrap();
+    std::fs::write(&target, recipe("new")).unwrap();
+    assert_ne!(Planner::new(registry(), None).plan(&request).unwrap().target, first.target);
+    drop(workload);
+    assert_eq!(planner.plan(&request).unwrap(), first);
+    assert_eq!(planner.plan_generated(&request, &first.workload).unwrap().target, first.target);
+}
+
+#[test]
+fn a_load_spike_survives_the_clients_of_a_maelstrom_workload() {
+    let rates = |flags| {
+        let workload =
+            planned(&format!("splitbrain run load-spike --node /bin/sh {flags}")).workload;
+        [0, 1].map(|phase| workload.rate_in(phase))
+    };
+    assert!(rates("")[1] > rates("")[0]);
+    for flags in ["--set workload=lin-kv", "--set workload=g-set"] {
+        assert_eq!(rates(flags), rates(""), "{flags}");
+    }
+}
+
+#[test]
+fn the_opening_has_every_kind_of_fault_and_crash_points() {
+    let opening = cases("hunt", "reference", "find-by=name", 4);
+    assert_eq!(names(&opening).len(), FAMILIES.len());
+    assert!(episodes(&opening[..1]).contains("pause+partition"));
+    let mut triggers = opening.iter().flat_map(|case| case.workload.triggers());
+    assert!(triggers.any(|it| matches!(it.event, TriggerEvent::File { .. })));
+}
+
+#[test]
+fn without_a_leader_the_opening_pauses_every_node() {
+    let first = cases("hunt", "reference", "mode=abd", 1).remove(0).workload;
+    let paused = first.faults().filter(|it| it.fault == "pause").map(ToString::to_string);
+    assert_eq!(BTreeSet::from_iter(paused).len(), 3);
+}
+
+#[test]
+fn the_opening_fits_the_time_left_and_repeats_what_had_no_result() {
+    let space = space("hunt", "reference", &[]);
+    let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
+    let (measured, left) = (Measurements::new(&space.plan.target), Duration::from_secs(15));
+    for (seed, is_tested) in [(0, false), (1, true)] {
+        let case = explorer.draw(seed, &measured, left).unwrap();
+        assert!(measured.expected(&case.workload) < left && names(&[case]).contains("pause"));
+        explorer.finish(seed, is_tested);
+        let mut coverage = Coverage::default();
+        explorer.report_opening(&measured, &mut coverage);
+        let headline = coverage.qualify("");
+        assert_eq!(headline.contains("audit/pause-leader"), !is_tested, "{headline}");
+        assert!(headline.contains("audit/kill-all") && headline.contains(" more)"), "{headline}");
     }
 }
 
@@ -97,9 +206,10 @@ fn episodes(cases: &[Case]) -> BTreeSet<String> {
 #[test]
 fn the_first_runs_of_any_seed_have_every_class_of_pair() {
     let space = space("hunt", "reference", &settings("n=5"));
+    // The opening takes three runs.
     for first in (0..10).map(|hunt| hunt * 100) {
         let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
-        let cases = Vec::from_iter((first..first + 22).map(|seed| explorer.draw(seed).unwrap()));
+        let cases = Vec::from_iter((first..first + 25).map(|seed| explorer.example(seed).unwrap()));
         let drawn = episodes(&cases);
         for expected in [
             "link+kill",
@@ -174,16 +284,22 @@ fn every_service_gets_faults_and_their_cases_load() {
         target: path(&target).into(),
         ..RunRequest::default()
     };
-    let input = with_registry(|registry| load_for_hunt(&request, registry, command.clone()));
+    let input = Planner::new(registry(), command.clone()).hunt_input(&request);
     let Ok(HuntInput::Open(space)) = input else { panic!("it is open") };
     let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
-    let (clusters, mut seen) = (Clusters::of(&space.plan, true), BTreeSet::new());
+    let planner = Planner::new(registry(), command.clone());
+    let (clusters, mut seen) = (Clusters::of(&planner, &space.plan, true), BTreeSet::new());
     for seed in 0..60 {
-        let text = clusters.written(&explorer.draw(seed).unwrap(), "");
+        let case = explorer.example(seed).unwrap();
+        let text = clusters.written(&case, "");
         let file = file(&text);
         let request = RunRequest { workload: path(&file).into(), ..RunRequest::default() };
         let plan = with_registry(|registry| load_with_command(&request, registry, command.clone()));
         let workload = plan.expect(&text).workload;
+        assert_eq!(
+            clusters.plan(&case, &workload.name, 0).unwrap().workload.as_written(),
+            workload.as_written()
+        );
         assert!(workload.clients == 0 && !text.contains("migrate"), "{text}");
         seen.extend(
             workload
@@ -206,11 +322,11 @@ fn a_command_replaces_only_the_default_clients() {
             ..RunRequest::default()
         };
         let command = UserCommand::new(&["true".into()], None);
-        let input = with_registry(|registry| load_for_hunt(&request, registry, command));
+        let input = Planner::new(registry(), command).hunt_input(&request);
         let Ok(HuntInput::Open(space)) = input else { panic!("it is open") };
         let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
         for seed in 0..10 {
-            let workload = explorer.draw(seed).unwrap().workload;
+            let workload = explorer.example(seed).unwrap().workload;
             assert_eq!(
                 (workload.clients > 0, !workload.checks.is_empty()),
                 (has_clients, has_clients)
@@ -253,7 +369,8 @@ fn every_fault_that_is_not_drawn_is_skipped_with_its_reason() {
     let skipped = |set| {
         let space = space("hunt", path(&recipe), &settings(set));
         let mut explorer = Explorer::new(&space, &|_| None, &host, &excluded);
-        let drawn = names(&(0..200).map(|seed| explorer.draw(seed).unwrap()).collect::<Vec<_>>());
+        let drawn =
+            names(&(0..200).map(|seed| explorer.example(seed).unwrap()).collect::<Vec<_>>());
         let skipped = explorer.menu().skipped;
         assert!(FAMILIES.iter().all(|it| drawn.contains(it.name) != skipped.contains_key(it.name)));
         skipped

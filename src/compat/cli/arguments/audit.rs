@@ -7,7 +7,7 @@ use clap::builder::PossibleValuesParser;
 use splitbrain_targets::maelstrom;
 
 use crate::campaign::audit::FaultClass;
-use crate::cli::{CommandOptions, DivergesOption, TargetSource};
+use crate::cli::{CommandOptions, DivergesOption, OverrideOptions, TargetSource};
 
 /// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
@@ -35,6 +35,8 @@ pub struct AuditArguments {
     pub expect: Vec<String>,
     #[command(flatten)]
     pub(crate) diverges: DivergesOption,
+    #[command(flatten)]
+    pub(crate) overrides: OverrideOptions,
     /// Seed for all random choices [default: random]
     #[arg(long)]
     pub seed: Option<u64>,

@@ -16,9 +16,14 @@ const MARGIN: Duration = Duration::from_secs(5);
 const TURN: Duration = Duration::from_secs(1);
 
 /// A fault on a single follower is not: any node will do.
-pub(super) fn is_about_leader(phase: &PhaseSpec) -> bool {
+pub fn is_about_leader(phase: &PhaseSpec) -> bool {
     let is_of_follower = |fault: &FaultSpec| fault.target == FaultTarget::Nodes(Choice::Replica);
     phase.faults().iter().any(|fault| fault.has_roles(&[]) && !is_of_follower(fault))
+}
+
+/// How long an episode waits for a failover.
+pub fn limit(failover_allowance: Duration) -> Duration {
+    2 * failover_allowance + MARGIN
 }
 
 /// Lengthens partitions until availability can be judged, and shortens the wait for a failover: a
@@ -32,7 +37,7 @@ pub fn fit_phases(workload: &mut WorkloadSpec, cluster: &Cluster) {
         partition_length::needed(workload, failover_allowance).filter(|_| judges_availability);
     for phase in &mut workload.phases {
         let length = match phase.faults().iter().any(|fault| fault.timing.until.is_some()) {
-            true => phase.length().min(2 * failover_allowance + MARGIN),
+            true => phase.length().min(limit(failover_allowance)),
             false => phase.length().max(needed.map(partition_length::whole).unwrap_or_default()),
         };
         phase.set_lengths(length, length);
@@ -49,7 +54,7 @@ fn unroll(phase: &PhaseSpec, nodes: &[Name]) -> Vec<PhaseSpec> {
     };
     let turn = |node: &Name| {
         let fault = FaultSpec::on_nodes(&rolling.fault, Choice::Nodes(vec![node.clone()]));
-        [PhaseSpec::Healthy { length: TURN }, PhaseSpec::of_faults([fault], TURN)]
+        [PhaseSpec::healthy(TURN), PhaseSpec::of_faults([fault], TURN)]
     };
     nodes.iter().flat_map(turn).skip(1).collect()
 }

@@ -61,7 +61,7 @@ pub fn check(reader: &Reader, fields: &Fields, draft: &Draft) {
         reader.refuse(&entry.value.bytes, message, "use `adapt: true`");
     };
     let workload = &draft.workload;
-    if !workload.load.phase_rates.is_empty() {
+    if !workload.phase_rates().is_empty() {
         reject("a phase with its own `rate`");
     }
     if fields.get("await-recovery").is_some() && !workload.await_recovery {

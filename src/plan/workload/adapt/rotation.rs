@@ -45,11 +45,14 @@ pub fn rotate_leader(draft: &mut Draft, nodes: &[Name], adapts: bool) {
         }
     }
     // The order does not depend on the seed, which differs between the runs of one schedule.
-    rotate(draft, nodes.len(), is_rotated, |phase, turn| {
-        let node = |turn: usize| Some(nodes[turn % nodes.len()].clone());
-        let roles = Roles { primary: node(turn), preferred: node(turn + 1) };
-        super::assign_roles(phase, &roles, nodes, false);
-    });
+    rotate(draft, nodes.len(), is_rotated, |phase, turn| assign_turn(phase, turn, nodes));
+}
+
+/// Puts the node of this turn in the leader's place.
+pub fn assign_turn(phase: &mut PhaseSpec, turn: usize, nodes: &[Name]) {
+    let node = |turn: usize| Some(nodes[turn % nodes.len()].clone());
+    let roles = Roles { primary: node(turn), preferred: node(turn + 1) };
+    super::assign_roles(phase, &roles, nodes, false);
 }
 
 /// Makes at least `count` turns of each run of equal episodes that has a rotated phase. `assign` changes a
@@ -75,8 +78,8 @@ pub(super) fn rotate(
         draft.unrotated.get_or_insert_with(|| workload.phases.clone());
         let turns = equal.len().max(count);
         for turn in 0..turns {
-            if let Some((origin, _)) = phases.last().filter(|(_, phase)| phase.is_fault()) {
-                phases.push((*origin, PhaseSpec::Healthy { length: PAUSE }));
+            if let Some((origin, fault)) = phases.last().filter(|(_, phase)| phase.is_fault()) {
+                phases.push((*origin, PhaseSpec::Healthy { length: PAUSE, rate: fault.rate() }));
             }
             for (origin, mut phase) in equal[turn * equal.len() / turns].iter().cloned() {
                 assign(&mut phase, turn);
@@ -89,14 +92,11 @@ pub(super) fn rotate(
     }
 }
 
-/// Each phase gets the rate and the position in the file of the phase whose index it has.
+/// Each phase gets the position in the file of the phase whose index it has.
 fn replace_phases(draft: &mut Draft, phases: Vec<(usize, PhaseSpec)>) {
     let copies = |origin: usize| {
         phases.iter().enumerate().filter(move |(_, it)| it.0 == origin).map(|(index, _)| index)
     };
-    let rates = &mut draft.workload.load.phase_rates;
-    *rates =
-        rates.iter().flat_map(|(origin, rate)| copies(*origin).map(|it| (it, *rate))).collect();
     for (mut subject, bytes) in std::mem::take(&mut draft.places) {
         let Some(origin) = subject.phase_mut().copied() else {
             draft.put(subject, &bytes);

@@ -90,7 +90,7 @@ fn stretch(phases: &mut [PhaseSpec], total: Duration) {
 
 fn running_length(phase: &mut PhaseSpec) -> Option<&mut Duration> {
     match phase {
-        PhaseSpec::Healthy { length } | PhaseSpec::Faults { length, .. } => Some(length),
+        PhaseSpec::Healthy { length, .. } | PhaseSpec::Faults { length, .. } => Some(length),
         PhaseSpec::Settle { .. } => None,
     }
 }
@@ -103,9 +103,9 @@ mod tests {
     fn all_phases_but_the_settling_are_stretched_by_the_same_factor() {
         let seconds = Duration::from_secs;
         let mut phases = vec![
-            PhaseSpec::Healthy { length: seconds(3) },
+            PhaseSpec::healthy(seconds(3)),
             PhaseSpec::of_faults([], seconds(10)),
-            PhaseSpec::Healthy { length: seconds(4) },
+            PhaseSpec::healthy(seconds(4)),
             PhaseSpec::Settle { limit: seconds(15) },
         ];
         stretch(&mut phases, seconds(34));
@@ -117,7 +117,7 @@ mod tests {
         assert_eq!(phases[0].length(), Duration::from_millis(1765));
 
         // 3.333 s each would be a millisecond short.
-        let mut thirds = vec![PhaseSpec::Healthy { length: seconds(1) }; 3];
+        let mut thirds = vec![PhaseSpec::healthy(seconds(1)); 3];
         stretch(&mut thirds, seconds(10));
         assert_eq!(thirds[2].length(), Duration::from_millis(3334));
         assert_eq!(running_time(&thirds), seconds(10));

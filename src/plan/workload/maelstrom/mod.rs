@@ -16,7 +16,7 @@ use crate::plan::rules::Subject;
 use crate::plan::target::maelstrom::PROGRAM;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::{Check, PhaseSpec, RunRequest, TargetSource, WorkloadSpec};
+use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, TargetSource, WorkloadSpec};
 use crate::support::text;
 
 /// The settings of the recipe that the planner acts on.
@@ -62,6 +62,19 @@ pub fn workload_setting(name: &str) -> String {
 /// The argument of `--set` that keeps only this fault phase, counted from 1.
 pub fn episode_setting(episode: usize) -> String {
     format!("{EPISODE}={episode}")
+}
+
+/// The `set` of a file that has the plan's workload. The file has only the selected episode, and its name does
+/// not select a program's RPCs.
+pub(crate) fn settings_for_file(plan: &RunSpec) -> Vec<String> {
+    let mut set = plan.request.set.clone();
+    if plan.target.is_maelstrom() {
+        set.retain(|it| chosen(std::slice::from_ref(it), EPISODE).is_none());
+        if !names_workload(&set) {
+            set.extend(plan.target.settings.get(WORKLOAD).map(|name| workload_setting(name)));
+        }
+    }
+    set
 }
 
 /// Applies `--node-count`. As in Maelstrom, it numbers the IDs of a program from n0.
@@ -125,7 +138,7 @@ impl MaelstromRun<'_> {
         let is_alone = adapts && own.is_some() && is_alone(self.request);
         if is_alone || chosen(&self.request.set, NEMESIS) == Some("none") {
             for phase in workload.phases.iter_mut().filter(|phase| phase.is_fault()) {
-                *phase = PhaseSpec::Healthy { length: phase.length() };
+                *phase = phase.without_faults();
             }
             workload.checks.retain(|check| *check != Check::Available);
         }
@@ -178,22 +191,43 @@ pub(super) fn is_alone(request: &RunRequest) -> bool {
 }
 
 /// Gives a register workload, such as an audit schedule, the clients and checks of the [`selected`] workload.
-/// It keeps its phases.
+/// It keeps its phases, and its load if their rates are relative to it.
 fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
-    let Some(mut lender) = selected(request).and_then(|name| super::read_built_in(name, 0)) else {
+    let Some(lender) = selected(request).and_then(|name| super::read_built_in(name, 0)) else {
         return;
     };
     if !workload.data_type.features().is_generic_load {
         return;
     }
-    lender.workload.load.policy = workload.load.policy;
-    let WorkloadSpec { name, network, phases, expect, checks, data, await_recovery, .. } =
-        workload.clone();
-    *workload =
-        WorkloadSpec { name, network, phases, expect, data, await_recovery, ..lender.workload };
-    if checks.contains(&Check::Durable) && !workload.checks.contains(&Check::Durable) {
-        workload.checks.push(Check::Durable);
+    let (own, lender) = (workload.clone(), lender.workload);
+    let WorkloadSpec { clients, rate, .. } =
+        *if own.phase_rates().is_empty() { &lender } else { &own };
+    let mut checks = lender.checks;
+    if own.checks.contains(&Check::Durable) && !checks.contains(&Check::Durable) {
+        checks.push(Check::Durable);
     }
+    *workload = WorkloadSpec {
+        name: own.name,
+        load: own.load,
+        network: own.network,
+        phases: own.phases,
+        expect: own.expect,
+        tolerance: if own.tolerance.is_empty() { lender.tolerance } else { own.tolerance },
+        data: own.data,
+        await_recovery: own.await_recovery,
+        clients,
+        rate,
+        checks,
+        data_type: lender.data_type,
+        promise: lender.promise,
+        operations: lender.operations,
+        keys: lender.keys,
+        writes_per_key: lender.writes_per_key,
+        transaction: lender.transaction,
+        hold: lender.hold,
+        timeout: lender.timeout,
+        sql: lender.sql,
+    };
 }
 
 fn outlast_first_write(phase: &mut PhaseSpec) {

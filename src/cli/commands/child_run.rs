@@ -1,0 +1,58 @@
+//! The hidden `splitbrain child-run`: one run of a campaign.
+//!
+//! It reads `plan.yaml` from standard input, and writes its [`Outcome`] to standard output and its progress
+//! to standard error, both as JSON. The parent has planned the run and asked for consent.
+
+use std::io;
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::run::{self, RunSettings};
+use super::{again, consent, fault, runtime, unwritable};
+use crate::campaign::child_runs::{Outcome, RunError};
+use crate::cli::CommandOptions;
+use crate::plan::plan_file;
+use crate::report::conclude::NoVerdict;
+use crate::store::RunFolder;
+use crate::support::exit::Exit;
+
+#[derive(Debug, Args)]
+pub(crate) struct ChildRunArgs {
+    #[arg(long, allow_hyphen_values = true)]
+    results: PathBuf,
+    #[command(flatten)]
+    command: CommandOptions,
+}
+
+pub(crate) fn execute(arguments: &ChildRunArgs) -> Exit {
+    match serde_json::to_string(&outcome(arguments)) {
+        Ok(text) => println!("{text}"),
+        Err(error) => return fault(error),
+    }
+    Exit::Valid
+}
+
+fn outcome(ChildRunArgs { results, command }: &ChildRunArgs) -> Outcome {
+    let text = io::read_to_string(io::stdin()).map_err(RunError::new)?;
+    let mut plan = plan_file::parse("standard input", &text).map_err(RunError::new)?;
+    // A stored command is never executed.
+    plan.command = command.given();
+    if plan.target.is_attached() {
+        // Earlier runs may have restarted containers.
+        again::find_nodes_again(&mut plan).map_err(RunError::new)?;
+        let runtime = runtime().map_err(|_| RunError::new("cannot start the async runtime"))?;
+        runtime.block_on(consent::check(&plan)).map_err(RunError::new)?;
+    }
+    let resources = run::prepare(&mut plan, None).map_err(RunError::new)?;
+    let folder = RunFolder::for_run(results, &plan)
+        .map_err(|error| RunError::new(unwritable(results, &error)))?;
+    let settings = RunSettings { progress_json: true, ..RunSettings::new(results, false, 0) };
+    let concluded = run::record(plan, resources, &folder, &settings, None);
+    concluded.map(|conclusion| conclusion.summary).map_err(|(_, why)| {
+        let no_verdict = NoVerdict::of(&folder, &why);
+        // The parent gets the reason in any case.
+        let _ = no_verdict.write(&folder);
+        RunError { reason: no_verdict.reason, directory: Some(folder.path().display().to_string()) }
+    })
+}

@@ -1,0 +1,71 @@
+//! Whether a run without a failure has tested the target.
+
+use crate::analysis::{Reason, Recorded, Role, Source, Status, Summary};
+use crate::spec::hunt::light_load_recovery;
+use crate::support::screen::say;
+
+/// Whether the load was too much for the cluster. A recovery under light load gets a note.
+pub fn report_overload(summary: &Summary, run: &Recorded) -> bool {
+    let needed_light_load = light_load_recovery(&run.reading.history).is_some();
+    if needed_light_load {
+        say(format!(
+            "splitbrain: seed {}: the cluster recovered under light load. It was overloaded or slow, \
+             which is not a finding",
+            run.plan.seed
+        ));
+    }
+    let mut reasons = summary.outcome.iter().flat_map(|outcome| &outcome.reasons);
+    needed_light_load || reasons.any(|reason| reason.source == Source::Responses)
+}
+
+/// Why a run without a failure does not count as clean. A hunt needs neither a CAP verdict nor a result
+/// for `available`.
+pub fn doubt(summary: &Summary, tolerates_unverified: bool) -> Option<&str> {
+    let Some(outcome) = &summary.outcome else { return Some("the run has no outcome") };
+    let matters = |it: &&Reason| match it.source {
+        _ if it.status == Status::Fail => true,
+        Source::Verdict => false,
+        Source::Fault => !tolerates_unverified,
+        _ => it.role() != Some(Role::Availability),
+    };
+    // A server's state explains why the run ended early.
+    let reason = outcome.reasons.iter().filter(matters).min_by_key(|it| !it.is_of_server());
+    reason.map(|reason| reason.message.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::verdict::Kind;
+
+    use super::*;
+    use crate::campaign::matrix::sample;
+
+    #[test]
+    fn a_run_without_a_result_is_not_clean() {
+        let is_clean = |unknown: &[(Source, &str)], tolerates_unverified| {
+            let reason = |&(source, name): &(Source, &str)| Reason {
+                source,
+                name: name.into(),
+                status: Status::Unknown,
+                message: String::new(),
+            };
+            let reasons = unknown.iter().map(reason).collect();
+            let outcome = Some(crate::analysis::Outcome { reasons, ..Default::default() });
+            let summary = Summary { outcome, ..sample::run(Kind::Inconclusive) };
+            doubt(&summary, tolerates_unverified).is_none()
+        };
+        assert!(is_clean(&[], false));
+        assert!(is_clean(&[(Source::Verdict, "verdict"), (Source::Check, "available")], false));
+        let unverified = [(Source::Fault, "faults")];
+        assert!(is_clean(&unverified, true) && !is_clean(&unverified, false));
+        for unknown in [
+            (Source::Check, "linearizable"),
+            (Source::Check, "crash-free"),
+            (Source::Check, "recovers"),
+            (Source::Incomplete, "complete"),
+            (Source::Responses, "responses"),
+        ] {
+            assert!(!is_clean(&[unknown], true), "{unknown:?}");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Plans the many runs of a hunt or an audit. It reads each file once, so that an edit changes no later run.
+
+use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::input::{Opened, Read};
+use super::search_space::HuntInput;
+use super::{Loaded, Purpose, load_cached};
+use crate::document::mistakes::Mistakes;
+use crate::document::source::Source;
+use crate::plan::registry::Registry;
+use crate::plan::rules::{Subject, Unclear};
+use crate::plan::target::recipe::Recipe;
+use crate::plan::workload::Draft;
+use crate::plan::workload::data::DataFields;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::command::UserCommand;
+use crate::spec::{RatePolicy, RunRequest, RunSpec, WorkloadSpec};
+
+/// All its requests must name the same target. Only the first reports the errors in the target's file.
+pub(crate) struct Planner {
+    registry: Registry<'static>,
+    command: Option<UserCommand>,
+    cache: Cache,
+}
+
+impl Planner {
+    pub fn new(registry: Registry<'static>, command: Option<UserCommand>) -> Planner {
+        Planner { registry, command, cache: Cache::default() }
+    }
+
+    /// The plan that `splitbrain run` makes for the request.
+    pub fn plan(&self, request: &RunRequest) -> Result<RunSpec, Mistakes> {
+        Ok(self.load(request, Purpose::Run(self.command.clone()))?.plan)
+    }
+
+    /// The same with a generated workload, as if a file had all its fields. The request only names it.
+    pub fn plan_generated(
+        &self,
+        request: &RunRequest,
+        workload: &WorkloadSpec,
+    ) -> Result<RunSpec, Mistakes> {
+        Ok(self
+            .load(request, Purpose::Generated(Box::new(workload.clone()), self.command.clone()))?
+            .plan)
+    }
+
+    /// Like [`Planner::plan`], but a workload file may omit `phases`. The phases of the default workload, and of
+    /// the built-in ones that are named after a data type, are ignored. With a command, the default workload
+    /// has no clients.
+    pub fn hunt_input(&self, request: &RunRequest) -> Result<HuntInput, Mistakes> {
+        self.load(request, Purpose::Hunt(self.command.clone())).map(HuntInput::from)
+    }
+
+    fn load(&self, request: &RunRequest, purpose: Purpose) -> Result<Loaded, Mistakes> {
+        load_cached(request, &self.registry, purpose, &self.cache)
+    }
+}
+
+/// The workloads and the target that have been read.
+#[derive(Default)]
+pub struct Cache {
+    /// By name or path.
+    files: RefCell<BTreeMap<String, Opened>>,
+    target: OnceCell<Option<Opened>>,
+    /// It includes the files that the target refers to, such as those of a Compose project.
+    recipe: OnceCell<(Arc<Source>, (String, Recipe))>,
+}
+
+impl Cache {
+    pub(super) fn workload(
+        &self,
+        name: &str,
+        open: impl FnOnce() -> Option<Opened>,
+    ) -> Option<Opened> {
+        let file = self.files.borrow().get(name).cloned().or_else(open)?;
+        self.files.borrow_mut().insert(name.into(), file.clone());
+        Some(file)
+    }
+
+    pub(super) fn target(&self, open: impl FnOnce() -> Option<Opened>) -> Option<Opened> {
+        self.target.get_or_init(open).clone()
+    }
+
+    pub(super) fn recipe(
+        &self,
+        read: impl FnOnce() -> Read<(String, Recipe)>,
+    ) -> Read<(String, Recipe)> {
+        if let Some((source, value)) = self.recipe.get() {
+            return Read { reader: Reader::new(source), value: value.clone() };
+        }
+        let read = read();
+        self.recipe.get_or_init(|| (read.reader.source.clone(), read.value.clone()));
+        read
+    }
+}
+
+/// The result of reading a file that states every field of the workload.
+pub(super) fn draft(workload: &WorkloadSpec, name: &str, seed: u64) -> Read<Draft> {
+    let (phases, checks) = (workload.as_written().phases, workload.supported_checks());
+    let mut workload = WorkloadSpec { name: name.into(), phases, checks, ..workload.clone() };
+    if workload.load.lowered_from().is_some() || workload.rate.is_none() {
+        workload.load.policy = RatePolicy::Kept;
+    }
+    let (data, unclear) = (DataFields::of(workload.data), Unclear::default());
+    let mut draft = Draft { workload, data, unclear, ..Draft::new(name, seed) };
+    // Planning adapts these if a file omits them.
+    for field in [Subject::Operations, Subject::Keys, Subject::Timeout, Subject::Checks] {
+        draft.put(field, &(0..0));
+    }
+    Read { reader: Reader::new(&Source::new("generated workload", name)), value: draft }
+}

@@ -1,0 +1,92 @@
+//! The flags that override a workload, for `run`, `plan`, `audit` and `hunt` alike.
+//!
+//! A flag that is declared here is parsed, stored, printed in command lines and rejected for a replay. The
+//! planner validates and applies it.
+
+use std::fmt;
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+
+// The values as written. Not a doc comment: clap would make it the description of the command.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Args, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Overrides {
+    /// One-way delay between the nodes for the whole run. It is not a fault. A bare number is in
+    /// milliseconds
+    #[arg(long, value_name = "DURATION")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub latency: Option<String>,
+    /// Operations per second of all clients together. It is not lowered if the store falls behind
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    pub rate: Option<String>,
+    /// Number of clients in total, or per node as in `2n`. Without --rate, each keeps the workload's
+    /// rate, which is then not lowered
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    pub concurrency: Option<String>,
+    /// Where clients send requests: sticky (to one node), failover (to the next node after an error)
+    /// or per-request (to a random node)
+    #[arg(long, value_name = "POLICY")]
+    pub routing: Option<String>,
+    /// How long a partition may be extended while evidence is missing, such as a failover [default: 3m; three
+    /// times its length with --time, and for your own schedule on an existing cluster]
+    #[arg(long, value_name = "DURATION")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_partition: Option<String>,
+}
+
+/// A field of [`Overrides`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Override {
+    Latency,
+    Rate,
+    Concurrency,
+    Routing,
+    MaxPartition,
+}
+
+impl Override {
+    pub fn flag(self) -> &'static str {
+        match self {
+            Override::Latency => "--latency",
+            Override::Rate => "--rate",
+            Override::Concurrency => "--concurrency",
+            Override::Routing => "--routing",
+            Override::MaxPartition => "--max-partition",
+        }
+    }
+
+    pub fn needs_clients(self) -> bool {
+        self != Override::Latency
+    }
+}
+
+impl fmt::Display for Override {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.flag())
+    }
+}
+
+impl Overrides {
+    pub fn is_empty(&self) -> bool {
+        self.given().next().is_none()
+    }
+
+    /// The flags that are given, with their values.
+    pub fn given(&self) -> impl Iterator<Item = (Override, &str)> {
+        let Overrides { latency, rate, concurrency, routing, max_partition } = self;
+        let all = [
+            (Override::Latency, latency),
+            (Override::Rate, rate),
+            (Override::Concurrency, concurrency),
+            (Override::Routing, routing),
+            (Override::MaxPartition, max_partition),
+        ];
+        all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)))
+    }
+
+    /// Those for which a workload file has no field.
+    pub fn without_field(&self) -> Overrides {
+        Overrides { max_partition: self.max_partition.clone(), ..Overrides::default() }
+    }
+}
