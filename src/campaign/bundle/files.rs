@@ -1,0 +1,118 @@
+//! The content of a bundle, and the user's files that belong in it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Component, Path, PathBuf};
+
+use anyhow::{Context, Result};
+
+use super::redact::is_in_path;
+
+pub struct File {
+    pub content: Vec<u8>,
+    is_executable: bool,
+}
+
+/// By relative path.
+#[derive(Default)]
+pub struct Files(pub BTreeMap<PathBuf, File>);
+
+/// A directory of the user, and its place in the bundle.
+pub struct Root {
+    pub from: PathBuf,
+    pub to: PathBuf,
+}
+
+impl Files {
+    pub fn add(&mut self, path: impl Into<PathBuf>, text: String) {
+        self.0.insert(path.into(), File { content: text.into(), is_executable: false });
+    }
+
+    /// Copies a file below the root with the files that it refers to, or a directory without its hidden
+    /// entries and links.
+    pub fn copy(&mut self, root: &Root, path: &Path) -> Result<()> {
+        let (from, to) = (root.from.join(path), root.to.join(path));
+        let unreadable = || format!("cannot read {}", from.display());
+        let metadata = fs::metadata(&from).with_context(unreadable)?;
+        if metadata.is_dir() {
+            for entry in fs::read_dir(&from).with_context(unreadable)? {
+                let entry = entry.with_context(unreadable)?;
+                if is_visible(entry.file_name().as_ref()) && !entry.path().is_symlink() {
+                    self.copy(root, &path.join(entry.file_name()))?;
+                }
+            }
+        } else if metadata.is_file() && !self.0.contains_key(&to) {
+            let content = fs::read(&from).with_context(unreadable)?;
+            let text = String::from_utf8(content.clone()).unwrap_or_default();
+            let is_executable = metadata.permissions().mode() & 0o100 != 0;
+            self.0.insert(to, File { content, is_executable });
+            self.copy_named(root, path, &text)?;
+        }
+        Ok(())
+    }
+
+    /// Copies the files that the `text` of the file at `path` names, also without its extension as an import
+    /// does. Directories may hold data and hidden files secrets, so they are left out.
+    pub fn copy_named(&mut self, root: &Root, path: &Path, text: &str) -> Result<()> {
+        let directory = path.parent().unwrap_or(path);
+        let extension = path.extension().filter(|it| *it != "yaml" && *it != "yml");
+        let text = text.replace(&format!("{}/", root.from.display()), "./");
+        for word in BTreeSet::from_iter(text.split(|letter| !is_in_path(letter))) {
+            let named = directory.join(word.trim_start_matches("./").trim_start_matches('/'));
+            let imported = extension.map(|extension| named.with_extension(extension));
+            for file in [named].into_iter().chain(imported) {
+                if is_visible(&file) && root.from.join(&file).is_file() {
+                    self.copy(root, &file)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Every user can read the files.
+    pub fn write(&self, directory: &Path) -> Result<()> {
+        for (path, File { content, is_executable }) in &self.0 {
+            let path = directory.join(path);
+            let mode = Permissions::from_mode(if *is_executable { 0o755 } else { 0o644 });
+            fs::create_dir_all(path.parent().unwrap_or(directory))
+                .and_then(|()| fs::write(&path, content))
+                .and_then(|()| fs::set_permissions(&path, mode))
+                .with_context(|| format!("cannot write {}", path.display()))?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether a relative path stays below its root, and is neither hidden nor a cache.
+fn is_visible(path: &Path) -> bool {
+    path.components().all(|part| matches!(part, Component::Normal(name) if !name.as_encoded_bytes().starts_with(b".") && name != "__pycache__"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_named_files_below_the_root_are_copied() {
+        let (directory, mut project) = (tempfile::tempdir().unwrap(), Files::default());
+        project.add(
+            "app/t.yaml",
+            "start: {target-dir}/bin/store.py ./data .env ../outside other".into(),
+        );
+        project.add("app/bin/store.py", "import wire".into());
+        for name in ["app/bin/wire.py", "app/data/db", "app/.env", "app/other.yaml", "outside"] {
+            project.add(name, "store".into());
+        }
+        project.write(directory.path()).unwrap();
+        let (root, mut files) =
+            (Root { from: directory.path().join("app"), to: "t".into() }, Files::default());
+        files.copy(&root, "t.yaml".as_ref()).unwrap();
+        assert_eq!(
+            Vec::from_iter(files.0.keys()),
+            ["t/bin/store.py", "t/bin/wire.py", "t/t.yaml"].map(Path::new)
+        );
+        files.copy(&root, "data".as_ref()).unwrap();
+        assert!(files.0.contains_key(Path::new("t/data/db")));
+    }
+}

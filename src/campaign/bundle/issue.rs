@@ -1,0 +1,148 @@
+//! The text for an issue tracker, and the evidence that it refers to.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use anyhow::Result;
+
+use super::inputs::WORKLOAD;
+use super::{Bundle, Redactor, Verification};
+use crate::analysis::RunData;
+use crate::campaign::hunt::report::without_unfinished_checks;
+use crate::plan::command;
+use crate::report::{html, terminal};
+use crate::spec::quoted;
+use crate::store::RunFolder;
+use crate::support::screen::Screen;
+use crate::support::text;
+
+pub const ISSUE: &str = "ISSUE.md";
+/// The width of a code block in an issue tracker.
+const COLUMNS: usize = 110;
+
+/// Adds [`ISSUE`], and the report, the history and the server logs of the run.
+pub fn add(
+    bundle: &mut Bundle,
+    run: &RunFolder,
+    mut data: RunData,
+    verification: Verification,
+    redactor: &Redactor,
+) -> Result<()> {
+    (data.scope.folder, data.scope.command) = (".".into(), command(&bundle.arguments(&[])));
+    data.diagnosis.kept = Default::default();
+    bundle.files.add("report.html", redactor.page(&html::html(&data)?));
+    let logs = data
+        .plan
+        .target
+        .nodes
+        .all_names()
+        .into_iter()
+        .map(|node| run.nodes().join(&*node).join("log"));
+    for path in logs
+        .chain([run.history(), run.path().join(crate::store::command::LOG)])
+        .filter(|it| it.is_file())
+    {
+        let text = redactor.output(&String::from_utf8_lossy(&fs::read(&path)?));
+        bundle.files.add(path.strip_prefix(run.path())?, text);
+    }
+    let text = markdown(bundle, &without_unfinished_checks(data), verification, redactor);
+    bundle.files.add(ISSUE, redactor.output(&text));
+    Ok(())
+}
+
+fn markdown(
+    bundle: &Bundle,
+    data: &RunData,
+    verification: Verification,
+    redactor: &Redactor,
+) -> String {
+    // Wrapping must not split a path or a secret before it is removed.
+    let summary = terminal::with_end(data, Vec::new(), Screen { columns: 1000, ..Screen::PLAIN });
+    let install = format!("splitbrain targets install {}", quoted(&bundle.target.named()));
+    let mut commands = Vec::from_iter((!data.plan.target.needs.is_empty()).then_some(install));
+    commands.push(data.scope.command.clone());
+    commands.extend(bundle.has_control.then(|| command(&bundle.arguments(&["--control"]))));
+    let workload = String::from_utf8_lossy(&bundle.files.0[Path::new(WORKLOAD)].content);
+    let blocks = [
+        format!("# {}", escaped(&redactor.output(&format!("{}: {}", data.subject(), data.outcome.headline)))),
+        "Found by fault injection with splitbrain. The attached directory has the full report (`report.html`), \
+         every request and response (`history.jsonl`) and the server logs (`nodes/`).".into(),
+        "## Result".into(),
+        fenced("text", &textwrap::fill(&redactor.output(&summary), COLUMNS)),
+        "## Environment".into(),
+        fenced("text", &environment(bundle, data).join("\n")),
+        "## Reproduce".into(),
+        format!("Run this in the attached directory, on Linux. Exit code 1 is a failure. {}", verification.sentences()),
+        fenced("sh", &commands.join("\n")),
+        format!("`{WORKLOAD}`:"),
+        fenced("yaml", &workload),
+    ];
+    blocks.join("\n\n") + "\n"
+}
+
+fn environment(bundle: &Bundle, RunData { scope, plan, .. }: &RunData) -> Vec<String> {
+    let (machine, nodes) = (&scope.machine, plan.target.nodes.all());
+    let mut rows = vec![
+        (
+            "target",
+            format!("{}, {} on one host", bundle.target, text::count(nodes.len(), "node", "nodes")),
+        ),
+        ("version", scope.version.clone().unwrap_or("not reported".into())),
+    ];
+    rows.extend(
+        bundle
+            .builds
+            .iter()
+            .map(|it| ("build", format!("not attached: put it in {}", it.to.display()))),
+    );
+    let (mut images, mut variables) = (BTreeSet::new(), BTreeSet::new());
+    for container in nodes.iter().filter_map(|node| node.site.container()) {
+        images.insert(format!(
+            "{} {}",
+            container.image.source,
+            container.image.digest.as_deref().unwrap_or_default()
+        ));
+        variables.extend(container.references.iter().flat_map(|it| it.variables.clone()));
+    }
+    rows.extend(images.into_iter().map(|image| ("image", image)));
+    rows.extend(
+        variables
+            .into_iter()
+            .map(|name| ("variable", format!("{name} was set; its value is not attached"))),
+    );
+    let settings =
+        Vec::from_iter(scope.settings.iter().map(|(name, value)| format!("{name}={value}")));
+    rows.extend((!settings.is_empty()).then(|| ("settings", settings.join(", "))));
+    rows.push((
+        "host",
+        format!("Linux {}, {}", machine.kernel, text::count(machine.cores, "CPU", "CPUs")),
+    ));
+    rows.push(("splitbrain", env!("CARGO_PKG_VERSION").into()));
+    rows.into_iter().map(|(label, value)| format!("{label:12}{}", text::plain(&value))).collect()
+}
+
+/// A code block that no text can end.
+fn fenced(language: &str, text: &str) -> String {
+    let longest = text.split(|letter| letter != '`').map(str::len).max().unwrap_or(0);
+    let fence = "`".repeat(longest.max(2) + 1);
+    format!("{fence}{language}\n{}\n{fence}", text.trim_end())
+}
+
+/// One line without markup.
+fn escaped(line: &str) -> String {
+    let escape =
+        |letter| "\\`*_[]<>&~".contains(letter).then_some('\\').into_iter().chain([letter]);
+    text::plain(line).chars().flat_map(escape).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_from_a_run_is_no_markup() {
+        assert_eq!(fenced("text", "a\n```\n"), "````text\na\n```\n````");
+        assert_eq!(escaped("<b>[a](b)"), r"\<b\>\[a\](b)");
+    }
+}

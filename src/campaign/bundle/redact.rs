@@ -1,0 +1,108 @@
+//! Removes secrets and the paths of this host from text.
+
+use std::path::{Path, PathBuf};
+
+use crate::backend::cluster::references::Expanded;
+use crate::drivers::password;
+use crate::spec::RunSpec;
+use crate::support::secrets::Secrets;
+
+/// Paths below these directories mean the same on other hosts.
+const SYSTEM: [&str; 10] =
+    ["/bin", "/dev", "/etc", "/lib", "/proc", "/run", "/sbin", "/sys", "/usr", "/var/lib"];
+/// A plain word, so that a server and its clients still share a valid password.
+const PLACEHOLDER: &str = "redacted";
+
+/// The tags around a page's own code. Its data is in other elements.
+const CODE: [(&str, &str); 3] =
+    [("<script>", "</script>"), ("<script type=\"module\">", "</script>"), ("<style>", "</style>")];
+
+#[derive(Default)]
+pub struct Redactor(Secrets);
+
+impl Redactor {
+    /// Knows the secrets that a run masks in its logs, and those in the arguments of its command.
+    pub fn of(plan: &RunSpec) -> Result<Redactor, String> {
+        password::recall(plan.target.driver_name(), &plan.target.driver_config)?;
+        let mut secrets = Secrets::clone(&Expanded::of(&plan.target)?.secrets);
+        plan.command.iter().for_each(|command| secrets.add_arguments(&command.arguments));
+        Ok(Redactor(secrets))
+    }
+
+    pub fn without_secrets(&self, text: &str) -> String {
+        self.0.substitute(text, PLACEHOLDER)
+    }
+
+    /// Also shortens each path of this host to `.../NAME`.
+    pub fn output(&self, text: &str) -> String {
+        let shortened = |path: &str| format!(".../{}", path.rsplit('/').next().unwrap_or_default());
+        self.without_secrets(&replace_host_paths(text, shortened))
+    }
+
+    /// As [`output`](Self::output), but a secret such as `test` must not change the page's own code.
+    pub fn page(&self, mut html: &str) -> String {
+        let mut page = String::new();
+        let next_code = |html: &str| {
+            let element = |(open, close)| {
+                let start = html.find(open)?;
+                Some((start, start + html[start..].find(close)?))
+            };
+            CODE.into_iter().filter_map(element).min()
+        };
+        while let Some((start, end)) = next_code(html) {
+            page += &(self.output(&html[..start]) + &html[start..end]);
+            html = &html[end..];
+        }
+        page + &self.output(html)
+    }
+}
+
+pub fn is_in_path(letter: char) -> bool {
+    letter.is_alphanumeric() || "/._-+~".contains(letter)
+}
+
+/// Replaces each absolute path whose first two directories exist on this host, except those of the system.
+pub fn replace_host_paths(text: &str, mut replace: impl FnMut(&str) -> String) -> String {
+    let mut replaced = String::with_capacity(text.len());
+    for piece in text.split_inclusive(|letter| !is_in_path(letter)) {
+        let word = piece.trim_end_matches(|letter| !is_in_path(letter));
+        // In JSON, a path may follow an escape such as `\n`. After a placeholder, a path is relative.
+        let escape = usize::from(replaced.ends_with('\\') && word.starts_with(['n', 't']));
+        if is_of_host(Path::new(&word[escape..])) && !replaced.ends_with('}') {
+            replaced.extend([&word[..escape], &replace(&word[escape..]), &piece[word.len()..]]);
+        } else {
+            replaced += piece;
+        }
+    }
+    replaced
+}
+
+fn is_of_host(path: &Path) -> bool {
+    path.is_absolute()
+        && path.components().count() > 2
+        && !SYSTEM.iter().any(|directory| path.starts_with(directory))
+        && PathBuf::from_iter(path.components().take(3)).exists()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_of_this_host_are_shortened_and_others_stay() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("a/store.py");
+        let text = format!(r"--file={0}:7 \n{0}", path.display());
+        assert_eq!(Redactor::default().output(&text), r"--file=.../store.py:7 \n.../store.py");
+        let portable = "#!/usr/bin/env sh </td> http://n1/v3/kv /tmp /v3/kv/put 5/s ü";
+        assert_eq!(Redactor::default().output(portable), portable);
+    }
+
+    #[test]
+    fn a_secret_is_replaced_in_a_page_but_not_in_its_code() {
+        let mut secrets = Secrets::default();
+        secrets.add("test");
+        let page = |word| format!("{word}<script>a.test()</script><script type=x>{word}</script>");
+        assert_eq!(Redactor(secrets).page(&page("test")), page(PLACEHOLDER));
+    }
+}

@@ -1,0 +1,88 @@
+//! Runs the command line of a bundle in a copy of it, as its reader will.
+
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+
+use super::Bundle;
+use crate::analysis::{Outcome, Status, Summary};
+use crate::campaign::child_runs;
+use crate::campaign::hunt::Failure;
+use crate::campaign::interrupt::Interrupt;
+use crate::store::RunFolder;
+use crate::support::screen::say;
+use crate::support::text;
+
+#[derive(Debug, Clone, Copy)]
+pub struct Verification {
+    /// Of the workload, and of its control.
+    runs: usize,
+    reproduced: usize,
+    /// `None` without a control.
+    control_passes: Option<usize>,
+}
+
+impl Verification {
+    /// Keeps the copy and its runs in `directory`, which is absolute.
+    ///
+    /// # Errors
+    /// If a run has no outcome, or is interrupted.
+    pub fn measure(
+        bundle: &Bundle,
+        failure: &Failure,
+        runs: usize,
+        directory: &Path,
+    ) -> Result<Verification> {
+        let mut result =
+            Verification { runs, reproduced: 0, control_passes: bundle.has_control.then_some(0) };
+        let interrupt = Interrupt::listen()?;
+        bundle.files.write(directory)?;
+        bundle.builds.iter().try_for_each(|it| symlink(&it.from, directory.join(&it.to)))?;
+        let run = |name: String, flags: &[&str]| -> Result<(Outcome, RunFolder)> {
+            let mut command = child_runs::command(&bundle.arguments(flags));
+            let child =
+                interrupt.start(command.current_dir(directory)).context("interrupted")??;
+            let summary = serde_json::from_slice::<Summary>(&interrupt.wait(child)?).ok();
+            ensure!(!interrupt.came(), "interrupted");
+            let (outcome, folder) = summary.and_then(|it| Some((it.outcome?, it.scope.folder))).context(
+                "the bundle does not run. Add missing files with `--include`. If a password is also an \
+                 ordinary word in them, use `--keep-secrets`",
+            )?;
+            say(format!(
+                "splitbrain: {name} of {runs}: {}: {}",
+                outcome.status.as_str(),
+                text::plain(&outcome.headline)
+            ));
+            Ok((outcome, RunFolder::open(&directory.join(folder))?))
+        };
+        for number in 1..=runs {
+            if let Some(passes) = &mut result.control_passes {
+                let (outcome, _) = run(format!("control {number}"), &["--json", "--control"])?;
+                *passes += usize::from(outcome.status == Status::Pass);
+            }
+            let (outcome, folder) = run(format!("run {number}"), &["--json"])?;
+            let failures = Failure::of_run(&outcome, &folder)?;
+            result.reproduced += usize::from(failures.iter().any(|it| failure.is_repeated_by(it)));
+        }
+        Ok(result)
+    }
+
+    /// Whether the failure never recurred, or a control run did not pass.
+    pub fn is_doubtful(self) -> bool {
+        self.runs > 0
+            && (self.reproduced == 0 || self.control_passes.is_some_and(|it| it < self.runs))
+    }
+
+    pub fn sentences(self) -> String {
+        if self.runs == 0 {
+            return "The bundle has not been run.".into();
+        }
+        let runs = text::count(self.runs, "run", "runs");
+        let control = match self.control_passes {
+            Some(passes) => format!("The control passed in {passes} of {runs}."),
+            None => "There is no control.".into(),
+        };
+        format!("The failure reproduced in {} of {runs}. {control}", self.reproduced)
+    }
+}

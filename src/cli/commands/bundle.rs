@@ -1,0 +1,200 @@
+//! `splitbrain bundle`: turns a failed run into a portable directory for a bug report.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, anyhow, bail, ensure};
+use clap::Args;
+
+use super::loading::registry;
+use super::recorded::{self, Kind};
+use super::{fault, refuse, unwritable};
+use crate::analysis::{RunData, judge_run};
+use crate::campaign::bundle::issue::{self, ISSUE};
+use crate::campaign::bundle::{Bundle, Control, Redactor, Verification};
+use crate::campaign::hunt::{Failure, Record, report};
+use crate::plan::{load_target_spec, load_with_command};
+use crate::spec::{RunRequest, RunSpec, TargetRef};
+use crate::store::{RunFolder, create_unique};
+use crate::support::exit::Exit;
+use crate::support::text;
+
+#[derive(Debug, Args)]
+#[command(after_help = EXIT_CODES)]
+pub(crate) struct BundleArgs {
+    /// Directory of a failed run, or of a hunt for its first finding; a directory above them for the
+    /// newest in it; or `latest`
+    #[arg(default_value = "latest")]
+    run: PathBuf,
+    /// Directory to create
+    #[arg(long, short, default_value = "bug-report", value_name = "DIR")]
+    output: PathBuf,
+    /// How often to run the bundle and its control. With 0, nothing runs
+    #[arg(long, default_value_t = 3, value_name = "N")]
+    runs: usize,
+    /// A setting or a version with which the workload passes (repeatable) [default: the workload's `control`]
+    #[arg(long, value_name = "NAME=VALUE|@VERSION")]
+    control: Vec<String>,
+    /// Also copy this file or directory, which the target or the command needs (repeatable)
+    #[arg(long, value_name = "PATH")]
+    include: Vec<PathBuf>,
+    /// Do not replace the passwords in the copied files
+    #[arg(long)]
+    keep_secrets: bool,
+    /// Directory in which `latest` is looked up, and for the bundle's runs
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    results: PathBuf,
+    /// The command of the run, if it had one
+    #[arg(last = true, value_name = "COMMAND")]
+    command: Vec<String>,
+}
+
+const EXIT_CODES: &str = "\
+Exit codes:
+  0    the bundle was written
+  2    it was written, but the failure did not recur or a control did not pass
+  254  the run did not fail, or is not portable; nothing was written
+  255  the bundle does not run, or cannot be written";
+
+/// A failed run with its inputs.
+struct Prepared {
+    run: RunFolder,
+    data: RunData,
+    failure: Failure,
+    redactor: Redactor,
+    bundle: Bundle,
+}
+
+pub(crate) fn execute(arguments: &BundleArgs) -> Exit {
+    match prepare(arguments) {
+        Ok(prepared) => {
+            write(prepared, arguments).unwrap_or_else(|error| fault(format!("{error:#}")))
+        }
+        Err(error) => refuse(format!("{error:#}")),
+    }
+}
+
+fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
+    ensure!(
+        !arguments.output.exists(),
+        "{} exists. Remove it, or choose another directory with `--output`",
+        arguments.output.display()
+    );
+    let directory = run_directory(&arguments.run, &arguments.results)?;
+    let shown = directory.display();
+    let run = RunFolder::open(&directory).with_context(|| shown.to_string())?;
+    ensure!(run.has_history(), "{shown}: nothing was recorded");
+    let mut plan = run.spec()?;
+    ensure!(
+        !plan.target.is_attached(),
+        "{shown} ran on an existing cluster, which a bundle cannot contain. Reproduce it with a target that splitbrain starts"
+    );
+    let (data, _) = judge_run(&run, plan.clone())?;
+    let failure = Failure::of_run(&data.outcome, &run)?.into_iter().next();
+    let failure = failure.with_context(|| {
+        format!("{shown} did not fail. `splitbrain list runs` shows the others")
+    })?;
+    match (&mut plan.command, arguments.command.split_first()) {
+        (Some(command), Some((program, rest))) => {
+            (command.program, command.arguments) = (program.clone(), rest.to_vec())
+        }
+        (Some(command), None) => bail!(
+            "a stored command is never executed. Pass it again: -- {}",
+            text::plain(&command.to_string())
+        ),
+        (None, Some(_)) => bail!("{shown} had no command. Remove `-- COMMAND`"),
+        (None, None) => {}
+    }
+    let control = match &arguments.control[..] {
+        [] => workload_control(&plan),
+        given => Some(given_control(given, &plan)?),
+    };
+    let redactor = match arguments.keep_secrets {
+        true => Redactor::default(),
+        false => Redactor::of(&plan)
+            .map_err(|why| anyhow!("cannot find the secrets to remove: {why}"))?,
+    };
+    let bundle = Bundle::new(&plan, control.as_ref(), &arguments.include, &redactor)?;
+    Ok(Prepared { run, data, failure, redactor, bundle })
+}
+
+fn run_directory(given: &Path, results: &Path) -> Result<PathBuf> {
+    let directory = recorded::resolve(given, results, &[Kind::Run, Kind::Audit, Kind::Hunt])
+        .map_err(anyhow::Error::msg)?;
+    let shown = directory.display();
+    ensure!(
+        Kind::of(&directory) != Some(Kind::Audit),
+        "{shown} is an audit. Pass the directory of a failed run in it"
+    );
+    let Ok(Some(record)) = Record::read(&directory) else { return Ok(directory) };
+    let findings = report::findings(&record, &directory);
+    let run = findings.first().and_then(|finding| finding.run_directory());
+    run.map(Path::to_path_buf).with_context(|| format!("the hunt in {shown} has no failed run"))
+}
+
+fn given_control(given: &[String], plan: &RunSpec) -> Result<Control> {
+    let mut control = Control::default();
+    for value in given {
+        match value.strip_prefix('@') {
+            Some(version) => control.version = Some(version.into()),
+            None => control.set.push(value.clone()),
+        }
+    }
+    let own = plan.recorded_target();
+    let target = TargetRef { versions: control.version.clone().or(own.versions.clone()), ..own };
+    let name = |setting: &str| setting.split('=').next().map(str::to_string);
+    let kept =
+        plan.request.set.iter().filter(|it| control.set.iter().all(|new| name(new) != name(it)));
+    let set = Vec::from_iter(kept.chain(&control.set).cloned());
+    let target = load_target_spec(&target, &set, &registry())
+        .map_err(|errors| anyhow!("invalid `--control`\n{errors}"))?;
+    // `@latest` becomes the exact version.
+    control.version = control.version.and(target.versions.builds.first().map(|it| it.selector()));
+    Ok(control)
+}
+
+/// The `control` of the run's workload, if that can still be read and is about the same target.
+fn workload_control(plan: &RunSpec) -> Option<Control> {
+    let [usual, control] = [false, true].map(|control| {
+        let request = RunRequest {
+            workload: plan.request.workload.clone(),
+            control,
+            ..RunRequest::default()
+        };
+        let on_target = RunRequest { target: plan.recorded_target(), ..request.clone() };
+        [request, on_target]
+            .iter()
+            .find_map(|it| load_with_command(it, &registry(), plan.command.clone()).ok())
+    });
+    let (usual, control) =
+        (usual.filter(|it| it.target.name == plan.target.name)?.request, control?.request);
+    if control.target.base != usual.target.base {
+        return Some(Control { target: Some(control.target), version: None, set: control.set });
+    }
+    let set = control.set.into_iter().filter(|it| !usual.set.contains(it)).collect();
+    let version = control.target.versions.filter(|it| Some(it) != usual.target.versions.as_ref());
+    Some(Control { target: None, version, set })
+}
+
+fn write(
+    Prepared { run, data, failure, redactor, mut bundle }: Prepared,
+    arguments: &BundleArgs,
+) -> Result<Exit> {
+    let BundleArgs { output, results, runs, .. } = arguments;
+    let copy = create_unique(&results.join("bundle"))
+        .and_then(std::path::absolute)
+        .map_err(|error| anyhow!(unwritable(results, &error)))?;
+    let verification = Verification::measure(&bundle, &failure, *runs, &copy)?;
+    issue::add(&mut bundle, &run, data, verification, &redactor)?;
+    bundle.files.write(output)?;
+    println!(
+        "{}\n\nNothing was sent. Review these files before you share them:",
+        verification.sentences()
+    );
+    for (path, file) in &bundle.files.0 {
+        let note =
+            if str::from_utf8(&file.content).is_ok() { "" } else { "  (binary: not checked)" };
+        println!("  {}{note}", text::plain(&output.join(path).to_string_lossy()));
+    }
+    println!("\nissue text  {}", text::plain(&output.join(ISSUE).to_string_lossy()));
+    Ok(if verification.is_doubtful() { Exit::Unknown } else { Exit::Valid })
+}

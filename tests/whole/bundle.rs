@@ -1,0 +1,93 @@
+//! `splitbrain bundle` makes a directory that reproduces a failure elsewhere, and reveals nothing of this host.
+
+use std::fs;
+use std::process::Command;
+
+use crate::ordinary::Ordinary;
+use crate::scene::{Scene, text};
+use crate::support::splitbrain;
+
+const WORKLOAD: &str = "
+target: store.yaml
+set: { mode: single, bug: stale-cache }
+control: { set: { bug: none } }
+type: register
+keys: 1
+clients: 4
+rate: 30/s
+phases: [{ healthy: 2s }]
+check: [linearizable]
+";
+
+/// Standard output and error.
+#[track_caller]
+fn run(scene: &Scene, arguments: &str, exit: i32) -> String {
+    let output =
+        splitbrain().args(arguments.split(' ')).current_dir(scene.path()).output().unwrap();
+    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(exit), "{arguments}: {printed}");
+    printed
+}
+
+/// A failed run of a target that needs a script, which logs its own path and the password.
+fn failed_run() -> Scene {
+    let scene = Scene::new();
+    let script = scene.file("greet.sh", "echo $0 hush-hush");
+    let target = format!(
+        "extends: reference\nuser: me\npassword: hush-hush\nstart: sh {script} || exit; {{inherited}}"
+    );
+    scene.file("store.yaml", &target);
+    scene.file("w.yaml", WORKLOAD);
+    run(&scene, "run w.yaml", 1);
+    scene
+}
+
+#[test]
+fn another_user_reproduces_the_failure_without_the_original_files() {
+    let scene = failed_run();
+    let printed = run(&scene, "bundle --runs 1", 0);
+    assert!(
+        printed.contains("bug-report/store/greet.sh") && !printed.contains("data/"),
+        "{printed}"
+    );
+    let bundle = scene.path().join("bug-report");
+    let issue = text(&bundle.join("ISSUE.md"));
+    assert!(issue.contains("reproduced in 1 of 1 run. The control passed in 1 of 1"), "{issue}");
+    let leaks = Command::new("grep")
+        .args(["-rlF", "-e", "hush-hush", "-e"])
+        .args([scene.path(), &bundle])
+        .output()
+        .unwrap();
+    assert_eq!(leaks.status.code(), Some(1), "{leaks:?}");
+
+    assert!(run(&scene, "bundle", 254).contains("bug-report exists"));
+    assert!(run(&scene, "bundle -o b --control bug=nome", 254).contains("invalid `--control`"));
+    scene.file("greet.sh", &format!("cat {}/w.yaml", scene.path().display()));
+    assert!(run(&scene, "bundle -o b", 254).contains("greet.sh names /"));
+
+    for name in ["greet.sh", "store.yaml", "w.yaml"] {
+        fs::remove_file(scene.path().join(name)).unwrap();
+    }
+    let command = issue.lines().find(|line| line.starts_with("splitbrain run")).expect(&issue);
+    let user = Ordinary::in_scene(&scene);
+    let output =
+        user.shell(&format!("cp -r ../bug-report copy; cd copy; {command}")).output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert!(output.stdout.starts_with(b"FAIL"), "{output:?}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_failing_control_a_broken_bundle_and_a_passed_run_are_reported() {
+    let scene = failed_run();
+    assert!(
+        run(&scene, "bundle --runs 1 --control mode=single", 2)
+            .contains("control passed in 0 of 1")
+    );
+    scene.file(".hidden", "");
+    scene.file("greet.sh", "cat $(dirname $0)/.hidden");
+    assert!(run(&scene, "bundle -o b --runs 1", 255).contains("--include"));
+    run(&scene, "bundle -o b --runs 1 --include .hidden", 0);
+    run(&scene, "run w.yaml --control", 0);
+    assert!(run(&scene, "bundle -o c", 254).contains("did not fail"));
+}
