@@ -25,6 +25,14 @@ impl Entry {
     pub fn path(&self) -> PathBuf {
         path_of(&self.folder).join(&self.name)
     }
+
+    /// Its current path relative to `root`, or only its name if the kernel cannot report that.
+    pub fn path_below(&self, root: &File) -> String {
+        let [folder, root] = [&*self.folder, root].map(|it| fs::read_link(path_of(it)).ok());
+        let below =
+            folder.as_ref().zip(root).and_then(|(folder, root)| folder.strip_prefix(root).ok());
+        below.unwrap_or(Path::new("")).join(&self.name).to_string_lossy().into_owned()
+    }
 }
 
 /// A path that leads to an open file, whatever it is called by now.

@@ -27,6 +27,37 @@ pub struct LostFile {
     pub bytes: u64,
 }
 
+/// An unsynced directory change that a power cut undid. Paths are relative to the mount point.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "change", rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum UndoneChange {
+    Create { path: String },
+    Remove { path: String },
+    Rename { path: String, to: String },
+}
+
+/// `rename of a.tmp to a`.
+impl std::fmt::Display for UndoneChange {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            UndoneChange::Create { path } => write!(f, "creation of {path}"),
+            UndoneChange::Remove { path } => write!(f, "removal of {path}"),
+            UndoneChange::Rename { path, to } => write!(f, "rename of {path} to {to}"),
+        }
+    }
+}
+
+impl UndoneChange {
+    /// Its one or two paths.
+    pub fn paths(&self) -> Vec<&str> {
+        match self {
+            UndoneChange::Create { path } | UndoneChange::Remove { path } => vec![path],
+            UndoneChange::Rename { path, to } => vec![path, to],
+        }
+    }
+}
+
 /// The full result of a power cut.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -37,6 +68,9 @@ pub struct Damage {
     /// Whether any program has written a file, created an entry or hit a breakpoint since the mount or the
     /// last [`Disk::sync`](super::Disk::sync). If none has, the power cut could not discard anything.
     pub was_written: bool,
+    /// The newest first.
+    #[serde(default)]
+    pub undone: Vec<UndoneChange>,
 }
 
 /// The unsynced data that survives a power cut.

@@ -74,7 +74,7 @@ pub use base::{Base, BaseFile};
 pub use breakpoint::{ArmedBreakpoint, At, Breakpoint, FileCall};
 pub use flip::Flip;
 pub use gate::CallCounts;
-pub use loss::{Damage, Lost, LostFile, Survivors};
+pub use loss::{Damage, Lost, LostFile, Survivors, UndoneChange};
 pub use trouble::{Call, Trouble};
 pub use truncate::Truncation;
 
@@ -203,7 +203,7 @@ impl Disk {
         if self.shared.troubles.is_full() {
             self.memory.empty()?;
         }
-        let (lost, files, entries) = self.shared.store.take_back(survivors)?;
+        let (damage, entries) = self.shared.store.take_back(survivors)?;
         self.shared.is_off.store(false, Ordering::SeqCst);
         self.forget_contents();
         for notifier in self.notifiers() {
@@ -213,7 +213,7 @@ impl Disk {
             }
         }
         self.apply_room()?;
-        Ok(Damage { lost, files, was_written: self.was_written() })
+        Ok(Damage { was_written: self.was_written(), ..damage })
     }
 
     /// A power cut of some of the programs that share the disk, while the others keep using it. `writers` are
@@ -235,7 +235,12 @@ impl Disk {
         let discarded =
             self.shared.store.take_back_from(writers, &self.shared.writers, survivors)?;
         self.forget_contents();
-        Ok(discarded.map(|(lost, files)| Damage { lost, files, was_written: self.was_written() }))
+        Ok(discarded.map(|(lost, files)| Damage {
+            lost,
+            files,
+            was_written: self.was_written(),
+            undone: Vec::new(),
+        }))
     }
 
     /// Starts a fault that lasts until [`Disk::end`].

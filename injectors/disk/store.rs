@@ -13,7 +13,7 @@ use nix::fcntl::FallocateFlags;
 
 use super::changed::{Changed, Update};
 use super::entry::{Entry, files, hold, path_of};
-use super::loss::{Lost, LostFile, Survivors};
+use super::loss::{Damage, Lost, LostFile, Survivors, UndoneChange};
 use super::writers::{UNKNOWN, Writers};
 
 /// Files that always have their newest state. The durable state (old sectors, lengths and directory
@@ -242,21 +242,22 @@ impl Store {
         self.unsynced().forget_removed(inode);
     }
 
-    /// Discards what is not durable. Also returns the files that lost data and the entries that
-    /// changed. Nothing may write meanwhile.
-    pub fn take_back(&self, survivors: Survivors) -> io::Result<(Lost, Vec<LostFile>, Vec<Entry>)> {
+    /// Discards what is not durable. Also returns the entries that changed.
+    /// Nothing may write meanwhile.
+    pub fn take_back(&self, survivors: Survivors) -> io::Result<(Damage, Vec<Entry>)> {
         let mut unsynced = self.unsynced();
         let mut lost = Lost::default();
         let mut paths = self.paths()?;
         let surviving = unsynced.journal.len() as f64 * survivors.share;
         unsynced.commit_oldest(surviving as usize);
-        let (mut touched, mut freed) = (Vec::new(), BTreeMap::new());
+        let (mut touched, mut undone, mut freed) = (Vec::new(), Vec::new(), BTreeMap::new());
         while let Some(change) = unsynced.journal.pop() {
             if let Change::Updated { inode, update } = &change {
                 let from = freed.entry(*inode).or_insert(u64::MAX);
                 *from = update.frees_from().map_or(*from, |start| start.min(*from));
             } else {
                 lost.entries += 1;
+                undone.extend(change.describe(&self.root));
                 touched.extend(change.undo()?);
             }
         }
@@ -268,7 +269,7 @@ impl Store {
         }
         let files =
             restore(std::mem::take(&mut unsynced.files), &freed, paths, survivors, &mut lost)?;
-        Ok((lost, files, touched))
+        Ok((Damage { lost, files, undone, ..Damage::default() }, touched))
     }
 
     /// See [`Disk::discard_writes_of`](super::Disk::discard_writes_of).
@@ -408,6 +409,17 @@ impl Unsynced {
 }
 
 impl Change {
+    fn describe(&self, root: &File) -> Option<UndoneChange> {
+        Some(match self {
+            Change::Made(entry) => UndoneChange::Create { path: entry.path_below(root) },
+            Change::Removed { entry, .. } => UndoneChange::Remove { path: entry.path_below(root) },
+            Change::Moved { from, to, .. } => {
+                UndoneChange::Rename { path: from.path_below(root), to: to.path_below(root) }
+            }
+            Change::Updated { .. } => return None,
+        })
+    }
+
     /// Returns the entries that are others now.
     fn undo(self) -> io::Result<Vec<Entry>> {
         match self {

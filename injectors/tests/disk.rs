@@ -405,7 +405,12 @@ fn a_power_cut_names_the_files_that_lost_data() {
         }
         fs::remove_file(folder.join("removed")).unwrap();
         fs::write(folder.join("created"), "12345").unwrap();
+        fs::rename(folder.join("untouched"), folder.join("wal/moved")).unwrap();
         let damage = damage();
+        assert_eq!(
+            Vec::from_iter(damage.undone.iter().map(ToString::to_string)),
+            ["rename of untouched to wal/moved", "creation of created", "removal of removed"]
+        );
         let mut files: Vec<_> = damage.files.iter().map(|file| (&*file.path, file.bytes)).collect();
         files.sort();
         assert_eq!(files, [("created", 5), ("removed", 1_000), ("wal/log", 1_000)]);

@@ -5,12 +5,13 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
-use splitbrain_injectors::disk::{Call, Damage, Trouble};
+use splitbrain_injectors::disk::{Call, Damage, Trouble, UndoneChange};
 
 use super::{FaultRecord, FileEvent};
 use crate::support::text;
 
-/// How many damaged files are recorded for one power cut, and how many of them are printed.
+/// How many damaged files and how many directory changes are recorded for one power cut, and how many of
+/// both are printed.
 const FILES_RECORDED: usize = 100;
 const FILES_SHOWN: usize = 5;
 
@@ -58,6 +59,30 @@ pub(super) struct Dropped {
     more_files: u64,
     /// Creations, removals and renames that were undone.
     directory_changes: u64,
+    /// Some of those, renames first. Runs of earlier releases lack them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    undone: Vec<Undone>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Undone {
+    node: Name,
+    #[serde(flatten)]
+    change: UndoneChange,
+}
+
+/// In the order in which losses are printed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Loss {
+    Rename,
+    Data,
+    Entry,
+}
+
+impl Undone {
+    fn is_rename(&self) -> bool {
+        matches!(self.change, UndoneChange::Rename { .. })
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +111,12 @@ impl FaultRecord {
         matches!(unverified, Some(Unverified::NoPacket { .. }))
     }
 
+    /// Whether it is a power cut of this node that discarded anything.
+    pub(crate) fn discarded_data_of(&self, node: &Name) -> bool {
+        self.nodes.contains(node)
+            && self.options.effect.as_ref().is_some_and(|it| it.dropped.is_some())
+    }
+
     /// Whether it is a power cut of nodes that had written nothing.
     pub(crate) fn had_nothing_to_discard(&self) -> bool {
         self.options
@@ -98,11 +129,14 @@ impl FaultRecord {
 impl Dropped {
     /// `None` if no node lost anything.
     pub fn of(nodes: &[(Name, Damage)]) -> Option<Dropped> {
-        let mut files = Vec::new();
+        let (mut files, mut undone) = (Vec::new(), Vec::new());
         let (mut all_files, mut directory_changes) = (0, 0);
         for (node, damage) in nodes {
             all_files += damage.lost.files;
             directory_changes += damage.lost.entries;
+            undone.extend(
+                damage.undone.iter().map(|it| Undone { node: node.clone(), change: it.clone() }),
+            );
             files.extend(damage.files.iter().map(|file| DroppedFile {
                 node: node.clone(),
                 path: file.path.clone(),
@@ -111,26 +145,46 @@ impl Dropped {
         }
         files.sort_by_key(|file| Reverse(file.bytes));
         files.truncate(FILES_RECORDED);
+        undone.sort_by_key(|it| !it.is_rename());
+        undone.truncate(FILES_RECORDED);
         let more_files = all_files.saturating_sub(files.len() as u64);
         (all_files + directory_changes > 0).then_some(Dropped {
             files,
             more_files,
             directory_changes,
+            undone,
         })
     }
 
-    pub fn lines(&self) -> Vec<String> {
-        let line = |file: &DroppedFile| {
+    /// Files whose name is a word of `clues` come first, then renames, then the largest losses.
+    pub fn lines(&self, clues: &str) -> Vec<String> {
+        let words = clues.split(|it: char| !it.is_alphanumeric() && !"._-".contains(it));
+        let words = Vec::from_iter(words.map(|it| it.trim_end_matches('.')));
+        let is_named = |path: &str| path.rsplit('/').next().is_some_and(|it| words.contains(&it));
+        let files = self.files.iter().map(|file| {
             let bytes = text::count(file.bytes as usize, "unsynced byte", "unsynced bytes");
-            text::plain(&format!("{} lost {bytes} in {}", file.node, file.path))
-        };
-        let mut lines: Vec<String> = self.files.iter().take(FILES_SHOWN).map(line).collect();
-        let more = self.files.len() - lines.len() + self.more_files as usize;
+            (
+                is_named(&file.path),
+                Loss::Data,
+                format!("{} lost {bytes} in {}", file.node, file.path),
+            )
+        });
+        let changes = self.undone.iter().map(|it| {
+            let loss = if it.is_rename() { Loss::Rename } else { Loss::Entry };
+            let line = format!("{} lost the unsynced {}", it.node, it.change);
+            (it.change.paths().into_iter().any(is_named), loss, line)
+        });
+        let mut shown = Vec::from_iter(files.chain(changes));
+        shown.sort_by_key(|&(is_named, loss, _)| (!is_named, loss));
+        shown.truncate(FILES_SHOWN);
+        let files_shown = shown.iter().filter(|(_, loss, _)| *loss == Loss::Data).count();
+        let mut lines = Vec::from_iter(shown.iter().map(|(.., line)| text::plain(line)));
+        let more = self.files.len() - files_shown + self.more_files as usize;
         if more > 0 {
             let files = text::count(more, "more file", "more files");
             lines.push(format!("{files} lost unsynced data"));
         }
-        if self.directory_changes > 0 {
+        if self.directory_changes as usize > shown.len() - files_shown {
             let count = self.directory_changes as usize;
             let changes =
                 text::count(count, "unsynced directory change", "unsynced directory changes");
@@ -221,7 +275,7 @@ mod tests {
         let nodes = [("n1".into(), damage(2, 1)), ("n2".into(), damage(1_500, 1))];
         let dropped = Dropped::of(&nodes).unwrap();
         assert_eq!((dropped.files.len(), dropped.more_files), (FILES_RECORDED, 1_402));
-        let lines = dropped.lines();
+        let lines = dropped.lines("");
         assert_eq!(lines[0], "n2 lost 1,500 unsynced bytes in wal/1500 ");
         let rest = [
             "1,497 more files lost unsynced data",
@@ -232,11 +286,32 @@ mod tests {
     }
 
     #[test]
+    fn files_that_an_error_names_come_first_and_then_renames() {
+        let mut damage = damage(9, 2);
+        damage.files[0].path = "db/MANIFEST".into();
+        damage.undone = vec![
+            UndoneChange::Create { path: "db/lock".into() },
+            UndoneChange::Rename { path: "db/a.tmp".into(), to: "db/a".into() },
+        ];
+        let stored = serde_json::to_value(Dropped::of(&[("n1".into(), damage)])).unwrap();
+        assert_eq!(
+            stored["undone"][0],
+            json!({ "node": "n1", "change": "rename", "path": "db/a.tmp", "to": "db/a" })
+        );
+        let dropped: Dropped = serde_json::from_value(stored).unwrap();
+        let rename = "n1 lost the unsynced rename of db/a.tmp to db/a";
+        let lines = dropped.lines("cannot parse /data/db/MANIFEST.");
+        assert_eq!(lines[..2], ["n1 lost 1 unsynced byte in db/MANIFEST", rename]);
+        assert_eq!(lines[5], "5 more files lost unsynced data");
+        assert_eq!(dropped.lines("deadlock in MANIFEST-2")[0], rename);
+    }
+
+    #[test]
     fn the_syncfs_limit_is_stated_whenever_something_was_dropped() {
         let of = |damage| Dropped::of(&[("n1".into(), damage)]);
         assert_eq!(of(damage(0, 0)), None);
         for damage in [damage(1, 0), damage(0, 1)] {
-            assert_eq!(of(damage).unwrap().lines()[1..], [SYNCFS_LIMIT]);
+            assert_eq!(of(damage).unwrap().lines("")[1..], [SYNCFS_LIMIT]);
         }
     }
 }

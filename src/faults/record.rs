@@ -7,7 +7,6 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Partition, Proof, Pulse};
 
 use super::choice::ALL_NODES;
-use super::effect::Dropped;
 use super::partition::PARTITION;
 use super::{Effect, NodeState, Options};
 use crate::compat::fault_names;
@@ -99,7 +98,12 @@ impl FaultRecord {
     /// Up to eight lines of plain text to print with the fault. For a power cut that discarded data,
     /// they name the files, and the last one states the `syncfs` limit of the simulated disk.
     pub fn notes(&self) -> Vec<String> {
-        self.effect().dropped.as_ref().map_or_else(Vec::new, Dropped::lines)
+        self.notes_about("")
+    }
+
+    /// The [notes](Self::notes), starting with the files that `clues` names.
+    pub(crate) fn notes_about(&self, clues: &str) -> Vec<String> {
+        self.effect().dropped.as_ref().map_or_else(Vec::new, |it| it.lines(clues))
     }
 
     /// Records the effect that [`Ongoing::heal`](super::Ongoing::heal) returned.
