@@ -286,24 +286,23 @@ pub(crate) fn structured(operation: &Operation) -> Option<String> {
     crate::versioned::describe(operation).or_else(|| crate::verbatim::describe(operation))
 }
 
-/// What an operation did: `enqueue 5`, `dequeue -> 5`, `acquire`; long values cut short.
+/// What an operation did: `enqueue(5)`, `dequeue -> 5`, `acquire on k`; long values cut short.
 pub(crate) fn said(operation: &Operation) -> String {
     if let Some(text) = structured(operation) {
         return text;
     }
-    let is_register = !matches!(operation.f, Function::Other(_));
-    if is_register && operation.key.is_none() {
-        return operation.to_string();
+    let mut text = operation.to_string();
+    if matches!(operation.f, Function::Other(_)) {
+        text = operation.f.to_string();
+        if operation.input != Value::Nil {
+            text += &format!("({})", short(&operation.input));
+        }
+        if operation.outcome == Outcome::Ok && operation.output != operation.input {
+            text += &format!(" -> {}", short(&operation.output));
+        }
     }
-    let mut text = operation.f.to_string();
     if let Some(key) = &operation.key {
-        text += &format!(" {}", abbreviate::name(key));
-    }
-    if operation.input != Value::Nil {
-        text += &format!(" {}", short(&operation.input));
-    }
-    if operation.outcome == Outcome::Ok && operation.output != operation.input {
-        text += &format!(" -> {}", short(&operation.output));
+        text += &format!(" on {}", abbreviate::name(key));
     }
     text
 }

@@ -45,6 +45,8 @@ pub struct RunData {
     pub phases: Vec<PhaseSpan>,
     /// The fault windows, in time order.
     pub partitions: Vec<Partition>,
+    /// The partitions of whole links, before they were merged into windows.
+    pub(crate) partition_records: Vec<Partition>,
     /// All faults except partitions of whole links. The CAP verdict ends where the first one begins.
     pub faults: Vec<FaultRecord>,
     pub triggers: Vec<TriggerNote>,

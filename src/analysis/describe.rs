@@ -1,10 +1,12 @@
-//! Operations as the reports print them.
+//! Operations as the reports print them, in the notation of the checkers' sentences.
 
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Witness;
-use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
+use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Value};
 use splitbrain_checkers::invariants;
 use splitbrain_checkers::watch::{Event, Response};
 
+use super::RunData;
 use crate::compat::messages::{NamedRevisions, named_revisions};
 use crate::support::text;
 
@@ -50,6 +52,106 @@ pub(crate) fn is_receive(operation: &Operation) -> bool {
     operation.f.as_str() == "receive"
 }
 
+pub(crate) fn is_read(operation: &Operation) -> bool {
+    matches!(operation.f, Function::Read | Function::ReplicaRead)
+}
+
+/// Whether it changed data or, if it did not succeed, tried to.
+pub(crate) fn is_write(operation: &Operation) -> bool {
+    match operation.f.as_str() {
+        invariants::TRANSACTION if operation.outcome == Outcome::Ok => {
+            matches!(operation.output.as_pair(), Some((Value::Int(1..), _)))
+        }
+        _ if is_transaction(operation) => steps(operation).iter().any(|it| !it.is_read()),
+        _ => Class::of(&operation.f) == Some(Class::Write) && !operation.found_empty(),
+    }
+}
+
+/// The whole value of its key that a successful operation read or wrote.
+pub(crate) fn value(operation: &Operation) -> Option<&Value> {
+    if is_read(operation) { Some(&operation.output) } else { operation.written() }
+}
+
+/// Whether it is a transaction or a query, which a driver may send to the leader from any node.
+pub(crate) fn is_routed(operation: &Operation) -> bool {
+    is_transaction(operation) || invariants::describe(operation).is_some()
+}
+
+/// `n2`, or `client of n2` if it [is routed](is_routed).
+pub(crate) fn place(operation: &Operation) -> String {
+    match &operation.node {
+        Some(node) if is_routed(operation) => format!("client of {node}"),
+        Some(node) => node.to_string(),
+        None => format!("process {}", operation.process),
+    }
+}
+
+/// The SQL of a transaction or an invariant as the workload has it, one line for each statement.
+pub(crate) fn statements(run: &RunData, operation: &Operation) -> Vec<String> {
+    let Some((script, name)) = run.plan.workload.sql.as_ref().zip(operation.key.as_deref()) else {
+        return Vec::new();
+    };
+    let lines: Vec<String> = if operation.f.as_str() == invariants::INVARIANT {
+        script
+            .invariants
+            .iter()
+            .filter(|it| it.name == name)
+            .map(|it| it.query.text.clone())
+            .collect()
+    } else {
+        let steps =
+            script.transactions.iter().filter(|it| it.name == name).flat_map(|it| &it.steps);
+        let lines = steps.map(|step| {
+            let mut line =
+                String::from_iter(step.condition.iter().map(|it| format!("if {}: ", it.text)));
+            line += &step.sql.text;
+            let results = step.into.iter().chain(&step.rows).cloned();
+            line.extend(
+                results.reduce(|all, it| format!("{all}, {it}")).map(|it| format!(" -> {it}")),
+            );
+            line
+        });
+        lines.collect()
+    };
+    lines.iter().map(|line| Vec::from_iter(line.split_whitespace()).join(" ")).collect()
+}
+
+/// The key of all operations of a counterexample, unless they are transactions.
+pub(crate) fn common_key(witness: &Witness) -> Option<&Name> {
+    let key = witness.operations.first()?.key.as_ref()?;
+    witness
+        .operations
+        .iter()
+        .all(|it| it.key.as_ref() == Some(key) && !is_routed(it))
+        .then_some(key)
+}
+
+/// The counterexample with its operations as the system under test received them.
+pub(crate) fn as_sent(run: &RunData, witness: &Witness) -> Witness {
+    let mut shown = witness.clone();
+    for operation in &mut shown.operations {
+        let sent = run.plan.target.as_sent(operation).into_owned();
+        shown.sentence = shown.sentence.replace(&operation.to_string(), &sent.to_string());
+        *operation = sent;
+    }
+    shown
+}
+
+/// The texts in which the run's violations may name a file: sentences, keys, errors and assertions.
+pub(crate) fn clues(run: &RunData) -> String {
+    let mut clues: Vec<&str> = Vec::new();
+    for result in run.violations() {
+        clues.extend(result.assertion.as_deref());
+        if let Some(Witness { sentence, operations, .. }) = result.validity.witness() {
+            clues.push(sentence);
+            clues.extend(
+                operations.iter().flat_map(|it| [it.key.as_deref(), it.error.as_deref()]).flatten(),
+            );
+        }
+    }
+    clues.join(" ")
+}
+
 /// The steps of a transaction; none for other operations. Keys may be of any type, as in Elle.
 pub(crate) fn steps(operation: &Operation) -> Vec<Step<'_>> {
     let is_ok = operation.outcome == Outcome::Ok;
@@ -69,7 +171,7 @@ pub(crate) fn steps(operation: &Operation) -> Vec<Step<'_>> {
 /// An operation for people. No text in it is escaped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Description {
-    /// `write 1`, `T2(r x -> [7], append y 1)`.
+    /// `w(1)`, `T2(r x -> [7], append y 1)`.
     pub request: String,
     /// `ok`, `nil`, `failed`.
     pub response: String,
@@ -82,21 +184,21 @@ impl Description {
     pub fn of(operation: &Operation, name: &str, with_key: bool) -> Description {
         let Operation { f, input, output, .. } = operation;
         let key = operation.key.as_ref().filter(|_| with_key);
-        let key = key.map(|key| format!(" {}", text::fit(key, 40))).unwrap_or_default();
+        let key = key.map(|key| format!("{}: ", text::fit(key, 40))).unwrap_or_default();
         let parts = shortened(steps(operation).iter().map(Step::text), STEPS);
         let request = match (f, input.as_pair()) {
             _ if !parts.is_empty() => format!("{name}({})", parts.join(", ")),
-            (Function::ReplicaRead, _) => format!("replica read{key}"),
-            (Function::Cas, Some((expected, new))) => format!("cas{key} {expected:#} -> {new:#}"),
-            _ if *input == Value::Nil => format!("{f}{key}"),
-            _ => format!("{f}{key} {input:#}"),
+            _ if is_read(operation) => format!("{key}r"),
+            (Function::Write, _) => format!("{key}w({input:#})"),
+            (Function::Cas, Some((expected, new))) => format!("{key}cas({expected:#} -> {new:#})"),
+            _ if *input == Value::Nil => format!("{key}{f}"),
+            _ => format!("{key}{f}({input:#})"),
         };
-        let is_read = matches!(f, Function::Read | Function::ReplicaRead);
         let returns_value =
             matches!(f, Function::Other(_)) && !is_transaction(operation) && output != input;
         let response = match (operation.outcome, responses(operation)) {
             (Outcome::Ok, Some(responses)) => summarise(&responses),
-            (Outcome::Ok, _) if is_read || returns_value || operation.found_empty() => {
+            (Outcome::Ok, _) if is_read(operation) || returns_value || operation.found_empty() => {
                 format!("{output:#}")
             }
             (Outcome::Ok, _) => "ok".into(),
@@ -124,11 +226,11 @@ impl Description {
         operations.iter().zip(1..).map(describe).collect()
     }
 
-    /// `write 1`, `read → 1`.
+    /// `w(1)`, `r -> 1`.
     pub fn in_one_line(&self) -> String {
         match self.response.as_str() {
             "ok" => self.request.clone(),
-            response => format!("{} → {response}", self.request),
+            response => format!("{} -> {response}", self.request),
         }
     }
 }
@@ -210,6 +312,19 @@ mod tests {
     }
 
     #[test]
+    fn the_notation_is_that_of_the_checkers() {
+        for call in
+            ["write 1", "read -> 1", "read -> nil", "cas [1 2]", "add 3", "dequeue -> 3", "delete"]
+        {
+            let line = format!("0 {call} 0..1");
+            assert_eq!(
+                described(&line).in_one_line(),
+                notation::history(&line).operations[0].to_string()
+            );
+        }
+    }
+
+    #[test]
     fn a_transaction_shows_its_results_only_if_it_succeeded() {
         let request = "0 txn [[r 7 nil] [append y 1]]";
         let done = described(&format!("{request} -> [[r 7 [7 8]] [append y 1]] 0..9"));
@@ -231,6 +346,6 @@ mod tests {
         assert_eq!(shown[1].parts, ["progress 7", "event 5 (put a=1)"]);
         assert_eq!(shown[1].response, "2 other events");
         let whole = Description::of(history.operations.last().unwrap(), "", false);
-        assert_eq!(whole.in_one_line(), "receive → progress 7, events 5 to 7");
+        assert_eq!(whole.in_one_line(), "receive -> progress 7, events 5 to 7");
     }
 }

@@ -8,6 +8,7 @@ pub mod baseline;
 mod cap;
 pub mod check;
 pub(crate) mod checks;
+mod circumstances;
 mod conditions;
 mod context;
 pub mod cost;
@@ -29,8 +30,10 @@ mod outside_files;
 mod prefix;
 mod regions;
 pub(crate) mod replicas;
+mod restart_loops;
 mod spread;
 mod stale;
+pub(crate) mod story;
 mod summary;
 #[cfg(test)]
 pub mod synthetic;
@@ -69,6 +72,7 @@ use checks::convergent::CONVERGENT;
 use checks::linearizable::LINEARIZABLE;
 use checks::{CheckDef, durable};
 pub(crate) use checks::{Role, ServerFailure};
+pub(crate) use circumstances::{preceding, with_circumstances};
 pub(crate) use conditions::conditions;
 use context::{Context, Processes};
 pub use cost::{Choice, Cost, Step, Wait};
@@ -76,6 +80,7 @@ pub use cost::{Choice, Cost, Step, Wait};
 pub use course::Lane;
 pub use course::{Course, Shares};
 pub use data::*;
+pub(crate) use diagnosis::{Delivery, Exchange, find_word};
 pub use diagnosis::{Diagnosis, LeaderSpan, Messages, RowKind, SevereLines, fold};
 pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
@@ -154,6 +159,8 @@ pub(crate) fn judge_run_with(
     let mut data = view::run_data(recorded, judged, folder);
     data.diagnosis = diagnosis::diagnose(&data, folder, processes);
     data.diagnosis.violations = violations::of_run(&data);
+    data.diagnosis.story = story::of_run(&data);
+    data.diagnosis.exchange = Exchange::of_run(&data, folder);
     let summary = summary::summary(&data, &verdict, &folder.report());
     Ok((data, summary))
 }

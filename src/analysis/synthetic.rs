@@ -286,6 +286,7 @@ impl Invented {
             replicas: None,
             verdict: verdict(),
             history,
+            partition_records: partitions.clone(),
             partitions,
             faults: Vec::new(),
         })

@@ -31,6 +31,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         measurements: Measurements::read(folder, &history, recorded.topology),
         history,
         partitions: judged.windows,
+        partition_records: recorded.partitions,
         triggers: triggers::notes(&recorded.triggers),
         faults: recorded.faults,
         links: recorded.links,

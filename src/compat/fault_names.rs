@@ -23,6 +23,11 @@ pub fn isolates_primary(record: &Partition, node: &str) -> bool {
     record.name.contains(&format!(" {node} (primary)"))
 }
 
+/// The name with its roles spelled as in the manual: `kill n1 (leader)`.
+pub fn with_current_roles(name: &str) -> String {
+    name.replace(" (primary)", " (leader)").replace(" (replica)", " (follower)")
+}
+
 /// Whether this fault is the first of those that a window merges.
 pub fn opens(window: &Partition, fault: &FaultRecord, cluster: &[Name]) -> bool {
     window.name.starts_with(&fault.label(cluster))

@@ -4,6 +4,7 @@ mod no_verdict;
 
 use serde::Serialize;
 
+use crate::analysis::story::Story;
 use crate::analysis::{RunData, Status, Summary, judge_run};
 use crate::report::{badge, html, json, junit};
 use crate::spec::RunSpec;
@@ -59,12 +60,17 @@ struct SummaryFile<'a, R> {
     summary: &'a Summary,
     #[serde(skip_serializing_if = "Option::is_none")]
     lowered_rate: Option<R>,
+    story: &'a Story,
 }
 
 impl Conclusion {
     /// The content of `summary.json`.
     pub fn summary_file(&self) -> impl Serialize {
-        SummaryFile { summary: &self.summary, lowered_rate: self.data.plan.lowered_totals() }
+        SummaryFile {
+            summary: &self.summary,
+            lowered_rate: self.data.plan.lowered_totals(),
+            story: &self.data.diagnosis.story,
+        }
     }
 
     pub fn exit(&self) -> Exit {

@@ -2,24 +2,23 @@
 //! counterexample. The terminal and the page render the same [`Overview`].
 
 use splitbrain_checkers::clock::Clock;
-use splitbrain_checkers::finding::Witness;
-use splitbrain_checkers::history::{Operation, Outcome};
-use splitbrain_checkers::invariants;
+use splitbrain_checkers::finding::{Finding, Witness};
+use splitbrain_checkers::history::{Function, Operation, Outcome};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::downtime::{self, Side};
 use super::labels::{self, State};
-use super::promises::{at_least, weaker_model};
+use super::promises::at_least;
 use super::recording::Recording;
 use super::{regions, replicas};
-use crate::analysis::describe::Description;
+use crate::analysis::describe::{self, Description};
 use crate::analysis::violations::Timing;
 use crate::analysis::{
-    CheckResult, Level, Role, RunData, Source, Status, TriggerNote, conditions, faults_of, warnings,
+    CheckResult, Level, Role, RunData, Source, Status, TriggerNote, conditions, faults_of,
+    warnings, with_circumstances,
 };
 use crate::compat::fault_names;
-use crate::faults::FaultRecord;
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
@@ -33,7 +32,7 @@ pub struct Overview {
     pub verdict: Option<(&'static str, String)>,
     /// The checks, then the limits.
     pub checks: Vec<CheckRow>,
-    /// Sentences on what the rows do not show: further reasons for the status, warnings, weaker models.
+    /// Sentences on what the rows do not show: further reasons for the status, warnings, isolation levels.
     pub notes: Vec<String>,
     pub faults: Vec<FaultRow>,
     /// The position of the fault that the most severe violation belongs to.
@@ -57,7 +56,7 @@ pub struct FaultRow {
     pub(super) sides: Vec<Side>,
     /// Such as the files that lost data.
     pub notes: Vec<String>,
-    /// What became of the triggers of its faults, a line each.
+    /// The own times of faults that share the row, and what became of their triggers, a line each.
     pub triggers: Vec<String>,
 }
 
@@ -67,6 +66,10 @@ pub struct Counterexample {
     pub operations: Vec<OperationRow>,
     /// Whether a shortened list omits the earliest operations: they are context for the later ones.
     pub omits_earliest: bool,
+    /// How many of the operations are indeterminate writes that the proof does not need.
+    pub added: usize,
+    /// The name and the SQL of each kind of transaction or invariant in it.
+    pub statements: Vec<(String, Vec<String>)>,
     pub explanation: String,
 }
 
@@ -74,9 +77,9 @@ pub struct OperationRow {
     /// From invocation to response: `14.990–14.996 s`.
     pub time: String,
     pub node: String,
-    /// `write 1`.
+    /// `w(1)`, `r -> 1`.
     pub request: String,
-    /// `ok`, `nil`, `failed`.
+    /// `ok`, `failed`, `replica read`.
     pub response: String,
 }
 
@@ -86,7 +89,7 @@ impl Overview {
         Overview {
             status: data.outcome.status,
             subject: data.subject(),
-            headline: data.plan.target.nodes.topology().labelled(&data.outcome.headline),
+            headline: data.plan.target.topology().labelled(&data.outcome.headline),
             verdict: verdict(data),
             checks: checks(data),
             notes: notes(data),
@@ -160,7 +163,6 @@ fn notes(data: &RunData) -> Vec<String> {
     let facts = [
         replicas::advice(data),
         replicas::discarded_note(data),
-        weaker_model(data),
         isolation(data),
         messages,
         audit(data),
@@ -202,24 +204,43 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
     let window_at = |time| data.partitions.iter().find(|window| time <= window.heal_commanded);
     let triggers = |window: &Partition| {
         let is_its = |note: &&TriggerNote| window_at(note.time).is_some_and(|it| it == window);
-        data.triggers.iter().filter(is_its).map(|note| note.text.clone()).collect()
+        let triggers = data.triggers.iter().filter(is_its).map(|note| note.text.clone());
+        own_times(data, window).into_iter().chain(triggers).collect()
     };
+    let clues = describe::clues(data);
     let row = |(window, sides): (&Partition, Vec<Side>)| FaultRow {
         triggers: triggers(window),
         name: fault_name(data, window),
         from: format!("{:.1} s", window.began.as_secs_f64()),
         length: text::duration(window.heal_commanded.since(window.began)),
         sides,
-        notes: faults_of(&data.faults, window).flat_map(FaultRecord::notes).collect(),
+        notes: faults_of(&data.faults, window).flat_map(|it| it.notes_about(&clues)).collect(),
     };
     data.partitions.iter().zip(downtime::sides(data)).map(row).collect()
+}
+
+/// `power-cut n1: from 5.2 s for 200 ms`, for each fault that does not fill its window.
+fn own_times(data: &RunData, window: &Partition) -> Vec<String> {
+    let topology = data.plan.target.topology();
+    let others = faults_of(&data.faults, window).map(|it| it.stretch(topology.selectable()));
+    let period = window.began..window.heal_commanded;
+    let partitions = data.partition_records.iter().filter(|it| period.contains(&it.began));
+    let mut parts = Vec::from_iter(partitions.cloned().chain(others));
+    parts.sort_by_key(|it| it.began);
+    let ends =
+        |it: &Partition| [it.began, it.heal_commanded].map(|it| text::seconds::format(it, 1));
+    let line = |it: &Partition| {
+        let length = text::duration(it.heal_commanded.since(it.began));
+        format!("{}: from {} s for {length}", topology.labelled(&it.name), ends(it)[0])
+    };
+    parts.iter().filter(|it| ends(it) != ends(window)).map(line).collect()
 }
 
 /// A partition into sides is named by its sides, the smallest first.
 pub(super) fn fault_name(data: &RunData, window: &Partition) -> String {
     let others = || faults_of(&data.faults, window);
     let is_alone = others().next().is_none();
-    let topology = data.plan.target.nodes.topology();
+    let topology = data.plan.target.topology();
     let is_named_first = |fault| fault_names::opens(window, fault, topology.selectable());
     let name = match window.components.len() {
         _ if window.cut.is_empty() || others().any(is_named_first) => window.name.clone(),
@@ -259,32 +280,61 @@ fn is_blocked(window: &Partition, from: &str, to: &str) -> bool {
 
 /// That of the most severe violation. Unavailability has none: it is no safety violation.
 pub(super) fn counterexample(recording: &Recording<'_>) -> Option<Counterexample> {
-    let finding = *recording.findings.first()?;
-    let witness @ Witness { sentence, operations, .. } = finding.validity.witness()?;
-    let first = operations.first().and_then(|operation| operation.key.as_ref());
-    let key = first.filter(|&key| operations.iter().all(|it| it.key.as_ref() == Some(key)));
-    let is_transaction =
-        operations.iter().any(|it| ["txn", invariants::INVARIANT].contains(&it.f.as_str()));
-    let title = match key {
-        _ if operations.is_empty() => format!("Evidence for {}", finding.check),
-        Some(key) if !is_transaction => format!("Counterexample, key {}", text::fit(key, 40)),
-        _ => "Counterexample".into(),
+    counterexample_of(recording, recording.findings.first()?)
+}
+
+pub(super) fn counterexample_of(
+    recording: &Recording<'_>,
+    finding: &Finding,
+) -> Option<Counterexample> {
+    let proof = finding.validity.witness()?;
+    let witness = shown_witness(recording, proof);
+    let title = match describe::common_key(&witness) {
+        _ if witness.operations.is_empty() => format!("Evidence for {}", finding.check),
+        Some(key) => format!("Counterexample, key {}", text::fit(key, 40)),
+        None => "Counterexample".into(),
     };
+    let mut statements = Vec::new();
+    for operation in &witness.operations {
+        let sql = recording.run.map_or(Vec::new(), |run| describe::statements(run, operation));
+        let named = (operation.key.as_deref().unwrap_or_default().to_string(), sql);
+        if !named.1.is_empty() && !statements.contains(&named) {
+            statements.push(named);
+        }
+    }
+    let mut operations = operation_rows(&witness, recording.clock);
+    operations.iter_mut().for_each(|row| row.node = recording.labelled(&row.node));
     let result = recording.run.and_then(|run| run.result_named(&finding.check));
     Some(Counterexample {
         title,
-        operations: operation_rows(witness, recording.clock),
+        operations,
         omits_earliest: result.is_some_and(|it| it.starts_with_context),
-        explanation: sentence.clone(),
+        added: witness.operations.len() - proof.operations.len(),
+        statements,
+        explanation: witness.sentence,
     })
 }
 
+/// A checker's counterexample as the reports show it: with its circumstances, and under the system's own names.
+pub(super) fn shown_witness(recording: &Recording<'_>, proof: &Witness) -> Witness {
+    let witness = with_circumstances(proof, recording.history, recording.clock);
+    match recording.run {
+        Some(run) => describe::as_sent(run, &witness),
+        None => witness,
+    }
+}
+
 pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRow> {
-    let row = |(operation, description): (&Operation, Description)| OperationRow {
-        time: interval(operation, &witness.operations, clock),
-        node: operation.node.as_deref().unwrap_or("-").into(),
-        request: description.request,
-        response: description.response,
+    let row = |(operation, description): (&Operation, Description)| {
+        let (request, response) = match (operation.outcome, &operation.f) {
+            (Outcome::Ok, Function::ReplicaRead) => {
+                (description.in_one_line(), "replica read".into())
+            }
+            (Outcome::Ok, _) => (description.in_one_line(), "ok".into()),
+            _ => (description.request, description.response),
+        };
+        let time = interval(operation, &witness.operations, clock);
+        OperationRow { time, node: describe::place(operation), request, response }
     };
     witness.operations.iter().zip(Description::of_witness(witness)).map(row).collect()
 }
@@ -293,13 +343,11 @@ pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRo
 /// the same decimals.
 pub(super) fn interval(operation: &Operation, together: &[Operation], clock: Clock) -> String {
     let (start, end) = (operation.invoke, operation.complete);
+    let decimals = text::seconds::decimals_of(together);
+    let seconds = |time| text::seconds::format(time, decimals);
     match (clock, end.filter(|_| operation.outcome != Outcome::Info)) {
-        (Clock::Nanoseconds, Some(end)) => {
-            let times = together.iter().flat_map(|it| [Some(it.invoke), it.complete]).flatten();
-            let decimals = text::seconds::decimals_of_span(times);
-            [start, end].map(|time| text::seconds::format(time, decimals)).join("–") + " s"
-        }
-        (Clock::Nanoseconds, None) => start.to_string(),
+        (Clock::Nanoseconds, Some(end)) => format!("{}–{} s", seconds(start), seconds(end)),
+        (Clock::Nanoseconds, None) => format!("{} s", seconds(start)),
         (Clock::Events, Some(end)) => format!("events {}–{}", start.0, end.0),
         (Clock::Events, None) => clock.instant(start),
     }

@@ -6,11 +6,12 @@
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
 use super::{command, logs, regions};
+use crate::analysis::story::Story;
 use crate::analysis::{RunData, Status};
 use crate::support::screen::{Screen, wrap_beside};
 use crate::support::text;
 
-/// The height that the fault table is fitted to. A run with much to report takes more lines.
+/// The height that the fault table is fitted to. The story, and a run with much to report, take more lines.
 pub const LINES: usize = 24;
 
 /// Faults that are shown however long the rest is.
@@ -19,6 +20,8 @@ const FAULTS: usize = 4;
 const FAULTS_WITH_SIDES: usize = 3;
 /// Operations of a counterexample that are shown.
 const OPERATIONS: usize = 6;
+/// Statements of a transaction that are shown.
+const STATEMENTS: usize = 6;
 /// Lines of one sentence.
 const SENTENCE: usize = 4;
 
@@ -55,7 +58,10 @@ pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> Stri
         }
         table => table,
     };
-    let parts = above.into_iter().chain([table]).chain(below).filter(|part| !part.is_empty());
+    let ([header, checks, notes], [example, output, end]) = (above, below);
+    let story = story(&data.diagnosis.story, screen);
+    let parts = [header, story, checks, notes, table, example, output, end];
+    let parts = parts.into_iter().filter(|part| !part.is_empty());
     text::ended(&parts.collect::<Vec<_>>().join(&String::new()))
 }
 
@@ -106,6 +112,17 @@ pub(super) fn header(overview: &Overview, screen: Screen) -> Vec<String> {
         lines.extend(paragraph(&text::left(label, width), &verdict, SENTENCE, screen));
     }
     lines
+}
+
+/// The title, and each step beside its time.
+fn story(story: &Story, screen: Screen) -> Vec<String> {
+    let times = story.times();
+    let Some(width) = times.iter().map(String::len).max() else { return Vec::new() };
+    let title = paragraph("", &story.title(), 2, screen).into_iter().map(|line| screen.bold(&line));
+    let steps = story.steps.iter().zip(times).flat_map(|(step, time)| {
+        paragraph(&format!("  {time:>width$}  "), &step.event.text, 3, screen)
+    });
+    title.chain(steps).collect()
 }
 
 /// `  ✗ linearizable  127 of 212 keys`.
@@ -227,8 +244,9 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     };
     let mut rows: Vec<[String; 4]> = example.operations.iter().map(cells).collect();
     // The last operation is usually the one that contradicts the others.
-    let omitted = rows.len().saturating_sub(OPERATIONS);
-    let gap = if example.omits_earliest { 0 } else { OPERATIONS - 1 };
+    let shown = OPERATIONS + example.added;
+    let omitted = rows.len().saturating_sub(shown);
+    let gap = if example.omits_earliest { 0 } else { shown - 1 };
     if omitted > 0 {
         rows.drain(gap..gap + omitted);
     }
@@ -238,8 +256,18 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     }
     let title = screen.bold(&text::fit(&text::plain(&example.title), screen.columns));
     let table = table.iter().flatten().map(|line| format!("  {line}"));
-    let explanation = paragraph("  ", &example.explanation, SENTENCE, screen);
-    [title].into_iter().chain(table).chain(explanation).collect()
+    let explanation = paragraph("  ", &example.explanation, SENTENCE + 3, screen);
+    let mut lines = Vec::from_iter([title].into_iter().chain(table).chain(explanation));
+    for (name, statements) in example.statements.iter().take(OPERATIONS) {
+        lines.extend(paragraph("  ", &format!("{name}:"), 1, screen));
+        lines.extend(
+            statements.iter().take(STATEMENTS).flat_map(|it| paragraph("  - ", it, 3, screen)),
+        );
+        if let more @ 1.. = statements.len().saturating_sub(STATEMENTS) {
+            lines.push(screen.soft(&format!("    ({more} more in the report)")));
+        }
+    }
+    lines
 }
 
 /// The path of the page, and the command that reproduces the run. Both stay whole, to be copied.

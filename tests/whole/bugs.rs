@@ -1,5 +1,7 @@
 //! Every seeded bug of the reference cluster is found, by the command that its README gives, and
-//! the same command without the bug does not report it.
+//! the same command without the bug does not report it. Its story names no wrong pattern.
+
+mod causes;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -111,6 +113,11 @@ fn every_seeded_bug_is_found_and_only_where_it_is() {
         let name = format!("{} in {}", row.bug, row.mode);
         if with.exit != 1 || !row.is_found(with) {
             wrong.push(format!("{name} is not found: {}", with.story()));
+        }
+        let patterns = with.verdict["story"]["patterns"].as_array().into_iter().flatten();
+        let patterns: Vec<&str> = patterns.filter_map(|it| it.as_str()).collect();
+        if !causes::are_right(&row.bug, &row.mode, &patterns) {
+            wrong.push(format!("{name} has the patterns {patterns:?}: {}", with.story()));
         }
         if row.is_found(without) {
             wrong.push(format!("{name} is reported without the bug: {}", without.story()));

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::analysis::replicas::Answers;
 use crate::spec::{Check, RunSpec};
+use crate::store::recovery::{Outage, Service};
 use crate::support::text;
 
 pub(crate) static CONVERGENT: CheckDef = CheckDef {
@@ -46,13 +47,25 @@ fn eventual(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult
     let replicas = context.assessment.as_ref()?;
     let anomaly = match replicas.answers.agree {
         _ if replicas.invention.is_some() => Some(Anomaly::Invention),
-        Some(false) if context.processes.recovery.is_some() => Some(Anomaly::DivergenceInOutage),
+        Some(false) if outage_may_explain(context, &replicas.answers) => {
+            Some(Anomaly::DivergenceInOutage)
+        }
         Some(false) => Some(Anomaly::Divergence),
         _ => None,
     };
     let mut result = CheckResult { anomaly, ..CheckResult::new(def, replicas.eventual.clone()) };
     result.check = def.name.into();
     Some(result)
+}
+
+/// Any failure to recover may explain a divergence, except the ready probe of a replica that agrees with the
+/// majority.
+fn outage_may_explain(context: &Context<'_>, answers: &Answers) -> bool {
+    let Some(recovery) = &context.processes.recovery else { return false };
+    let mut agreeing = context.recorded.plan.target.nodes.database_names();
+    agreeing.retain(|node| answers.differences.iter().all(|it| it.node != *node));
+    let is_unrelated = |it: &Outage| it.service == Service::Ready && agreeing.contains(&it.node);
+    recovery.outages.is_empty() || !recovery.outages.iter().all(is_unrelated)
 }
 
 /// The counterexample of `eventual` comes first, because no expected verdict excuses it.

@@ -2,7 +2,8 @@
 //! it affects the outcome.
 
 mod excerpt;
-mod leaders;
+mod exchange;
+pub(super) mod leaders;
 mod messages;
 mod severe;
 mod structured;
@@ -10,6 +11,7 @@ mod structured;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Name, Time};
 
+use super::story::Story;
 use super::violations::Violation;
 use super::{CommandRun, Processes, Role, RunData};
 use crate::store::exits::Exit;
@@ -18,6 +20,7 @@ use crate::store::node_logs::{Line, LogFile, Quote, Severity};
 use crate::store::{KEPT_DATA, RunFolder};
 use excerpt::Collector;
 pub use excerpt::{Excerpt, RowKind};
+pub(crate) use exchange::{Delivery, Exchange, find_word};
 pub use leaders::LeaderSpan;
 pub use messages::Messages;
 pub use severe::SevereLines;
@@ -39,8 +42,10 @@ pub struct Diagnosis {
     pub kept: Option<KeptData>,
     pub command: Option<CommandRun>,
     pub messages: Option<Messages>,
+    pub(crate) exchange: Option<Exchange>,
     /// In time order.
     pub(crate) violations: Vec<Violation>,
+    pub(crate) story: Story,
 }
 
 /// The log line that a check on the servers quotes.
@@ -94,7 +99,9 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         kept: folder.read_json(KEPT_DATA).ok(),
         command,
         violations: Vec::new(),
+        story: Story::default(),
         messages: data.measurements.messages,
+        exchange: None,
         leaders,
     }
 }

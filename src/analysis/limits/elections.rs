@@ -15,7 +15,7 @@ use crate::store::LeaderSample;
 /// The longest time from a response to the next request: twice the sampler's longest pause.
 const LONGEST_GAP: Duration = Duration::from_millis(500);
 /// A node that took longer to name no leader may not have responded at all. The sampler waits for 1 s.
-const SLOW: Duration = Duration::from_millis(900);
+pub const SLOW: Duration = Duration::from_millis(900);
 /// The most time at the start and at the end of a run that may be without a known leader.
 const MARGIN: Duration = Duration::from_secs(2);
 /// How long after a fault its node may still be starting.

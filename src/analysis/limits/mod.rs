@@ -2,7 +2,7 @@
 //! passes, and one that the harness's own delays explain never fails.
 
 mod delays;
-mod elections;
+pub(super) mod elections;
 mod latency;
 mod measure;
 mod outages;

@@ -286,7 +286,7 @@ impl<'h> Locator<'h> {
     }
 }
 
-fn end(operation: &Operation) -> Time {
+pub(super) fn end(operation: &Operation) -> Time {
     operation.complete.unwrap_or(operation.invoke)
 }
 

@@ -49,13 +49,37 @@ fn it_gives_outcome_verdict_checks_faults_counterexample_and_command_in_that_ord
         "\n  n2 n3  ",
         "partition n3 (leader) | n1 n2  16.0 s  7.99 s",
         "\nCounterexample, key k3\n",
-        "  9.100–9.102 s    n2  write 7  ok\n",
-        "  10.502–10.503 s  n1  read     5\n",
+        "  9.100–9.102 s    n2  w(7)    ok\n",
+        "  10.502–10.503 s  n1  r -> 5  ok\n",
         "results/register-etcd/2026-07-01T14-03-11Z/report.html",
         "reproduce  splitbrain run register --target etcd --set read=serializable",
     ] {
         rest = &rest[rest.find(text).unwrap_or_else(|| panic!("{text}\n{summary}"))..];
     }
+}
+
+#[test]
+fn the_story_follows_the_outcome_and_fits() {
+    for mut data in all() {
+        data.diagnosis.violations = crate::analysis::violations::of_run(&data);
+        data.diagnosis.story = crate::analysis::story::of_run(&data);
+        let summary = terminal(&data, Screen::PLAIN);
+        let story = summary.split("\n\n").nth(1).unwrap();
+        assert!(story.starts_with(&data.diagnosis.story.title()), "{summary}");
+        assert!(story.lines().all(|it| text::columns(it) <= 80 && !it.contains(char::is_control)));
+        assert!(!summary.contains("Strongest that holds"), "{summary}");
+    }
+}
+
+#[test]
+fn a_fault_inside_another_has_its_own_time() {
+    let mut data = synthetic::consistent();
+    assert!(!terminal(&data, Screen::PLAIN).contains(": from "));
+    let mut fault = crate::analysis::cost::tests::slow(0, 5);
+    (fault.began.0, fault.heal_commanded.0) = (7_200_000_000, 7_400_000_000);
+    data.faults.push(fault);
+    let summary = terminal(&data, Screen::PLAIN);
+    assert!(summary.contains(": from 7.2 s for 200 ms"), "{summary}");
 }
 
 #[test]
@@ -160,7 +184,7 @@ fn an_empty_dequeue_shows_its_nil() {
     witness.operations = notation::history("0 enqueue 1 0..1\n1 dequeue -> nil 2..3").operations;
     assert_eq!(witness.operations[1].to_string(), "dequeue -> nil");
     let summary = terminal(&data, Screen::PLAIN);
-    assert!(summary.contains("dequeue    nil\n"), "{summary}");
+    assert!(summary.contains("dequeue -> nil  ok\n"), "{summary}");
 }
 
 #[test]

@@ -8,15 +8,16 @@ use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::plume::{self, Table};
-use splitbrain_checkers::format::{Alternative, PackedReading, Parsed, Problem, ProblemKind};
-use splitbrain_checkers::history::{Outcome, Value};
+use splitbrain_checkers::format::{Alternative, PackedReading, Parsed, Problem};
+use splitbrain_checkers::history::{History, Outcome, Value};
 use splitbrain_checkers::transactions::{Level, prove_plume};
 
 use super::{
     Answer, Completions, Examined, Refusal, Request, alternatives, beginning, examine,
-    mismatch_note, remarks, session_note, undecided,
+    mismatch_note, remarks, session_note,
 };
-use crate::analysis::check::{Beginning, Input, Source, run_packed, within};
+use crate::analysis::check::{Beginning, Input, Source, incomplete, run_packed, within};
+use crate::analysis::preceding;
 use crate::cli::CheckArguments;
 
 /// The result for a file.
@@ -29,6 +30,8 @@ pub(super) enum Checked {
 /// A result without its history.
 pub(super) struct Summary {
     finding: Finding,
+    /// The operations that lead up to the counterexample.
+    excerpt: History,
     completions: Completions,
     problems: Vec<Problem>,
     clock: Clock,
@@ -59,16 +62,24 @@ impl Checked {
             Checked::Compact(it) => (&mut it.finding, &mut it.problems),
         };
         problems.push(problem);
-        *finding = undecided(&finding.check, finding.operations, problems);
+        if let Some(unknown) = incomplete(&finding.check, finding.operations, problems) {
+            *finding = unknown;
+        }
         self
     }
 
     pub fn answer(&self) -> Answer<'_> {
         match self {
             Checked::General(examined) => examined.answer(),
-            Checked::Compact(Summary { finding, completions, problems, clock, notes, .. }) => {
-                Answer::new(finding, *completions, problems, *clock, notes)
-            }
+            Checked::Compact(Summary {
+                finding,
+                excerpt,
+                completions,
+                problems,
+                clock,
+                notes,
+                ..
+            }) => Answer::new(finding, excerpt, *completions, problems, *clock, notes),
         }
     }
 }
@@ -138,6 +149,7 @@ fn prove(
     let (ok, fail) = table.outcomes();
     Some(Summary {
         finding,
+        excerpt: History::default(),
         completions: Completions { ok, fail, info: 0, open: 0 },
         problems: Vec::new(),
         clock: Clock::Events,
@@ -159,16 +171,17 @@ fn check_packed(
         options.initial = Value::Nil;
     }
     let (mut finding, notes) = run_packed(checker, &reading, &options, time, wants_notes);
-    if reading.problems.iter().any(|problem| problem.kind != ProblemKind::CutOff) {
-        finding = undecided(&finding.check, reading.history.len(), &reading.problems);
-    }
     let mismatches = Vec::from_iter(mismatch_note(reading.mismatches, checker, arguments));
     // A history with values that call for a remark is not packed.
     remarks::remark(&mut finding, &[], (checker, beginning, &options));
     let outcomes = [Some(Outcome::Ok), Some(Outcome::Fail), Some(Outcome::Info), None];
     let [ok, fail, info, open] = outcomes.map(|outcome| reading.history.count(outcome));
+    let all = (0..reading.history.len()).map(|position| reading.history.operation(position));
+    let printed = finding.validity.witness().filter(|_| !arguments.json);
+    let operations = printed.map_or(Vec::new(), |witness| preceding(witness, all));
     Summary {
         finding,
+        excerpt: History { operations, ..History::default() },
         completions: Completions { ok, fail, info, open },
         problems: reading.problems,
         clock: reading.clock,

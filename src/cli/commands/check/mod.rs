@@ -20,11 +20,11 @@ use std::time::Instant;
 
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::clock::Clock;
-use splitbrain_checkers::finding::{Finding, Validity};
+use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::{
     Alternative, FormatError, Mapping, Parsed, Problem, Reading, Recorded, SecondRun,
 };
-use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
+use splitbrain_checkers::history::{Function, History, Operation, Outcome, Value};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::register::CAS_REGISTER;
 use splitbrain_checkers::registry;
@@ -33,7 +33,7 @@ use splitbrain_checkers::versioned::VERSIONED_KV;
 
 use super::{fault, refuse};
 use crate::analysis::check::{
-    Beginning, ReadError, clue, isolation_notes, read_recorded, run_from,
+    Beginning, ReadError, clue, incomplete, isolation_notes, read_recorded, run_from,
 };
 use crate::cli::CheckArguments;
 use crate::cli::check::CheckArgs;
@@ -203,7 +203,7 @@ impl Examined {
     fn answer(&self) -> Answer<'_> {
         let Examined { reading, finding, notes, .. } = self;
         let completions = Completions::of(&reading.history.operations);
-        Answer::new(finding, completions, &reading.problems, reading.clock, notes)
+        Answer::new(finding, &reading.history, completions, &reading.problems, reading.clock, notes)
     }
 }
 
@@ -240,10 +240,8 @@ fn examine(
             && o.answered()
     };
     notes.extend(mismatch_note(operations.iter().filter(is_mismatch).count(), checker, arguments));
-    if reading.has_gaps() {
-        let check =
-            Level::selected(checker, arguments.isolation).map_or(checker.check, Level::name);
-        let finding = undecided(check, operations.len(), &reading.problems);
+    let check = Level::selected(checker, arguments.isolation).map_or(checker.check, Level::name);
+    if let Some(finding) = incomplete(check, operations.len(), &reading.problems) {
         return Ok(Examined { reading, finding, notes, alternatives });
     }
     let options = options(arguments, reading.clock);
@@ -265,15 +263,6 @@ fn examine(
         notes.extend(isolation_notes(checker, &reading.history, (beginning, &options), time));
     }
     Ok(Examined { reading, finding, notes, alternatives })
-}
-
-/// The result for a history that was not fully understood.
-fn undecided(check: &str, operations: usize, problems: &[Problem]) -> Finding {
-    let problems = count(problems.len(), "problem", "problems");
-    let reason = format!("the history could not be read with certainty ({problems})");
-    let (check, summary) = (check.to_owned(), reason.clone());
-    let validity = Validity::Unknown { reason };
-    Finding { check, validity, summary, operations, violations: 0, keys: Vec::new() }
 }
 
 fn mismatch_note(
@@ -357,6 +346,9 @@ struct Answer<'a> {
     problems: &'a [Problem],
     #[serde(skip)]
     clock: Clock,
+    /// At least the operations that lead up to the counterexample.
+    #[serde(skip)]
+    history: &'a History,
     /// How the history was interpreted, and which isolation levels it still satisfies.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     notes: &'a [String],
@@ -377,6 +369,7 @@ struct Completions {
 impl<'a> Answer<'a> {
     fn new(
         finding: &'a Finding,
+        history: &'a History,
         completions: Completions,
         problems: &'a [Problem],
         clock: Clock,
@@ -384,7 +377,7 @@ impl<'a> Answer<'a> {
     ) -> Answer<'a> {
         let Completions { ok, fail, info, open } = completions;
         let invocations = ok + fail + info + open;
-        Answer { finding, invocations, completions, problems, clock, notes, part: None }
+        Answer { finding, invocations, completions, problems, clock, history, notes, part: None }
     }
 }
 

@@ -9,6 +9,7 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Operation, Outcome};
 
 use super::{Answer, Completions, plume};
+use crate::analysis::with_circumstances;
 use crate::support::screen::{Screen, wrap};
 use crate::support::text::{columns, count, left, plain, right, seconds, thousands};
 
@@ -39,6 +40,7 @@ fn lines(answer: &Answer<'_>, checker: &Checker, width: Option<usize>) -> Vec<St
     head.extend(self::head(finding, checker, &completions, notes));
     let mut lines: Vec<String> = head.into_iter().flat_map(prose).collect();
     if let Some(witness) = finding.validity.witness() {
+        let witness = &with_circumstances(witness, answer.history, clock);
         lines.push(String::new());
         lines.extend(table(witness, clock, plume::is_source(notes)));
         lines.push(String::new());
@@ -101,8 +103,7 @@ fn table(witness: &Witness, clock: Clock, by_line: bool) -> Vec<String> {
         operation.key.as_deref().map(|key| abbreviate::name(key).into_owned())
     };
     let one_key = all.first().and_then(key).filter(|_| all.iter().all(|o| o.key == all[0].key));
-    let times = all.iter().take(OPERATIONS_SHOWN).flat_map(|it| [Some(it.invoke), it.complete]);
-    let decimals = seconds::decimals(times.flatten());
+    let decimals = seconds::decimals_of(all.iter().take(OPERATIONS_SHOWN));
     let instant = |time| match clock {
         Clock::Nanoseconds => seconds::format(time, decimals) + " s",
         Clock::Events => clock.instant(time),

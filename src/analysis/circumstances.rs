@@ -1,0 +1,150 @@
+//! What a minimal counterexample of a register leaves out, although it may be the cause.
+
+use std::borrow::Borrow;
+
+use splitbrain_checkers::clock::Clock;
+use splitbrain_checkers::finding::Witness;
+use splitbrain_checkers::history::{Function, History, Operation, Outcome, Time, Value};
+
+use super::violations::end;
+use crate::support::text;
+
+/// Indeterminate writes beyond this number are only counted.
+const SHOWN: usize = 3;
+/// Bounds the memory for the operations of a packed history.
+const EXAMINED: usize = 100_000;
+
+/// The counterexample with the indeterminate writes since the last acknowledged one, and with a sentence
+/// if its key vanished. Unchanged unless it ends in a read or a cas of a register.
+pub(crate) fn with_circumstances(witness: &Witness, history: &History, clock: Clock) -> Witness {
+    let mut extended = witness.clone();
+    let Some(last) = observer(witness) else { return extended };
+    let before = preceding(witness, history.operations.iter());
+    let vanished = vanished(&before, last, clock);
+    let (acknowledged, mut writes) = indeterminate(&before, last);
+    // They cannot explain a read that also missed earlier acknowledged writes, unless they erased the key.
+    if vanished.is_none() && acknowledged.is_some_and(|it| !witness.operations.contains(it)) {
+        return extended;
+    }
+    writes.retain(|write| witness.operations.iter().all(|it| it.index != write.index));
+    let counted = (!writes.is_empty()).then(|| {
+        let count = text::count(writes.len(), "write was", "writes were");
+        format!("Since the last acknowledged write, {count} indeterminate.")
+    });
+    for sentence in vanished.into_iter().chain(counted) {
+        extended.sentence = format!("{}. {sentence}", extended.sentence.trim_end_matches('.'));
+    }
+    for write in writes.into_iter().take(SHOWN) {
+        let position = extended.operations.partition_point(|it| it.invoke <= write.invoke);
+        extended.operations.insert(position, write.clone());
+        let ends = extended.arrows.iter_mut().flat_map(|it| [&mut it.from, &mut it.to]);
+        ends.filter(|it| **it >= position).for_each(|it| *it += 1);
+    }
+    extended
+}
+
+fn observer(witness: &Witness) -> Option<&Operation> {
+    let last = witness.operations.iter().max_by_key(|it| it.invoke);
+    last.filter(|it| !matches!(it.f, Function::Write | Function::Other(_)))
+}
+
+/// All that [`with_circumstances`] needs of a history: the latest operations on the counterexample's key.
+pub(crate) fn preceding<O: Borrow<Operation>>(
+    witness: &Witness,
+    all: impl DoubleEndedIterator<Item = O>,
+) -> Vec<O> {
+    let Some(last) = observer(witness) else { return Vec::new() };
+    let precedes = |it: &Operation| it.key == last.key && it.invoke < end(last);
+    let mut before =
+        Vec::from_iter(all.rev().filter(|it: &O| precedes(O::borrow(it))).take(EXAMINED));
+    before.reverse();
+    before
+}
+
+/// The last acknowledged write before `last`, and the indeterminate ones since.
+fn indeterminate<'h>(
+    before: &[&'h Operation],
+    last: &Operation,
+) -> (Option<&'h Operation>, Vec<&'h Operation>) {
+    let writes = before.iter().copied().filter(|it| it.written().is_some());
+    let acknowledged =
+        writes.clone().rfind(|it| it.outcome == Outcome::Ok && end(it) < last.invoke);
+    let since = acknowledged.map_or(Time(0), |it| it.invoke);
+    let is_open =
+        |it: &&Operation| it.outcome == Outcome::Info && it.complete.is_none_or(|it| since <= it);
+    (acknowledged, writes.filter(is_open).collect())
+}
+
+/// A node that has only acknowledged a write may have forwarded it, unless it is the only node.
+fn vanished(before: &[&Operation], read: &Operation, clock: Clock) -> Option<String> {
+    let found_nothing =
+        read.f != Function::Cas && read.outcome == Outcome::Ok && read.output == Value::Nil;
+    if !found_nothing || before.iter().any(|it| it.written() == Some(&Value::Nil)) {
+        return None;
+    }
+    let is_only_node = read.node.is_some() && before.iter().all(|it| it.node == read.node);
+    let held = before.iter().rfind(|it| {
+        (&it.node, it.outcome) == (&read.node, Outcome::Ok)
+            && end(it) < read.invoke
+            && if it.written().is_some() {
+                is_only_node
+            } else {
+                it.f == Function::Read && it.output != Value::Nil
+            }
+    })?;
+    let (value, time) = (held.written().unwrap_or(&held.output), clock.instant(end(held)));
+    Some(format!("The key vanished: it held {value:#} at {time}, and no client deleted it."))
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::{notation, register};
+
+    use super::*;
+
+    /// The indeterminate operations and the added sentences. Each process has a node of its own.
+    fn added(lines: &str) -> (Vec<String>, String) {
+        let mut history = notation::history(lines);
+        history
+            .operations
+            .iter_mut()
+            .for_each(|it| it.node = Some(format!("n{}", it.process).into()));
+        let finding = register::check_history(&history);
+        let witness = finding.validity.witness().unwrap();
+        let extended = with_circumstances(witness, &history, Clock::Events);
+        let arrows = |witness: &Witness| {
+            let ends = witness.arrows.iter().flat_map(|it| [it.from, it.to]);
+            Vec::from_iter(ends.map(|it| witness.operations[it].index))
+        };
+        assert_eq!(arrows(&extended), arrows(witness));
+        let open = extended.operations.iter().filter(|it| it.outcome == Outcome::Info);
+        (
+            open.map(ToString::to_string).collect(),
+            extended.sentence[witness.sentence.len()..].into(),
+        )
+    }
+
+    #[test]
+    fn only_indeterminate_writes_between_the_last_acknowledgement_and_the_read_are_added() {
+        let (writes, sentences) = added(
+            "2 write@x 1 0..1 info
+             0 write@x 2 2..3
+             3 write@x 3 4..5 info
+             4 write@y 4 4..5 info
+             5 write@x 5 4..5 fail
+             1 read@x -> nil 6..7
+             6 write@x 6 8..9 info",
+        );
+        assert_eq!(writes, ["w(3)"]);
+        assert_eq!(sentences, " Since the last acknowledged write, 1 write was indeterminate.");
+    }
+
+    #[test]
+    fn a_key_vanishes_only_from_a_node_that_had_it() {
+        let vanishes = |rest| added(&format!("0 write@x 1 0..1\n{rest}")).1.contains("vanished");
+        assert!(vanishes("0 read@x -> nil 4..5"));
+        assert!(vanishes("1 read@x -> 1 2..3 \n 1 read@x -> nil 4..5"));
+        assert!(!vanishes("0 read@x -> 1 2..3 \n 1 read@x -> nil 4..5"));
+        assert!(!vanishes("0 write@x 2 2..3 \n 0 read@x -> 1 4..5"));
+    }
+}

@@ -1,0 +1,189 @@
+//! Faults, elections and the service of the cluster in words.
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::partition::Link;
+
+use super::faults::{Fault, Source};
+use super::patterns::SplitBrain;
+use super::record::{Record, is_at};
+use super::{Event, EventKind, Liveness};
+use crate::analysis::LeaderSpan;
+use crate::analysis::describe::is_routed;
+use crate::analysis::violations::end;
+use crate::compat::fault_names::with_current_roles;
+use crate::store::exits::Exit;
+use crate::support::text::{self, seconds};
+
+/// Nodes that a clause names.
+const NAMED: usize = 4;
+
+impl Event {
+    pub(super) fn new(kind: EventKind, time: Time, text: String) -> Event {
+        Event { kind, time, until: None, text, nodes: Vec::new(), operations: Vec::new() }
+    }
+
+    pub(super) fn about<'o>(
+        mut self,
+        operations: impl IntoIterator<Item = &'o Operation>,
+    ) -> Event {
+        for operation in operations {
+            self.operations.push(operation.index);
+            self.nodes.extend(
+                operation
+                    .node
+                    .clone()
+                    .filter(|it| !is_routed(operation) && !self.nodes.contains(it)),
+            );
+        }
+        self
+    }
+}
+
+impl Record<'_> {
+    /// `n1, n2 and n3`, with their aliases.
+    pub fn list<T: AsRef<str>>(&self, nodes: &[T]) -> String {
+        self.labelled(&match nodes.len() {
+            ..=NAMED => text::list(nodes),
+            all => format!("{} and {} other nodes", nodes[0].as_ref(), all - 1),
+        })
+    }
+
+    pub fn labelled(&self, text: &str) -> String {
+        self.run.plan.target.topology().labelled(&with_current_roles(text))
+    }
+
+    /// `next` is the time of the story's next event.
+    pub fn start(&self, next: Time) -> Event {
+        let next = self.first_disturbance().map_or(next, |it| it.min(next));
+        let times =
+            [self.claims.first().map(|it| it.from), self.run.phases.first().map(|it| it.from)];
+        let time = times.into_iter().flatten().filter(|it| *it < next).max().unwrap_or_default();
+        let nodes = text::count(self.run.plan.target.nodes.all_names().len(), "node", "nodes");
+        let text = match &self.leaders(time)[..] {
+            [] => format!("the run started with {nodes}"),
+            leaders => format!("the run started with {nodes}, led by {}", self.list(leaders)),
+        };
+        Event::new(EventKind::Start, time, text)
+    }
+
+    /// `previous` is the time of the story's previous event.
+    pub fn end(&self, previous: Time) -> Event {
+        let faults = match self.faults.len() {
+            ..=1 => String::new(),
+            all => format!(" after {all} faults"),
+        };
+        let text = format!("the run ended{faults}: {}", self.labelled(&self.run.outcome.headline));
+        Event::new(EventKind::End, self.run.history.end.max(previous), text)
+    }
+
+    /// `clues` decide which of the files that a power cut damaged is named.
+    pub fn fault(&self, fault: &Fault<'_>, clues: &str) -> Event {
+        let (nodes, leaders) = (fault.nodes(), self.leaders_before(fault));
+        let mut text = match fault.source {
+            Source::Partition(it) => {
+                let is_mutual = |Link { from, to }: &Link| {
+                    it.cut.contains(&Link { from: to.clone(), to: from.clone() })
+                };
+                let side = |nodes: &[Name]| {
+                    let role = |it| if leaders.contains(&it) { " (leader)" } else { "" };
+                    self.list(&Vec::from_iter(nodes.iter().map(|it| format!("{it}{}", role(it)))))
+                };
+                match &it.components[..] {
+                    [large, small] if it.cut.iter().all(is_mutual) => {
+                        format!("partition isolated {} from {}", side(small), side(large))
+                    }
+                    _ => format!("partition {}", self.labelled(&it.name)),
+                }
+            }
+            Source::Other(it) => {
+                self.labelled(&it.label(self.run.plan.target.nodes.topology().selectable()))
+            }
+        };
+        let until = Some(fault.ended).filter(|_| !fault.is_brief());
+        text.extend(until.map(|it| format!(" for {}", text::duration(it.since(fault.began)))));
+        let loss = fault.record().and_then(|it| it.notes_about(clues).into_iter().next());
+        text.extend(loss.map(|it| format!("; {it}")));
+        text.extend((!fault.is_verified()).then_some(" (not verified)"));
+        Event { until, nodes, ..Event::new(EventKind::Fault, fault.began, text) }
+    }
+
+    pub fn heal(&self, fault: &Fault<'_>) -> Option<Event> {
+        let nodes = fault.nodes();
+        let text = match (fault.source, nodes.first().map(|it| fault.state(it))) {
+            _ if fault.is_brief() => return None,
+            (Source::Partition(it), _) => it.healed.map(|_| "the partition healed".into())?,
+            (_, Some(Liveness::Down)) => format!("restart of {}", self.list(&nodes)),
+            (_, Some(Liveness::Paused)) => format!("{} resumed", self.list(&nodes)),
+            (Source::Other(it), _) => format!("the {} fault ended", it.fault),
+        };
+        Some(Event { nodes, ..Event::new(EventKind::Heal, fault.ended, text) })
+    }
+
+    pub fn election(&self, term: &LeaderSpan) -> Event {
+        let nodes = vec![term.node.clone()];
+        let text = format!("{} became leader", self.list(&nodes));
+        Event { nodes, ..Event::new(EventKind::Leader, term.from, text) }
+    }
+
+    pub fn exit(&self, exit: &Exit) -> Event {
+        let event = Event::new(EventKind::Fault, exit.time, self.labelled(&exit.to_string()));
+        Event { nodes: vec![exit.node.clone()], ..event }
+    }
+
+    pub fn split_brain(&self, SplitBrain { failover, writes }: &SplitBrain<'_>) -> Event {
+        let first = writes.each_ref().map(|it| it[0]);
+        let time = end(first[0]).max(end(first[1]));
+        let last = writes.iter().filter_map(|it| it.iter().map(|it| end(it)).max()).min();
+        let until = last.filter(|it| *it > time);
+        let text = format!(
+            "both {} acknowledged writes as leader{} (split brain)",
+            self.list(&[failover.old, &failover.new.node]),
+            until.map_or(String::new(), |it| format!(" for {}", text::duration(it.since(time)))),
+        );
+        Event { until, ..Event::new(EventKind::Operations, time, text) }.about(first)
+    }
+
+    /// What the clients of each node completed in a period, at the last of those responses.
+    pub fn service(&self, from: Time, to: Time) -> Event {
+        let all = self.run.history.operations.iter();
+        let sent = Vec::from_iter(
+            all.filter(|it| (from..to).contains(&it.invoke) && Class::of(&it.f).is_some()),
+        );
+        let served = Vec::from_iter(sent.iter().filter(|it| it.answered() && end(it) < to));
+        let mut groups: Vec<(Vec<Name>, [usize; 2])> = Vec::new();
+        let nodes = self.run.plan.target.nodes.all_names().into_iter();
+        for node in nodes.filter(|node| sent.iter().any(|it| is_at(it, node))) {
+            let counts = [Class::Read, Class::Write].map(|class| {
+                served
+                    .iter()
+                    .filter(|it| is_at(it, &node) && Class::of(&it.f) == Some(class))
+                    .count()
+            });
+            match groups.iter_mut().find(|it| it.1.map(|it| it > 0) == counts.map(|it| it > 0)) {
+                Some((nodes, sums)) => {
+                    nodes.push(node);
+                    *sums = [sums[0] + counts[0], sums[1] + counts[1]];
+                }
+                None => groups.push((vec![node], counts)),
+            }
+        }
+        let clauses = groups.iter().map(|(nodes, counts)| match *counts {
+            [0, 0] => format!("{} had served nothing", self.list(nodes)),
+            [reads, writes] => format!(
+                "{} had served {} and {}",
+                self.list(nodes),
+                text::count(reads, "read", "reads"),
+                text::count(writes, "write", "writes")
+            ),
+        });
+        let text = clauses.reduce(|all, it| format!("{all}; {it}"));
+        let time = served.iter().map(|it| end(it)).max().or(sent.last().map(|it| it.invoke));
+        let text = match (text, &self.run.diagnosis.command) {
+            (Some(text), _) => format!("since {} s, {text}", seconds::format(from, 1)),
+            (None, Some(_)) => "the command was the only client".into(),
+            (None, None) => "no client sent a request".into(),
+        };
+        Event::new(EventKind::Operations, time.unwrap_or(from), text)
+    }
+}

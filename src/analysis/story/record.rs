@@ -1,0 +1,165 @@
+//! Queries on a recorded run: who led, and what state the cluster was in.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use splitbrain_checkers::history::{Name, Operation, Outcome, Time, Value};
+
+use super::faults::Fault;
+use super::{Cluster, Liveness, NodeView};
+use crate::analysis::describe::{is_read, value};
+use crate::analysis::diagnosis::leaders;
+use crate::analysis::limits::elections::SLOW;
+use crate::analysis::violations::end;
+use crate::analysis::{LeaderSpan, RunData, nemesis};
+use crate::store::LeaderSample;
+use crate::store::exits::Cause;
+use crate::support::text;
+
+/// Columns of a value.
+const VALUE: usize = 16;
+
+pub(super) struct Record<'a> {
+    pub run: &'a RunData,
+    pub faults: Vec<Fault<'a>>,
+    /// Without those that got no response: a silent leader has not stepped down.
+    samples: Vec<LeaderSample>,
+    /// In the order of their start.
+    pub claims: Vec<LeaderSpan>,
+    /// The claims with which the leadership passed to another node, after the first leader's.
+    pub elections: Vec<LeaderSpan>,
+}
+
+impl<'a> Record<'a> {
+    pub fn of(run: &'a RunData) -> Record<'a> {
+        let faults = Fault::all(run);
+        let has_response = |it: &&LeaderSample| {
+            let pauses = |fault: &Fault<'_>| {
+                fault.overlaps(it.asked, it.responded)
+                    && it.node.as_ref().is_some_and(|node| fault.state(node) == Liveness::Paused)
+            };
+            it.leader.is_some() || it.responded.since(it.asked) < SLOW && !faults.iter().any(pauses)
+        };
+        let samples = Vec::from_iter(run.measurements.leaders.iter().filter(has_response).cloned());
+        let claims = leaders::spans(&samples);
+        Record { run, faults, samples, elections: elections(&claims), claims }
+    }
+
+    /// When the first fault was commanded or a process exited. A fault that was never healed is only in
+    /// the history.
+    pub fn first_disturbance(&self) -> Option<Time> {
+        let marked = nemesis::fault_windows(&self.run.history).first().map(|it| it.commanded);
+        let exits = self.run.diagnosis.exits.iter().map(|it| it.time);
+        self.faults.iter().map(|it| it.commanded).chain(marked).chain(exits).min()
+    }
+
+    /// The latest sample of each node, or of the whole cluster.
+    fn samples_at(&self, time: Time) -> BTreeMap<Option<&Name>, Option<&Name>> {
+        let known = self.samples.iter().filter(|it| it.responded <= time);
+        known.map(|it| (it.node.as_ref(), it.leader.as_ref())).collect()
+    }
+
+    /// The running or paused nodes that claimed to lead.
+    pub fn leaders(&self, time: Time) -> Vec<&Name> {
+        let leaders = BTreeSet::from_iter(self.samples_at(time).into_values().flatten());
+        let runs = |node: &&Name| matches!(self.state(node, time), Liveness::Up | Liveness::Paused);
+        leaders.into_iter().filter(runs).collect()
+    }
+
+    /// Those just before the fault.
+    pub fn leaders_before(&self, fault: &Fault<'_>) -> Vec<&Name> {
+        self.leaders(Time(fault.commanded.0.saturating_sub(1)))
+    }
+
+    /// Whether the node itself had last reported that it does not lead.
+    pub fn denies_leading(&self, node: &Name, time: Time) -> bool {
+        self.samples_at(time).get(&Some(node)).is_some_and(|leader| *leader != Some(node))
+    }
+
+    /// The first election after the fault's start, unless it came after its end and another fault's start.
+    pub fn election_after(&self, fault: &Fault<'_>) -> Option<&LeaderSpan> {
+        let next = self.faults.iter().map(|it| it.commanded).find(|it| *it > fault.ended);
+        let period = fault.commanded..next.unwrap_or(Time::MAX);
+        self.elections.iter().find(|it| period.contains(&it.from))
+    }
+
+    /// The successful operations, in the order of their invocations.
+    pub fn successes(&self) -> impl DoubleEndedIterator<Item = &'a Operation> + Clone + use<'a> {
+        self.run.history.operations.iter().filter(|it| it.outcome == Outcome::Ok)
+    }
+
+    /// The successful reads of the operation's key.
+    pub fn reads_like(&self, operation: &Operation) -> Vec<&'a Operation> {
+        self.successes().filter(|it| is_read(it) && it.key == operation.key).collect()
+    }
+
+    fn state(&self, node: &Name, time: Time) -> Liveness {
+        let active = self.faults.iter().filter(|it| it.is_active(time));
+        match active.map(|it| it.state(node)).rfind(|it| *it != Liveness::Up) {
+            Some(state) => state,
+            None if self.has_exited(node, time) => Liveness::Crashed,
+            None => Liveness::Up,
+        }
+    }
+
+    /// Whether the server had exited by itself, and has neither been restarted nor responded since.
+    fn has_exited(&self, node: &Name, time: Time) -> bool {
+        let mut exits = self.run.diagnosis.exits.iter();
+        let last = exits.rfind(|it| it.node == *node && it.process.is_none() && it.time <= time);
+        last.is_some_and(|exit| {
+            let is_since = |then: Time| exit.time < then && then <= time;
+            let restarts = |it: &Fault<'_>| it.state(node) == Liveness::Down && is_since(it.ended);
+            !(exit.cause == Cause::Restart && exit.time < time
+                || self.faults.iter().any(restarts)
+                || self.successes().any(|it| is_at(it, node) && is_since(it.invoke)))
+        })
+    }
+
+    pub fn cluster(&self, time: Time, key: Option<&Name>) -> Cluster {
+        let active = || self.faults.iter().filter(|it| it.is_active(time));
+        let leaders = self.leaders(time);
+        let on_key = self.successes().filter(|it| key.is_some() && it.key.as_ref() == key);
+        let seen = Vec::from_iter(on_key.filter(|it| end(it) <= time && value(it).is_some()));
+        let node = |name: Name| {
+            let last = seen.iter().filter(|it| is_at(it, &name)).max_by_key(|it| end(it));
+            let faults = active().filter_map(Fault::record).filter(|it| it.nodes.contains(&name));
+            NodeView {
+                state: self.state(&name, time),
+                leader: leaders.contains(&&name),
+                value: last.and_then(|it| value(it)).map(abbreviated),
+                faults: faults.map(|it| it.fault.clone()).collect(),
+                name,
+            }
+        };
+        let blocked = active().filter_map(Fault::partition).flat_map(|it| &it.cut);
+        Cluster {
+            nodes: self.run.plan.target.nodes.all_names().into_iter().map(node).collect(),
+            blocked: BTreeSet::from_iter(blocked).into_iter().cloned().collect(),
+        }
+    }
+}
+
+fn elections(claims: &[LeaderSpan]) -> Vec<LeaderSpan> {
+    let mut terms: Vec<&LeaderSpan> = Vec::new();
+    for claim in claims {
+        // A restarted leader may claim its old role until it hears of its successor.
+        let has_led = terms.iter().any(|it| it.node == claim.node);
+        if terms.last().is_none_or(|it| it.node != claim.node && !(has_led && claim.to < it.to)) {
+            terms.push(claim);
+        }
+    }
+    terms.into_iter().skip(1).cloned().collect()
+}
+
+pub(super) fn is_at(operation: &Operation, node: &Name) -> bool {
+    operation.node.as_ref() == Some(node)
+}
+
+/// `7`, `[1 2]`, `41 values`.
+pub(super) fn abbreviated(value: &Value) -> String {
+    match (value, format!("{value:#}")) {
+        (Value::List(all), whole) if text::columns(&whole) > VALUE => {
+            text::count(all.len(), "value", "values")
+        }
+        (_, whole) => text::fit(&whole, VALUE),
+    }
+}

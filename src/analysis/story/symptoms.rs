@@ -1,0 +1,133 @@
+//! A violation and its operations in words.
+
+use splitbrain_checkers::history::{Function, Operation, Outcome, Time};
+
+use super::patterns::Evidence;
+use super::record::{Record, abbreviated};
+use super::subject::{Subject, Symptom};
+use super::{Event, EventKind};
+use crate::analysis::describe::{self, Description, is_read, is_write};
+use crate::analysis::violations::invariants::first_row;
+use crate::analysis::violations::{Proof, Violation, ViolationKind, end};
+use crate::analysis::{CheckResult, Role};
+use crate::support::text;
+
+/// Columns of an operation.
+const OPERATION: usize = 72;
+
+impl Record<'_> {
+    /// `n2 acknowledged w(7) on k3`.
+    pub fn operation(&self, subject: &Subject<'_>, operation: &Operation) -> Event {
+        let witness = describe::as_sent(self.run, subject.witness);
+        let sent = self.run.plan.target.as_sent(operation);
+        let description = match witness.operations.iter().position(|it| it.index == operation.index)
+        {
+            Some(position) => Description::of_witness(&witness).swap_remove(position),
+            None => Description::of(&sent, "T", false),
+        };
+        let [request, line] =
+            [&description.request, &description.in_one_line()].map(|it| text::fit(it, OPERATION));
+        let node = self.labelled(&describe::place(operation));
+        let key = describe::common_key(&witness)
+            .map_or(String::new(), |it| format!(" on {}", text::fit(it, 40)));
+        let text = match operation.outcome {
+            _ if describe::is_routed(operation) => format!("a {node} ran {line}"),
+            Outcome::Info => format!("{node} gave no definite response to {request}{key}"),
+            Outcome::Fail => format!("{node} rejected {request}{key}"),
+            _ if operation.f == Function::ReplicaRead => {
+                format!("{node} held {}{key}", abbreviated(&operation.output))
+            }
+            _ if is_write(operation) => {
+                format!("{node} acknowledged {line}{key}")
+            }
+            _ => format!("{node} served {line}{key}"),
+        };
+        let previous = subject.earlier.iter().take_while(|it| it.index != operation.index).last();
+        let overlaps = is_write(operation) && previous.is_some_and(|it| operation.invoke < end(it));
+        let text = if overlaps { format!("concurrently, {text}") } else { text };
+        Event::new(EventKind::Operations, end(operation), text).about([operation])
+    }
+
+    pub fn first_violation(&self, check: &str, time: Time) -> Event {
+        let text = format!("the {check} check was first violated, before any fault");
+        let violation = self.run.diagnosis.violations.iter().find(|it| it.time == time);
+        let operation = violation.and_then(Violation::operation);
+        Event::new(EventKind::Operations, time, text)
+            .about(operation.map(|it| &self.run.history.operations[it]))
+    }
+
+    pub fn violation(&self, subject: &Subject<'_>, evidence: &Evidence<'_>) -> Event {
+        let Subject { finding, witness, time, .. } = *subject;
+        let event = |text| Event::new(EventKind::Violation, time, text);
+        let reads =
+            || witness.operations.iter().filter(|it| is_read(it) && subject.start() < it.invoke);
+        match subject.symptom {
+            Symptom::Stale { read, missed } => {
+                let age = match missed.outcome {
+                    Outcome::Ok if end(missed) < read.invoke => {
+                        format!(" for {}", text::duration(read.invoke.since(end(missed))))
+                    }
+                    _ => String::new(),
+                };
+                let stale = if is_read(read) {
+                    "stale"
+                } else {
+                    "although its expected value had been stale"
+                };
+                let who = if evidence.deposed.is_some() { "the deposed leader " } else { "" };
+                event(format!("{who}{}, {stale}{age}", self.operation(subject, read).text))
+                    .about([read])
+            }
+            Symptom::Lost { write } => event(self.loss(write, reads().next_back())).about(reads()),
+            Symptom::Diverged => {
+                let held = Vec::from_iter(reads().map(|it| self.operation(subject, it).text));
+                event(format!("the replicas still differed: {}", held.join(", "))).about(reads())
+            }
+            Symptom::Contradiction { last } => {
+                let label = subject
+                    .result
+                    .map_or(format!("{} violated", finding.check), CheckResult::label);
+                let row = first_row(last).map_or(String::new(), |row| format!(" {row}"));
+                event(format!("{}{row}: {label}", self.operation(subject, last).text)).about([last])
+            }
+            Symptom::Failure => {
+                let text = match subject.result {
+                    Some(it) if it.role() == Role::Command => {
+                        format!("the command failed: {}", it.summary)
+                    }
+                    _ => self.labelled(&finding.summary),
+                };
+                let violations = self.run.diagnosis.violations.iter();
+                let own = violations
+                    .filter(|it| it.time == time && matches!(it.proof, Proof::Process { .. }));
+                Event { nodes: own.filter_map(|it| it.node.clone()).collect(), ..event(text) }
+            }
+        }
+    }
+
+    /// `w(50) was gone (r -> 47), like other writes that n1 had acknowledged`.
+    fn loss(&self, write: &Operation, read: Option<&Operation>) -> String {
+        let line = |it| {
+            text::fit(
+                &Description::of(&self.run.plan.target.as_sent(it), "T", false).in_one_line(),
+                OPERATION,
+            )
+        };
+        let mut text = match describe::is_transaction(write) {
+            true => "a write of that transaction was gone".into(),
+            false => format!("{} was gone", line(write)),
+        };
+        text.extend(
+            read.filter(|_| write.written().is_some()).map(|it| format!(" ({})", line(it))),
+        );
+        let violations = self.run.diagnosis.violations.iter();
+        let lost = Vec::from_iter(violations.filter(|it| it.kind == ViolationKind::LostWrite));
+        let mut nodes = self.run.plan.target.nodes.all_names();
+        nodes.retain(|node| lost.iter().any(|it| it.node.as_ref() == Some(node)));
+        if lost.len() > 1 {
+            let others = if lost.len() == 2 { "another write" } else { "other writes" };
+            text += &format!(", like {others} that {} had acknowledged", self.list(&nodes));
+        }
+        text
+    }
+}

@@ -1,0 +1,299 @@
+//! Each pattern with its evidence, and without one part of it. Times are in nanoseconds, and a process
+//! runs on the node of its number.
+
+use std::ops::Range;
+
+use serde_json::json;
+use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::partition::Proof as Verification;
+use splitbrain_checkers::{notation, register};
+
+use super::Pattern::*;
+use super::*;
+use crate::analysis::checks::Anomaly;
+use crate::analysis::violations::{self, Proof, Timing, Violation, ViolationKind};
+use crate::analysis::{Status, synthetic};
+use crate::store::LeaderSample;
+
+struct Scene(RunData);
+
+impl Scene {
+    /// Without faults, and checked for linearizability. Semicolons separate the operations.
+    fn of(operations: &str) -> Scene {
+        let mut run = synthetic::consistent();
+        run.history = notation::history(&operations.replace(';', "\n"));
+        for it in &mut run.history.operations {
+            it.node = Some(format!("n{}", it.process).into());
+            it.key.get_or_insert("x".into());
+        }
+        run.history.end = Time(400);
+        run.findings = vec![synthetic::result(register::check_history(&run.history))];
+        (run.promises, run.convergence, run.outcome) = (None, None, Default::default());
+        (run.partitions, run.partition_records, run.phases) = Default::default();
+        run.diagnosis.violations = violations::of_run(&run);
+        Scene(run)
+    }
+
+    /// Isolates n1 from 100 to 200.
+    fn partition(mut self) -> Scene {
+        self.0.partition_records.push(synthetic::fault_window(100, 200));
+        self
+    }
+
+    fn fault(mut self, kind: &str, nodes: &[&str], Range { start, end }: Range<u64>) -> Scene {
+        let file = json!({ "node": "n1", "path": "wal", "bytes": 7 });
+        let dropped = json!({ "files": [file], "more_files": 0, "directory_changes": 0 });
+        let record = json!({
+            "fault": kind, "name": format!("{kind} {}", nodes.join(" ")), "nodes": nodes,
+            "commanded": start, "began": start, "heal_commanded": end, "healed": end,
+            "pulse": { "wanted": 1, "kept": 1 },
+            "effect": { "dropped": (kind == "power-cut").then_some(dropped) },
+        });
+        self.0.faults.push(serde_json::from_value(record).unwrap());
+        self
+    }
+
+    fn leader(mut self, node: &str, term: Range<u64>) -> Scene {
+        let samples = &mut self.0.measurements.leaders;
+        samples.extend((0..400).step_by(5).map(|time| LeaderSample {
+            asked: Time(time),
+            responded: Time(time),
+            node: Some(node.into()),
+            leader: term.contains(&time).then(|| node.into()),
+        }));
+        samples.sort_by_key(|it| it.responded);
+        self
+    }
+
+    /// n2 is elected at 120, and n1 leads until `end`.
+    fn failover(self, end: u64) -> Scene {
+        self.leader("n1", 0..end).leader("n2", 120..400)
+    }
+
+    /// Replaces the finding with one whose counterexample has the operations at these positions.
+    fn violates(mut self, check: &str, positions: &[usize]) -> Scene {
+        let operations =
+            positions.iter().map(|it| self.0.history.operations[*it].clone()).collect();
+        let witness =
+            Witness { sentence: String::new(), operations, arrows: Vec::new(), instead: None };
+        let validity = Validity::Invalid { witness: Box::new(witness) };
+        let finding =
+            Finding { check: check.into(), validity, ..self.0.findings[0].finding.clone() };
+        self.0.findings = vec![synthetic::result(finding)];
+        self.0.diagnosis.violations = violations::of_run(&self.0);
+        self
+    }
+
+    /// The last operation shows that this write is lost.
+    fn loses(self, write: usize) -> Scene {
+        let last = self.0.history.operations.len() - 1;
+        let Scene(mut run) = self.violates("durable", &[write, last]);
+        let operation = &run.history.operations[write];
+        run.diagnosis.violations = vec![Violation {
+            kind: ViolationKind::LostWrite,
+            time: end(operation),
+            timing: Timing::Healthy,
+            node: operation.node.clone(),
+            proof: Proof::Lost { write, key: None, final_reads: vec![last] },
+        }];
+        Scene(run)
+    }
+
+    fn story(&self) -> Story {
+        let story = of_run(&self.0);
+        assert!((3..=6).contains(&story.steps.len()), "{story:#?}");
+        assert!(story.steps.is_sorted_by_key(|it| it.event.time), "{story:#?}");
+        story
+    }
+
+    fn patterns(&self) -> Vec<Pattern> {
+        self.story().patterns
+    }
+
+    fn kinds(&self) -> Vec<EventKind> {
+        self.story().steps.iter().map(|it| it.event.kind).collect()
+    }
+}
+
+const ALL: &[&str] = &["n1", "n2", "n3"];
+const BOTH_WRITE: &str = "2 write 1 130..131; 1 write 2 140..141; 1 read -> 1 300..301";
+const STALE_AT_N1: &str = "2 write 1 10..11; 2 write 2 130..131; 1 read -> 1 150..151";
+const GONE: &str = "1 write 1 50..51; 2 read -> nil 300..301";
+
+#[test]
+fn a_split_brain_has_its_steps_and_the_cluster_at_each() {
+    let story = Scene::of(BOTH_WRITE).partition().failover(210).loses(1).story();
+    assert_eq!(story.title(), "How it happened: split brain, rollback");
+    let times = Vec::from_iter(story.steps.iter().map(|it| it.event.time.0));
+    assert_eq!(times, [100, 120, 141, 141, 200, 301]);
+    let cluster = |step: usize| {
+        let Cluster { nodes, blocked } = &story.steps[step].cluster;
+        (blocked.len(), [0, 1].map(|it| (nodes[it].leader, nodes[it].value.as_deref())))
+    };
+    assert_eq!(cluster(0), (4, [(true, None), (false, None)]));
+    assert_eq!(cluster(3), (4, [(true, Some("2")), (true, Some("1"))]));
+    assert_eq!(cluster(5), (0, [(false, Some("1")), (true, Some("1"))]));
+    let json = serde_json::to_value(&story).unwrap();
+    assert_eq!(json["patterns"], json!(["split-brain", "rollback"]));
+    assert_eq!(json["steps"][1]["text"], "n2 became leader");
+}
+
+#[test]
+fn a_split_brain_needs_two_leaders_that_write_across_a_verified_partition() {
+    let scene = |operations: &str| Scene::of(operations).partition().loses(1);
+    assert_eq!(scene(BOTH_WRITE).patterns(), []);
+    assert_eq!(scene(BOTH_WRITE).failover(115).patterns(), [Rollback]);
+    assert_eq!(scene(&BOTH_WRITE.replace("131", "131 info")).failover(210).patterns(), [Rollback]);
+    assert_eq!(scene(BOTH_WRITE).leader("n1", 0..400).leader("n2", 0..400).patterns(), []);
+    let mut leaking = scene(BOTH_WRITE).failover(210);
+    leaking.0.partition_records[0].proof = Verification::Missing { reason: "leak".into() };
+    assert_eq!(leaking.patterns(), []);
+    let later = format!("{BOTH_WRITE}; 2 write@y 1 310..311; 2 read@y -> nil 320..321");
+    assert_eq!(Scene::of(&later).partition().failover(210).loses(3).patterns(), []);
+}
+
+#[test]
+fn a_deposed_leader_has_a_successor_and_has_not_stepped_down() {
+    let scene = || Scene::of(STALE_AT_N1).partition();
+    assert_eq!(scene().failover(210).patterns(), [DeposedLeaderRead]);
+    assert_eq!(scene().failover(140).patterns(), []);
+    assert_eq!(scene().leader("n1", 0..400).patterns(), []);
+    let paused = Scene::of(STALE_AT_N1).fault("pause", &["n1"], 100..150).failover(100).story();
+    assert_eq!(paused.patterns, [DeposedLeaderRead]);
+    assert_eq!(paused.steps[0].cluster.nodes[0].state, Liveness::Paused);
+}
+
+#[test]
+fn a_leader_that_reads_stale_while_healthy_is_not_blamed_for_being_deposed() {
+    let cached = format!("1 write@y 1 20..21; 1 read@y -> nil 30..31; {STALE_AT_N1}");
+    let scene = Scene::of(&cached).partition().failover(210).violates("linearizable", &[0, 3, 4]);
+    assert_eq!(scene.patterns(), [NoFaultNeeded]);
+}
+
+#[test]
+fn a_lagging_replica_is_behind_another_and_catches_up() {
+    let reads = ["3 read -> 2 140..141", "3 read -> 2 160..161", "1 read -> 2 300..301"];
+    let scene =
+        |reads: &[&str]| Scene::of(&format!("{STALE_AT_N1};{}", reads.join(";"))).partition();
+    assert_eq!(scene(&reads).patterns(), [LaggingReplica]);
+    for omitted in 0..reads.len() {
+        let mut fewer = reads.to_vec();
+        fewer.remove(omitted);
+        assert_eq!(scene(&fewer).patterns(), [], "{fewer:?}");
+    }
+    assert_eq!(scene(&reads).leader("n1", 0..400).patterns(), []);
+    assert_eq!(scene(&[&reads.join(";"), "1 read -> 2 135..136"]).patterns(), []);
+}
+
+#[test]
+fn a_rollback_loses_the_last_writes_of_a_leader_whose_successor_never_had_them() {
+    let patterns = |more: &str, killed| {
+        let scene = Scene::of(&format!("{GONE};{more}")).fault("kill", killed, 100..110);
+        scene.failover(100).loses(0).patterns()
+    };
+    assert_eq!(patterns("", &ALL[..1]), [Rollback]);
+    assert_eq!(patterns("", ALL), []);
+    assert_eq!(patterns("2 read -> 1 130..131", &ALL[..1]), []);
+    assert_eq!(patterns("1 write@y 1 60..61; 2 read@y -> 1 290..291", &ALL[..1]), []);
+}
+
+#[test]
+fn unsynced_data_is_lost_in_the_power_cut_itself() {
+    let cut = |operations: &str, nodes| Scene::of(operations).fault("power-cut", nodes, 100..110);
+    assert_eq!(cut(GONE, ALL).patterns(), [UnsyncedData]);
+    assert_eq!(cut(GONE, ALL).failover(100).loses(0).patterns(), [UnsyncedData]);
+    assert_eq!(cut(GONE, &ALL[2..]).patterns(), []);
+    assert_eq!(cut(GONE, ALL).fault("kill", ALL, 60..70).patterns(), []);
+    assert_eq!(cut(&format!("{GONE}; 1 read -> 1 150..151"), ALL).loses(0).patterns(), []);
+    let mut harmless = cut(GONE, ALL);
+    harmless.0.faults[0].set_effect(Default::default());
+    assert_eq!(harmless.patterns(), []);
+}
+
+#[test]
+fn replicas_diverge_only_if_they_have_recovered() {
+    let operations = "2 write 1 130..131; 1 read -> nil 300..301; 2 read -> 1 300..301";
+    let mut scene = Scene::of(operations).partition().violates("convergent", &[1, 2]);
+    scene.0.findings[0].anomaly = Some(Anomaly::Divergence);
+    assert_eq!(scene.patterns(), [Divergence]);
+    assert_eq!(scene.story().steps[1].event.text, "n2 acknowledged w(1) on x");
+    scene.0.findings[0].anomaly = Some(Anomaly::DivergenceInOutage);
+    assert_eq!(scene.patterns(), []);
+}
+
+#[test]
+fn no_fault_is_needed_only_for_what_showed_before_the_first() {
+    assert_eq!(Scene::of(GONE).patterns(), [NoFaultNeeded]);
+    assert_eq!(Scene::of(GONE).fault("kill", ALL, 350..360).patterns(), [NoFaultNeeded]);
+    assert_eq!(Scene::of(GONE).partition().loses(0).patterns(), []);
+    assert_eq!(Scene::of(GONE).partition().violates("convergent", &[0]).patterns(), []);
+    let mut interrupted = Scene::of(GONE);
+    interrupted.0.history.nemesis.push(synthetic::mark("fault", Time(100)));
+    assert_eq!(interrupted.patterns(), []);
+}
+
+#[test]
+fn overlapping_transactions_are_concurrent_and_blame_no_node() {
+    let story = |start| {
+        let operations = format!(
+            "1 transaction@pay [] -> [1 []] 10..20; 2 transaction@pay [] -> [1 []] {start}..30
+             2 invariant@funded -> [1 [[[id 7]]]] 40..50"
+        );
+        Scene::of(&operations).violates("convergent", &[0, 1, 2]).story().steps
+    };
+    assert_eq!(story(25)[1].event.text, "a client of n2 ran pay() -> committed");
+    let steps = story(15);
+    assert!(steps[1].event.text.starts_with("concurrently, "), "{steps:#?}");
+    assert!(steps[2].event.text.contains("1 row (id=7)") && steps[2].event.nodes.is_empty());
+}
+
+#[test]
+fn a_crash_follows_its_fault_and_shows_on_its_node() {
+    let mut scene = Scene::of("1 write 1 10..11").fault("kill", &["n2"], 100..110);
+    let exit = json!({ "node": "n2", "time": 120, "status": "exit code 1", "cause": "crash" });
+    scene.0.diagnosis.exits.push(serde_json::from_value(exit).unwrap());
+    scene.0.diagnosis.crashes.push(("n2".into(), Time(120)));
+    let story = scene.violates("crash-free", &[]).story();
+    let states = Vec::from_iter(story.steps.iter().map(|it| it.cluster.nodes[1].state));
+    assert_eq!(states, [Liveness::Down, Liveness::Up, Liveness::Crashed]);
+    assert_eq!(story.patterns, []);
+}
+
+#[test]
+fn every_check_with_a_counterexample_has_a_story() {
+    for check in crate::analysis::checks::CHECKS.iter().filter(|it| it.name != "available") {
+        for scene in [Scene::of(GONE), Scene::of(GONE).partition()] {
+            let scene = scene.violates(check.name, &[]);
+            assert_eq!(scene.story().check.as_deref(), Some(check.name));
+            assert!(scene.kinds().contains(&EventKind::Violation));
+        }
+    }
+}
+
+#[test]
+fn a_pass_has_steps_and_no_pattern() {
+    use EventKind::*;
+    let mut scene = Scene::of("2 write 1 130..131; 1 write 2 140..141 fail");
+    scene.0.outcome.status = Status::Pass;
+    assert_eq!(scene.kinds(), [Start, Operations, End]);
+    let scene = scene.partition().failover(210);
+    assert_eq!(scene.kinds(), [Start, Fault, Leader, Operations, Heal, End]);
+    assert_eq!((scene.story().title().as_str(), scene.patterns()), ("What happened", vec![]));
+}
+
+#[test]
+fn the_manual_states_every_rule() {
+    let manual = include_str!("../../../docs/report.md");
+    for pattern in [
+        SplitBrain,
+        DeposedLeaderRead,
+        LaggingReplica,
+        Rollback,
+        UnsyncedData,
+        Divergence,
+        NoFaultNeeded,
+    ] {
+        let row = format!("| `{}` | {}. |", json!(pattern).as_str().unwrap(), pattern.rule());
+        assert!(manual.contains(&row), "{row}");
+    }
+}
