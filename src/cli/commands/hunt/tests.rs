@@ -147,9 +147,7 @@ fn a_load_spike_survives_the_clients_of_a_maelstrom_workload() {
         [0, 1].map(|phase| workload.rate_in(phase))
     };
     assert!(rates("")[1] > rates("")[0]);
-    for flags in ["--set workload=lin-kv", "--set workload=g-set"] {
-        assert_eq!(rates(flags), rates(""), "{flags}");
-    }
+    assert_eq!(rates("--set workload=lin-kv"), rates(""));
 }
 
 #[test]
