@@ -145,7 +145,13 @@ impl Annotations {
                  {word}={role}, or --ignore-field {word}"
             );
             let problem = Problem { line, kind: ProblemKind::Inconsistent, message };
-            Some(Alternative { question, affects_valid: false, mapping, problem })
+            Some(Alternative {
+                question,
+                affects_valid: false,
+                affects_invalid: true,
+                mapping,
+                problem,
+            })
         });
         alternatives.take(ALTERNATIVES_MAX).collect()
     }

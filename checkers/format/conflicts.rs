@@ -70,6 +70,7 @@ impl Conflicts {
             question: Question::Order,
             // Otherwise the times only allow more orders.
             affects_valid: self.early_completion.is_some(),
+            affects_invalid: true,
             mapping: Mapping { order: Some(Order::Time), ..mapping.clone() },
             problem: Problem { line, kind: ProblemKind::Inconsistent, message },
         })

@@ -32,6 +32,8 @@ pub(super) fn alternative(
     Some(Alternative {
         question: Question::LateEffect,
         affects_valid: true,
+        // Without late effects, fewer histories are valid.
+        affects_invalid: false,
         mapping: Mapping { forbids_late_effects: true, ..mapping.clone() },
         problem: Problem {
             line: lines.get(index, Side::Output),

@@ -29,8 +29,10 @@ pub struct Interpretation {
 #[non_exhaustive]
 pub struct Alternative {
     pub question: Question,
-    /// Whether it could also overturn a pass.
+    /// Whether it could overturn a pass.
     pub affects_valid: bool,
+    /// Whether it could overturn a violation.
+    pub affects_invalid: bool,
     /// The mapping that reads the file in that way.
     pub mapping: Mapping,
     /// What to report if the verdicts differ.

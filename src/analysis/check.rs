@@ -13,6 +13,7 @@ mod unpack;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -101,14 +102,16 @@ fn from_any(
 /// the operation that explains the rest may be among them.
 /// After `time` the check gives up.
 pub fn run(checker: &Checker, reading: &Reading, options: &Options<'_>, time: Duration) -> Finding {
-    let mut finding = match checker.for_history(&reading.history).scope {
+    let finding = match checker.for_history(&reading.history).scope {
         Scope::Whole(check) => within(time, options.limits, |limits| {
             let options = Options { clock: reading.clock, limits, ..options.clone() };
             check(&reading.history, &options)
         }),
-        Scope::Key(check_key) => check(checker.check, reading, options, time, &check_key),
+        Scope::Key(check_key) => match set::counting(checker) {
+            Some(counting) => check_sets(checker.check, reading, options, time, counting),
+            None => check(checker.check, reading, options, time, &check_key),
+        },
     };
-    set::refine(&mut finding, &reading.history, options);
     finish(reading, finding)
 }
 
@@ -129,26 +132,46 @@ fn check(
     })
 }
 
+/// As [`check`], with a summary that counts each kind of anomaly.
+fn check_sets(
+    name: &str,
+    reading: &Reading,
+    options: &Options<'_>,
+    time: Duration,
+    check_key: set::CountingCheck,
+) -> Finding {
+    let (sender, of_keys) = mpsc::channel();
+    let finding = check(name, reading, options, time, &|operations, options| {
+        let (result, anomalies) = check_key(operations, options);
+        sender.send(anomalies).expect("the receiver outlives the check");
+        result
+    });
+    let mut all = set::Anomalies::default();
+    of_keys.try_iter().for_each(|anomalies| all.merge(anomalies));
+    match all.summary() {
+        Some(summary) if finding.validity.is_invalid() => Finding { summary, ..finding },
+        _ => finding,
+    }
+}
+
 fn finish(reading: &Reading, finding: Finding) -> Finding {
-    let mut finding = unless_incomplete(finding, &reading.problems);
+    let mut finding =
+        incomplete(&finding.check, finding.operations, &reading.problems).unwrap_or(finding);
     invariants::refine(&mut finding, &reading.history, reading.clock);
     finding
 }
 
-/// Nothing is refuted where events may be missing between others.
-fn unless_incomplete(finding: Finding, problems: &[Problem]) -> Finding {
+/// The unknown result of `check`, if what was not understood could change its verdict. A truncated last
+/// event cannot.
+pub(crate) fn incomplete(check: &str, operations: usize, problems: &[Problem]) -> Option<Finding> {
     if problems.iter().all(|problem| problem.kind == ProblemKind::CutOff) {
-        return finding;
+        return None;
     }
-    let events = count(problems.len(), "event", "events");
-    let reason = format!("{events} could not be read, so the history is incomplete");
-    Finding {
-        summary: reason.clone(),
-        validity: Validity::Unknown { reason },
-        violations: 0,
-        keys: Vec::new(),
-        ..finding
-    }
+    let problems = count(problems.len(), "problem", "problems");
+    let reason = format!("{problems} in the file, so the history is incomplete or ambiguous");
+    let (check, summary) = (check.to_owned(), reason.clone());
+    let validity = Validity::Unknown { reason };
+    Some(Finding { check, validity, summary, operations, violations: 0, keys: Vec::new() })
 }
 
 /// Runs a check with limits of which one is time. The checkers are pure: it is here that there is a

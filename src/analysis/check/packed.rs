@@ -8,7 +8,7 @@ use splitbrain_checkers::format::PackedReading;
 use splitbrain_checkers::register;
 use splitbrain_checkers::transactions::{Analyser, Level, Workload};
 
-use super::{each_key, isolation, unless_incomplete, within};
+use super::{each_key, incomplete, isolation, within};
 
 /// As [`run`](super::run), for a checker that [`packed::supports`](splitbrain_checkers::packed::supports).
 /// If asked for, a violation comes with its [`isolation_notes`](super::isolation_notes), within the same
@@ -22,6 +22,10 @@ pub(crate) fn run_packed(
 ) -> (Finding, Vec<String>) {
     let (history, begun) = (&reading.history, Instant::now());
     let level = Level::selected(checker, options.isolation);
+    let check = level.map_or(checker.check, Level::name);
+    if let Some(finding) = incomplete(check, history.len(), &reading.problems) {
+        return (finding, Vec::new());
+    }
     let mut analyser = None;
     let finding = within(time, options.limits, |limits| {
         let options = Options { clock: reading.clock, limits, ..options.clone() };
@@ -32,7 +36,6 @@ pub(crate) fn run_packed(
         let analyser = analyser.insert(Analyser::of_packed(history, workload, &options.initial));
         analyser.check(level, &options)
     });
-    let finding = unless_incomplete(finding, &reading.problems);
     let notes = match &mut analyser {
         Some(analyser) if wants_notes && finding.validity.is_invalid() => {
             isolation::notes(analyser, options, time.saturating_sub(begun.elapsed()))

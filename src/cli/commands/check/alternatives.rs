@@ -15,26 +15,25 @@ pub(super) fn settle(request: &Request<'_>, check: &Check<'_>) -> Result<Checked
     let (rank, is_valid, is_invalid) =
         (validity.rank(), validity.is_valid(), validity.is_invalid());
     let mut alternatives = checked.alternatives().to_vec();
-    alternatives.retain(|it| {
-        (is_invalid && it.question != Question::LateEffect) || (is_valid && it.affects_valid)
-    });
+    alternatives.retain(|it| (is_invalid && it.affects_invalid) || (is_valid && it.affects_valid));
     for alternative in alternatives {
         let other = check(&Request { mapping: alternative.mapping, ..request.clone() }, true).ok();
-        if alternative.question == Question::Order {
-            let Some(other) = other.filter(|it| it.answer().finding.validity.rank() == rank) else {
-                return Ok(checked.withheld(alternative.problem));
-            };
+        let overturns = match alternative.question {
+            // An annotation is harmless unless it explains the violation.
+            question @ (Question::Key | Question::Value) => {
+                other.as_ref().is_some_and(|it| explains_violation(it, question))
+            }
+            _ => other.as_ref().is_none_or(|it| it.answer().finding.validity.rank() != rank),
+        };
+        if overturns {
+            return Ok(checked.withheld(alternative.problem));
+        }
+        if let (Question::Order, Some(other)) = (alternative.question, other) {
             // In time order, a counterexample has the times of the file.
             checked = other.with_note(format!(
                 "`time` and the order of the events differ from line {}; both give this verdict",
                 alternative.problem.line
             ));
-        } else if alternative.question == Question::LateEffect {
-            if !other.is_some_and(|it| it.answer().finding.validity.is_valid()) {
-                return Ok(checked.withheld(alternative.problem));
-            }
-        } else if other.is_some_and(|it| explains_violation(&it, alternative.question)) {
-            return Ok(checked.withheld(alternative.problem));
         }
     }
     Ok(checked)
