@@ -24,6 +24,7 @@ mod networks;
 mod nodes;
 mod overrides;
 mod phase;
+pub(crate) mod phase_yaml;
 mod program;
 mod replication;
 pub(crate) mod request;

@@ -10,19 +10,13 @@ use crate::faults::{At, Call, Timing, Trigger, TriggerEvent};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape;
 use crate::plan::yaml::shape::Shape;
+use crate::spec::phase_yaml::EVENTS;
 
 pub const FIELDS: [Field; 4] = [
     ("from", "2s", Shape::Text),
     ("rolling", "5s", Shape::Text),
     ("when", "{ log: receiving snapshot }", TRIGGER),
     ("until", "new-leader", TRIGGER),
-];
-
-/// The events that are one word.
-pub const EVENTS: [(&str, &TriggerEvent); 3] = [
-    ("new-leader", &TriggerEvent::NewLeader),
-    ("write-elsewhere", &TriggerEvent::WriteElsewhere),
-    ("others-end", &TriggerEvent::OthersEnd),
 ];
 
 const MOST_NTH: u64 = 1_000_000_000;

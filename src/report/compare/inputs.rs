@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::analysis::RunData;
 use crate::compat::plan::encode_types;
-use crate::plan::phase_line;
+use crate::spec::phase_yaml::phase_line;
 use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::support::duration;
 use crate::workload::sql::Script;
