@@ -55,9 +55,7 @@ pub use output::schema::schema;
 #[cfg(test)]
 pub(crate) use output::schema::validator::violations;
 pub use output::workload_file::in_yaml;
-pub(crate) use output::workload_file::{
-    name_drawn_nodes, phase_line, target_fields, workload_yaml,
-};
+pub(crate) use output::workload_file::{name_drawn_nodes, target_fields, workload_yaml};
 pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
 pub(crate) use target::attached::{project_containers, stopped_containers};

@@ -34,6 +34,7 @@ pub(crate) mod labels;
 mod leaders;
 mod links;
 pub(crate) mod logs;
+mod messages;
 mod overview;
 pub(crate) mod page;
 mod promises;

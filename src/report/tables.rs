@@ -40,7 +40,7 @@ pub struct CountRow {
 }
 
 pub fn proofs(data: &RunData) -> Vec<ProofRow> {
-    let topology = data.plan.target.nodes.topology();
+    let topology = data.plan.target.topology();
     let proof = |(position, partition): (usize, &Partition)| {
         let dropped: Vec<String> = partition
             .dropped_packets

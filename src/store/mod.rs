@@ -27,6 +27,7 @@
 pub(crate) mod command;
 mod crash_points;
 pub(crate) mod exits;
+mod messages;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;
 pub(crate) mod recovery;
