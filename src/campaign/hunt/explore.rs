@@ -248,7 +248,9 @@ impl<'a> Explorer<'a> {
                 continue;
             };
             length += scale.likely_length(&phases);
-            if length > measured.room(left) && !episodes.is_empty() {
+            // The phases do not state how long nodes take to restart.
+            let margin: u32 = if focus == Some(Focus::Durability) { 2 } else { 1 };
+            if length * margin > measured.room(left) && !episodes.is_empty() {
                 break;
             }
             item.into_iter().for_each(|it| it.start(seed));
