@@ -35,7 +35,8 @@ versions:
   go: go.etcd.io/etcd/server/v3
   supported: "3.5.0.."
   programs: etcd
-  upgrades: { "3.5.26..3.5": "3.6", "3.6.11..3.6": "3.7" }
+  # https://etcd.io/docs/v3.7/upgrades/
+  upgrades: { "3.5.32..3.5": "3.6", "3.6.11..3.6": "3.7" }
   when:
     # The JSON gateway starves on a port that it shares with gRPC, so gRPC moves to 2381.
     - range: "3.5.8.."

@@ -36,6 +36,7 @@ versions:
   supported: "3.3.1.."           # for KRaft
   programs: kafka_*.jar
   replaces: "{tools}/lib/kafka-3.9.1"
+  # https://kafka.apache.org/43/getting-started/upgrade/
   upgrades: { "3.3..4": "3.3..4" }
 lists:
   addresses: { each: "{ip}", join: " " }

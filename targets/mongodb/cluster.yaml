@@ -55,6 +55,7 @@ versions:
   conda: mongodb
   supported: "5.0.0.."
   programs: mongod
+  # https://www.mongodb.com/docs/manual/release-notes/, "Upgrade a Replica Set"
   upgrades: { "5.0": "6.0", "6.0": "7.0", "7.0": "8.0", "8.0": "8.2..8.3", "8.2": "8.3" }
 lists:
   addresses: { each: "{ip}", join: " " }

@@ -50,6 +50,7 @@ versions:
   supported: "8.0.30.."          # for `innodb-redo-log-capacity`
   programs: [mysqld, mysql]
   replaces: [ibd2sdi, mysql_config_editor]
+  # https://dev.mysql.com/doc/refman/9.7/en/upgrade-paths.html
   upgrades: { "8.0..8.3": "8.1..8.4", "8.4..9": "9" }
   when:
     # MySQL 9 has no mysql_native_password, which a cluster must also give up before its upgrade.

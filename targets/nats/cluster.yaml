@@ -31,7 +31,8 @@ versions:
   go: github.com/nats-io/nats-server/v2
   supported: "2.10.0.."          # for `sync_interval`
   programs: nats-server
-  upgrades: { "2.10": "2.11", "2.11": "2.12", "2.12": "2.14", "2.14": "2.15" }
+  # https://docs.nats.io/release-notes/upgrade-to-2.15 and the earlier guides
+  upgrades: { "2.10": "2.11", "2.11": "2.12", "2.12": "2.14", "2.14.7..2.14": "2.15" }
 lists:
   addresses: { each: "{ip}", join: " " }
   routes: { each: "nats://{ip}:6222", join: ", " }

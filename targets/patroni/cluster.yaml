@@ -30,6 +30,7 @@ versions:
   with: ["patroni[etcd3]", psycopg2-binary]
   supported: "3.0.0.."
   programs: patroni
+  # https://github.com/patroni/patroni/blob/master/docs/releases.rst#version-400
   upgrades: { "3": "3", "3.1..4": "4" }
   # The driver would report PostgreSQL's version.
   reported: >

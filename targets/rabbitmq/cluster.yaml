@@ -49,6 +49,7 @@ versions:
   supported: "3.10.0.."
   programs: [rabbitmq-server, rabbitmqctl]
   replaces: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*
+  # https://www.rabbitmq.com/docs/upgrade#rabbitmq-version-upgradability
   upgrades: { "3.10": "3.11", "3.11.18..3.11": "3.12", "3.12": "3.13", "3.13..4.1": "4.0..4.2", "4.2": "4.3" }
   reported: >
     curl -s -u guest:guest http://{ip}:15672/api/overview | sed -n 's/.*"rabbitmq_version":"\([^"]*\).*/\1/p'

@@ -38,7 +38,8 @@ versions:
   conda: redis-server
   supported: "7.0.0.."           # for `bind-source-addr`
   programs: [redis-server, redis-cli]
-  upgrades: { "7..": "7.." }
+  # https://redis.io/docs/latest/operate/oss_and_stack/install/upgrade/cluster
+  upgrades: { "7..8": "8" }
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:

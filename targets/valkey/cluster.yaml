@@ -46,6 +46,7 @@ versions:
   conda: valkey-server
   supported: "7.2.5.."
   programs: [valkey-server, valkey-cli]
+  # https://valkey.io/topics/releases/
   upgrades: { "7..": "7.." }
 lists:
   addresses: { each: "{ip}", join: " " }

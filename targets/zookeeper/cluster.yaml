@@ -42,6 +42,7 @@ versions:
   supported: "3.6.0.."
   programs: zookeeper-*.jar
   replaces: zkServer.sh
+  # https://cwiki.apache.org/confluence/display/ZOOKEEPER/ReleaseManagement
   upgrades: { "3.6": "3.7", "3.7": "3.8", "3.8": "3.9", "3.9": "3.10" }
 lists:
   servers: { each: "server.{index}={ip}:2888:3888", join: "\n" }

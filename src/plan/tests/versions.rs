@@ -77,8 +77,8 @@ fn a_selection_that_cannot_run_gets_one_error() {
         ("upgrade", "etcd@3.6.4,3.6.4", "not an upgrade"),
         ("upgrade", "etcd@3.6.10,3.6.9", "not an upgrade"),
         ("upgrade", "etcd@3.6.1,3.6.2,3.6.3", "at most two"),
-        ("upgrade", "etcd@3.5.30,3.7.0", "not supported"),
-        ("upgrade", "etcd@3.5.21,3.6.4", "3.5.26 or a later 3.5 → 3.6"),
+        ("upgrade", "etcd@3.5.32,3.7.0", "not supported"),
+        ("upgrade", "etcd@3.5.21,3.6.4", "3.5.32 or a later 3.5 → 3.6"),
         ("upgrade", "postgres@17.6,18.1", "not supported"),
     ] {
         let errors = plan(workload, target).expect_err(target);
@@ -90,7 +90,7 @@ fn a_selection_that_cannot_run_gets_one_error() {
 #[test]
 fn a_rolling_upgrade_takes_each_node_once_around_a_partition() {
     for (name, before) in [("upgrade", 1), ("upgrade-log", 2), ("upgrade-queue", 1)] {
-        let RunSpec { workload, target, .. } = plan(name, "etcd@3.5.30,3.6.4").unwrap();
+        let RunSpec { workload, target, .. } = plan(name, "etcd@3.5.32,3.6.4").unwrap();
         let faults = Vec::from_iter(workload.faults().map(|fault| fault.to_string()));
         let mut expected = vec!["upgrade n3", "upgrade n2", "upgrade n1"];
         expected.insert(before, "isolate the leader");
@@ -99,7 +99,7 @@ fn a_rolling_upgrade_takes_each_node_once_around_a_partition() {
     }
     let slow = plan("upgrade", "patroni@4.0.6,4.1.0").unwrap();
     assert!(slow.workload.phases[3].length() > slow.target.failover_allowance);
-    let unused = plan("kill", "etcd@3.5.30,3.6.4").unwrap();
+    let unused = plan("kill", "etcd@3.5.32,3.6.4").unwrap();
     assert!(unused.target.stack.warnings[0].starts_with("3.6.4 is not tested"));
 }
 
