@@ -93,12 +93,6 @@ const CHECK_WITHIN: Duration = Duration::from_secs(10);
 /// # Errors
 /// What is not supported. An unreachable cluster is no error here: the run reports that.
 pub fn check(target: &TargetSpec) -> Result<(), String> {
-    // The driver's tasks end with a runtime of their own, which cannot run inside the caller's.
-    let joined = std::thread::scope(|scope| scope.spawn(|| check_in_new_runtime(target)).join());
-    joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-}
-
-fn check_in_new_runtime(target: &TargetSpec) -> Result<(), String> {
     let (driver, cluster) = (driver(target)?, cluster(target));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;

@@ -42,7 +42,7 @@ fn outcome(ChildRunArgs { results, command }: &ChildRunArgs) -> Outcome {
         // Earlier runs may have restarted containers.
         again::find_nodes_again(&mut plan).map_err(RunError::new)?;
         let runtime = runtime().map_err(|_| RunError::new("cannot start the async runtime"))?;
-        runtime.block_on(consent::check(&plan)).map_err(RunError::new)?;
+        consent::check(&plan, &runtime).map_err(RunError::new)?;
     }
     let resources = run::prepare(&mut plan, None).map_err(RunError::new)?;
     let folder = RunFolder::for_run(results, &plan)

@@ -7,6 +7,7 @@ use std::io::{self, IsTerminal, Write};
 use std::path::PathBuf;
 
 use splitbrain_checkers::history::Name;
+use tokio::runtime::Runtime;
 
 use super::{outlook, refuse, runtime};
 use crate::backend::attach;
@@ -45,7 +46,7 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
         return Ok(());
     }
     let runtime = runtime()?;
-    let signalled = runtime.block_on(check(plan)).map_err(refuse)?;
+    let signalled = check(plan, &runtime).map_err(refuse)?;
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
@@ -79,8 +80,8 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
 
 /// Checks the containers and the driver of an existing cluster. Returns the units and containers that faults
 /// may kill or stop.
-pub(super) async fn check(plan: &RunSpec) -> Result<Vec<String>, String> {
-    let signalled = attach::check_supervision(plan).await?;
+pub(super) fn check(plan: &RunSpec, runtime: &Runtime) -> Result<Vec<String>, String> {
+    let signalled = runtime.block_on(attach::check_supervision(plan))?;
     drivers::check(&plan.target)?;
     Ok(signalled)
 }
