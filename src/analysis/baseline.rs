@@ -145,7 +145,7 @@ pub fn until<'h>(plan: &RunSpec, history: &'h History, end: Time) -> Baseline<'h
 pub fn lasting_errors(data: &RunData) -> Option<String> {
     let last = data.phases.iter().rfind(|phase| phase.name != "settle")?;
     if data.plan.decisions.awaits_evidence
-        || last.name != "healthy"
+        || !last.is_healthy()
         || data.partitions.is_empty()
         || of(data).warning().is_some()
     {

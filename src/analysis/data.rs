@@ -258,6 +258,12 @@ pub struct PhaseSpan {
     pub to: Time,
 }
 
+impl PhaseSpan {
+    pub(crate) fn is_healthy(&self) -> bool {
+        self.name == "healthy"
+    }
+}
+
 /// What a verdict stands for, for readers who meet the word for the first time.
 pub fn meaning(kind: Kind) -> &'static str {
     match kind {

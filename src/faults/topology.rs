@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
 use super::Choice;
+use crate::compat::fault_names::with_current_roles;
 use crate::sandbox::hosts::CLIENTS;
 
 /// Marks a name as that of a service, even if it is also a keyword or a node: `service:primary`.
@@ -283,10 +284,11 @@ impl Topology {
     }
 
     /// A fault's name with each node replaced by its [label](Self::label): `kill n1 (db)`, or
-    /// `kill n1 (db, primary)`.
+    /// `kill n1 (db, leader)`. Roles are respelled first, because a service may be named `primary`.
     pub fn labelled(&self, text: &str) -> String {
         let is_separator = |c: char| !c.is_alphanumeric() && !"-_./@".contains(c);
-        let (mut labelled, mut rest) = (String::new(), text);
+        let text = with_current_roles(text);
+        let (mut labelled, mut rest) = (String::new(), text.as_str());
         while let Some(start) = rest.find(|c| !is_separator(c)) {
             let end = rest[start..].find(is_separator).map_or(rest.len(), |length| start + length);
             let alias = self.alias(&rest[start..end]);
@@ -376,6 +378,8 @@ mod tests {
             topology.labelled("bridge n1: n3 | worker-1, n10 dir/n1"),
             "bridge n1 (db): n3 (cache-2) | worker-1, n10 dir/n1"
         );
-        assert_eq!(topology.labelled("kill n1 (primary)"), "kill n1 (db, primary)");
+        assert_eq!(topology.labelled("kill n1 (primary)"), "kill n1 (db, leader)");
+        let named = Topology::of_services("primary* replica*");
+        assert_eq!(named.labelled("n1 | n2 (primary)"), "n1 (primary) | n2 (replica, leader)");
     }
 }

@@ -8,6 +8,7 @@ use splitbrain_checkers::history::Time;
 
 use super::logs::{row, table};
 use crate::analysis::{Role, RunData};
+use crate::compat::fault_names::with_current_roles;
 use crate::store::command::assertion::{self, uncoloured};
 use crate::store::command::{LOG, OutputLine, Stream};
 use crate::support::screen::Screen;
@@ -98,7 +99,7 @@ pub fn section(data: &RunData) -> String {
 fn events(data: &RunData) -> Vec<(Time, String)> {
     let edges = data.partitions.iter().flat_map(|window| {
         [(window.began, "fault"), (window.heal_commanded, "heal")]
-            .map(|(time, edge)| (time, format!("{edge}: {}", window.name)))
+            .map(|(time, edge)| (time, format!("{edge}: {}", with_current_roles(&window.name))))
     });
     edges.collect()
 }

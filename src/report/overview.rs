@@ -18,7 +18,7 @@ use crate::analysis::{
     CheckResult, Level, Role, RunData, Source, Status, TriggerNote, conditions, faults_of,
     warnings, with_circumstances,
 };
-use crate::compat::fault_names;
+use crate::compat::fault_names::{self, with_current_roles};
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
@@ -28,7 +28,8 @@ pub struct Overview {
     pub subject: String,
     /// `368 acknowledged writes lost`.
     pub headline: String,
-    /// `("CAP", "neither CP nor AP: ...")`, or the same for PACELC. `None` if the run is about neither.
+    /// `("CAP", "neither CP nor AP: ...")`, or the same for PACELC. `None` if the run is about neither,
+    /// or failed without a verdict.
     pub verdict: Option<(&'static str, String)>,
     /// The checks, then the limits.
     pub checks: Vec<CheckRow>,
@@ -107,15 +108,10 @@ fn verdict(data: &RunData) -> Option<(&'static str, String)> {
     if let Some(choice) = data.cost.as_ref().and_then(|cost| cost.choice) {
         return Some(("PACELC", choice.meaning().into()));
     }
-    let reason = &data.verdict.reason;
+    let reason = with_current_roles(&data.verdict.reason);
     let Some(cap) = data.outcome.cap else {
-        // The headline of a run that lacks the verdict already gives the reason.
-        let is_headline = data.outcome.headline.contains(reason.as_str());
-        let workload = &data.plan.workload;
-        let is_of_interest = data.is_cut() && !workload.is_of_promise() && workload.clients > 0;
-        let text =
-            if is_headline { "not determined".into() } else { format!("not determined: {reason}") };
-        return is_of_interest.then_some(("CAP", text));
+        let text = undetermined(data).filter(|_| data.outcome.status != Status::Fail);
+        return text.map(|text| ("CAP", with_current_roles(&text)));
     };
     let name = if cap == Kind::Neither { "neither CP nor AP" } else { cap.as_str() };
     let expected = match data.verdict.expected {
@@ -126,10 +122,30 @@ fn verdict(data: &RunData) -> Option<(&'static str, String)> {
     Some(("CAP", format!("{name}{expected}: {reason}")))
 }
 
+/// Why a run with partitions has no CAP verdict.
+fn undetermined(data: &RunData) -> Option<String> {
+    let (workload, reason) = (&data.plan.workload, &data.verdict.reason);
+    let is_of_interest = data.is_cut() && !workload.is_of_promise() && workload.clients > 0;
+    // The headline of a run that lacks the verdict already gives the reason.
+    let is_headline = data.outcome.headline.contains(reason.as_str());
+    let text =
+        if is_headline { "not determined".into() } else { format!("not determined: {reason}") };
+    (is_of_interest && data.outcome.cap.is_none()).then_some(text)
+}
+
+/// A failed run mentions a missing verdict below its steps, and only if the workload asks for one.
+fn missing_verdict(data: &RunData) -> Option<String> {
+    let is_requested = data.verdict.expected.is_some()
+        || data.findings.iter().any(|it| it.role() == Role::Availability);
+    let text = undetermined(data).filter(|_| is_requested && data.outcome.status == Status::Fail);
+    text.map(|text| format!("CAP {text}"))
+}
+
 fn checks(data: &RunData) -> Vec<CheckRow> {
     let check = |finding: &CheckResult| {
         let excuse = data.outcome.excuse(&finding.check);
         let is_informational = excuse.is_some() && finding.role() == Role::Availability;
+        let summary = with_current_roles(&finding.summary);
         CheckRow {
             state: if is_informational {
                 State::NotExercised
@@ -138,8 +154,8 @@ fn checks(data: &RunData) -> Vec<CheckRow> {
             },
             name: finding.check.clone(),
             detail: match excuse {
-                Some(why) => format!("{} ({why})", finding.summary),
-                None => finding.summary.clone(),
+                Some(why) => format!("{summary} ({why})"),
+                None => summary,
             },
         }
     };
@@ -161,6 +177,7 @@ fn notes(data: &RunData) -> Vec<String> {
     let warnings = warnings.map(|warning| format!("Warning: {warning}"));
     let messages = data.diagnosis.messages.map(|messages| messages.to_string());
     let facts = [
+        missing_verdict(data),
         replicas::advice(data),
         replicas::discarded_note(data),
         isolation(data),
@@ -168,7 +185,7 @@ fn notes(data: &RunData) -> Vec<String> {
         audit(data),
         regions::placement(data),
     ];
-    warnings.chain(facts.into_iter().flatten()).collect()
+    warnings.chain(facts.into_iter().flatten()).map(|it| with_current_roles(&it)).collect()
 }
 
 /// Clean partitions miss most stale reads of systems that behave CP in them.
@@ -204,7 +221,8 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
     let window_at = |time| data.partitions.iter().find(|window| time <= window.heal_commanded);
     let triggers = |window: &Partition| {
         let is_its = |note: &&TriggerNote| window_at(note.time).is_some_and(|it| it == window);
-        let triggers = data.triggers.iter().filter(is_its).map(|note| note.text.clone());
+        let triggers =
+            data.triggers.iter().filter(is_its).map(|note| with_current_roles(&note.text));
         own_times(data, window).into_iter().chain(triggers).collect()
     };
     let clues = describe::clues(data);

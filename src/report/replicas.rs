@@ -13,6 +13,7 @@ use super::tables::TOP;
 use crate::analysis::checks::convergent::discarded;
 use crate::analysis::replicas::{Conflicts, Heal, Polls, Replicas};
 use crate::analysis::{Role, RunData, Status};
+use crate::compat::fault_names::with_current_roles;
 use crate::support::text;
 
 /// The most values that are shown for one replica.
@@ -76,7 +77,7 @@ fn answers(
     let Replicas { answers, eventual, .. } = replicas;
     let is_unknown = matches!(eventual.validity, Validity::Unknown { .. });
     let agreement = match answers.agreement(finals) {
-        _ if is_unknown => format!("Unknown: {}", eventual.summary),
+        _ if is_unknown => format!("Unknown: {}", with_current_roles(&eventual.summary)),
         Some(words) if answers.agree == Some(false) => format!("No: {words}"),
         Some(words) if answers.inspected => format!("Yes: {words}"),
         Some(words) => format!("Not inspected: {words}"),
@@ -93,10 +94,10 @@ fn answers(
     let loss = match (discarded(&data.plan, finals, answers), data.result(Role::Durability)) {
         (Some(words), _) => format!("Yes: {words}"),
         (None, Some(durable)) if durable.validity.is_invalid() => {
-            format!("Yes: {}", durable.summary)
+            format!("Yes: {}", with_current_roles(&durable.summary))
         }
         (None, Some(durable)) if !durable.validity.is_valid() => {
-            format!("Unknown: {}", durable.summary)
+            format!("Unknown: {}", with_current_roles(&durable.summary))
         }
         _ if is_unknown => "Unknown".into(),
         _ if answers.agree == Some(false) => "None is known to be missing at every node".into(),

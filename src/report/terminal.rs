@@ -22,6 +22,8 @@ const FAULTS_WITH_SIDES: usize = 3;
 const OPERATIONS: usize = 6;
 /// Statements of a transaction that are shown.
 const STATEMENTS: usize = 6;
+/// Lines of one step of the story.
+const STEP: usize = 8;
 /// Lines of one sentence.
 const SENTENCE: usize = 4;
 
@@ -120,7 +122,7 @@ fn story(story: &Story, screen: Screen) -> Vec<String> {
     let Some(width) = times.iter().map(String::len).max() else { return Vec::new() };
     let title = paragraph("", &story.title(), 2, screen).into_iter().map(|line| screen.bold(&line));
     let steps = story.steps.iter().zip(times).flat_map(|(step, time)| {
-        paragraph(&format!("  {time:>width$}  "), &step.event.text, 3, screen)
+        paragraph(&format!("  {time:>width$}  "), &step.event.text, STEP, screen)
     });
     title.chain(steps).collect()
 }

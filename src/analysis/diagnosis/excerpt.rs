@@ -10,6 +10,7 @@ use splitbrain_checkers::partition::Partition;
 
 use super::{LeaderSpan, Quoted, fold};
 use crate::analysis::describe::Description;
+use crate::compat::fault_names::with_current_roles;
 use crate::store::node_logs::{Line, LogFile, Severity, printable};
 
 const BEFORE: Duration = Duration::from_secs(5);
@@ -177,8 +178,9 @@ impl<'a> Collector<'a> {
         let mut excerpt = self.excerpt;
         excerpt.rows.iter().find(|row| matches!(row.kind, RowKind::Log(_)))?;
         let faults = faults.iter().flat_map(|fault| {
-            [(fault.began, "fault"), (fault.heal_commanded, "heal")]
-                .map(|(time, what)| (time, String::new(), format!("{what}: {}", fault.name)))
+            [(fault.began, "fault"), (fault.heal_commanded, "heal")].map(|(time, what)| {
+                (time, String::new(), format!("{what}: {}", with_current_roles(&fault.name)))
+            })
         });
         let leaders = leaders
             .iter()

@@ -11,7 +11,6 @@ use super::{Event, EventKind, Liveness};
 use crate::analysis::LeaderSpan;
 use crate::analysis::describe::is_routed;
 use crate::analysis::violations::end;
-use crate::compat::fault_names::with_current_roles;
 use crate::store::exits::Exit;
 use crate::support::text::{self, seconds};
 
@@ -20,7 +19,8 @@ const NAMED: usize = 4;
 
 impl Event {
     pub(super) fn new(kind: EventKind, time: Time, text: String) -> Event {
-        Event { kind, time, until: None, text, nodes: Vec::new(), operations: Vec::new() }
+        let (nodes, operations) = (Vec::new(), Vec::new());
+        Event { kind, time, until: None, bounds: time..time, text, nodes, operations }
     }
 
     pub(super) fn about<'o>(
@@ -50,7 +50,7 @@ impl Record<'_> {
     }
 
     pub fn labelled(&self, text: &str) -> String {
-        self.run.plan.target.topology().labelled(&with_current_roles(text))
+        self.run.plan.target.topology().labelled(text)
     }
 
     /// `next` is the time of the story's next event.
@@ -105,25 +105,31 @@ impl Record<'_> {
         let loss = fault.record().and_then(|it| it.notes_about(clues).into_iter().next());
         text.extend(loss.map(|it| format!("; {it}")));
         text.extend((!fault.is_verified()).then_some(" (not verified)"));
-        Event { until, nodes, ..Event::new(EventKind::Fault, fault.began, text) }
+        let bounds = fault.commanded..fault.began;
+        Event { until, bounds, nodes, ..Event::new(EventKind::Fault, fault.began, text) }
     }
 
     pub fn heal(&self, fault: &Fault<'_>) -> Option<Event> {
         let nodes = fault.nodes();
-        let text = match (fault.source, nodes.first().map(|it| fault.state(it))) {
+        let state = nodes.first().map(|it| fault.state(it));
+        let text = match (fault.source, state) {
             _ if fault.is_brief() => return None,
             (Source::Partition(it), _) => it.healed.map(|_| "the partition healed".into())?,
             (_, Some(Liveness::Down)) => format!("restart of {}", self.list(&nodes)),
             (_, Some(Liveness::Paused)) => format!("{} resumed", self.list(&nodes)),
             (Source::Other(it), _) => format!("the {} fault ended", it.fault),
         };
-        Some(Event { nodes, ..Event::new(EventKind::Heal, fault.ended, text) })
+        // The step is the start of a restart, which may never complete.
+        let complete = if state == Some(Liveness::Down) { fault.ended } else { fault.healed };
+        let bounds = fault.ended..complete;
+        Some(Event { bounds, nodes, ..Event::new(EventKind::Heal, fault.ended, text) })
     }
 
     pub fn election(&self, term: &LeaderSpan) -> Event {
         let nodes = vec![term.node.clone()];
         let text = format!("{} became leader", self.list(&nodes));
-        Event { nodes, ..Event::new(EventKind::Leader, term.from, text) }
+        let bounds = self.last_seen_following(term)..term.from;
+        Event { bounds, nodes, ..Event::new(EventKind::Leader, term.from, text) }
     }
 
     pub fn exit(&self, exit: &Exit) -> Event {

@@ -15,6 +15,8 @@ pub(super) struct Fault<'a> {
     pub began: Time,
     /// When its heal began.
     pub ended: Time,
+    /// When its heal was complete.
+    pub healed: Time,
     pub source: Source<'a>,
 }
 
@@ -31,12 +33,14 @@ impl<'a> Fault<'a> {
             commanded: it.commanded,
             began: it.began,
             ended: it.heal_commanded,
+            healed: it.healed.unwrap_or(it.heal_commanded),
             source: Source::Partition(it),
         });
         let others = run.faults.iter().map(|it| Fault {
             commanded: it.commanded,
             began: it.began,
             ended: it.heal_commanded,
+            healed: it.healed,
             source: Source::Other(it),
         });
         let mut all = Vec::from_iter(partitions.chain(others));

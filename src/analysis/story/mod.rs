@@ -3,6 +3,8 @@
 
 mod events;
 mod faults;
+mod onset;
+mod order;
 mod patterns;
 mod record;
 mod select;
@@ -10,6 +12,8 @@ mod subject;
 mod symptoms;
 #[cfg(test)]
 mod tests;
+
+use std::ops::Range;
 
 use serde::Serialize;
 use splitbrain_checkers::history::{Name, Operation, Time};
@@ -40,7 +44,7 @@ pub(crate) struct Story {
 pub(crate) struct Step {
     #[serde(flatten)]
     pub event: Event,
-    /// Just after the event's `time`.
+    /// Just after the event's `time`. A violation also shows the partition in which its operation began.
     pub cluster: Cluster,
 }
 
@@ -50,6 +54,9 @@ pub(crate) struct Event {
     pub time: Time,
     /// The end of a period.
     pub until: Option<Time>,
+    /// The earliest and the latest time at which it can have taken effect.
+    #[serde(skip)]
+    bounds: Range<Time>,
     /// A clause without the time: `n2 became leader`.
     pub text: String,
     /// The nodes that it is about.
@@ -128,7 +135,7 @@ pub(crate) fn of_run(run: &RunData) -> Story {
     };
     let operation = operation.filter(|it| !record.reads_like(it).is_empty());
     let key = operation.and_then(|it| it.key.as_ref());
-    let step = |event: Event| Step { cluster: record.cluster(event.time, key), event };
+    let step = |event: Event| Step { cluster: record.cluster(&event, key), event };
     Story {
         check: subject.map(|it| it.finding.check.clone()),
         patterns,

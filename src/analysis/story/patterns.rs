@@ -10,11 +10,11 @@ use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time, Val
 use super::Liveness;
 use super::faults::Fault;
 use super::record::{Record, is_at};
-use super::subject::{Subject, Symptom, last_seen, shows};
+use super::subject::{Subject, Symptom, is_disputed, last_seen, shows};
 use crate::analysis::checks::Anomaly;
 use crate::analysis::describe::{is_read, is_transaction, is_write};
 use crate::analysis::violations::{Proof, Violation, end};
-use crate::analysis::{LeaderSpan, Role};
+use crate::analysis::{CheckResult, LeaderSpan, Role};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -109,7 +109,7 @@ impl<'r> Evidence<'r> {
             lags,
             rollback,
             power_cut: missing.and_then(|write| power_cut(record, write, subject.time)),
-            diverges: subject.result.is_some_and(|it| it.anomaly == Some(Anomaly::Divergence)),
+            diverges: diverges(record, subject),
             faultless: faultless(record, subject),
         }
     }
@@ -280,6 +280,20 @@ fn power_cut<'r>(record: &Record<'r>, write: &Operation, missed: Time) -> Option
     });
     (seen < fault.began && !was_missing && fault.record()?.discarded_data_of(holder))
         .then_some(fault)
+}
+
+/// The divergence that another check found counts if the nodes' last reads dispute a write of the story.
+fn diverges(record: &Record<'_>, subject: &Subject<'_>) -> bool {
+    let is_divergence = |it: &CheckResult| it.anomaly == Some(Anomaly::Divergence);
+    let stays_disputed = |write: &&Operation| {
+        let reads = record.reads_like(write).into_iter();
+        let last: HashMap<_, _> = reads.map(|it| (&it.node, it)).collect();
+        is_write(write) && is_disputed(write, &Vec::from_iter(last.into_values()))
+    };
+    subject.result.is_some_and(is_divergence)
+        || !matches!(subject.symptom, Symptom::Failure)
+            && record.run.findings.iter().any(is_divergence)
+            && subject.earlier.iter().any(stays_disputed)
 }
 
 fn faultless(record: &Record<'_>, subject: &Subject<'_>) -> Option<Time> {

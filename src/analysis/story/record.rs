@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time, Value};
 
 use super::faults::Fault;
-use super::{Cluster, Liveness, NodeView};
+use super::{Cluster, Event, EventKind, Liveness, NodeView};
 use crate::analysis::describe::{is_read, value};
 use crate::analysis::diagnosis::leaders;
 use crate::analysis::limits::elections::SLOW;
@@ -75,6 +75,13 @@ impl<'a> Record<'a> {
         self.samples_at(time).get(&Some(node)).is_some_and(|leader| *leader != Some(node))
     }
 
+    /// When the last sample before the term was requested that could have named its leader.
+    pub fn last_seen_following(&self, term: &LeaderSpan) -> Time {
+        let mut before = self.samples.iter().filter(|it| it.responded < term.from);
+        let last = before.rfind(|it| it.node.as_ref().is_none_or(|node| *node == term.node));
+        last.map_or(Time(0), |it| it.asked)
+    }
+
     /// The first election after the fault's start, unless it came after its end and another fault's start.
     pub fn election_after(&self, fault: &Fault<'_>) -> Option<&LeaderSpan> {
         let next = self.faults.iter().map(|it| it.commanded).find(|it| *it > fault.ended);
@@ -114,7 +121,8 @@ impl<'a> Record<'a> {
         })
     }
 
-    pub fn cluster(&self, time: Time, key: Option<&Name>) -> Cluster {
+    pub fn cluster(&self, event: &Event, key: Option<&Name>) -> Cluster {
+        let time = event.time;
         let active = || self.faults.iter().filter(|it| it.is_active(time));
         let leaders = self.leaders(time);
         let on_key = self.successes().filter(|it| key.is_some() && it.key.as_ref() == key);
@@ -130,7 +138,12 @@ impl<'a> Record<'a> {
                 name,
             }
         };
-        let blocked = active().filter_map(Fault::partition).flat_map(|it| &it.cut);
+        let at_invocation = self.faults.iter().filter(|it| {
+            event.kind == EventKind::Violation
+                && (it.began..it.healed).contains(&event.bounds.start)
+        });
+        let blocked =
+            active().chain(at_invocation).filter_map(Fault::partition).flat_map(|it| &it.cut);
         Cluster {
             nodes: self.run.plan.target.nodes.all_names().into_iter().map(node).collect(),
             blocked: BTreeSet::from_iter(blocked).into_iter().cloned().collect(),

@@ -5,6 +5,8 @@ use std::cmp::Reverse;
 use splitbrain_checkers::history::Time;
 
 use super::faults::Fault;
+use super::onset::onset;
+use super::order::with_concurrency;
 use super::patterns::{Evidence, violated_before_faults};
 use super::record::Record;
 use super::subject::Subject;
@@ -38,6 +40,7 @@ pub(super) fn of_violation(
         checks.iter().find_map(|it| Some((&it.check, violated_before_faults(record, &it.check)?)));
     let earlier =
         earlier.filter(|_| record.first_disturbance().is_some_and(|it| it < subject.time));
+    let violation = record.violation(subject, evidence);
     let candidates = [
         operations.next(),
         injections.next(),
@@ -49,12 +52,13 @@ pub(super) fn of_violation(
         exit.map(|it| record.exit(it)),
         injections.next(),
         operations.next(),
-        faults.first().and_then(|it| record.heal(it)),
+        faults.first().and_then(|it| record.heal(it)).filter(|it| !it.overlaps(&violation)),
     ];
     let before = candidates.into_iter().flatten().filter(|it| it.time <= subject.time);
     let mut events = Vec::from_iter(before.take(MOST - 1));
-    events.push(record.violation(subject, evidence));
+    events.push(violation);
     events.sort_by_key(|it| it.time);
+    let mut events = with_concurrency(events);
     if events.len() < FEWEST {
         events.insert(0, record.start(events[0].time));
     }
@@ -65,7 +69,8 @@ pub(super) fn of_violation(
 }
 
 /// The fault of a pattern, or else the one nearest to the violation's origin, and then the others of its
-/// fault window. Where only the final reads show a violation, any fault since its origin may be the cause.
+/// fault window. Where only the final reads show a violation, any fault between its origin and its
+/// [`onset`] may be the cause.
 fn suspects<'r>(
     record: &Record<'r>,
     subject: &Subject<'_>,
@@ -74,6 +79,9 @@ fn suspects<'r>(
     let origin = subject.origin(record);
     let is_meanwhile = |it: &Fault<'_>| it.overlaps(subject.start(), subject.time);
     let mut faults = record.faults.clone();
+    if let Some(onset) = onset(record, subject) {
+        faults.retain(|it| it.commanded <= onset || evidence.fault() == Some(*it));
+    }
     faults.retain(|it| {
         it.began <= subject.time && (evidence.faultless.is_none() || is_meanwhile(it))
     });
@@ -81,8 +89,7 @@ fn suspects<'r>(
         (evidence.fault() != Some(*it), !is_meanwhile(it), it.distance(origin), !it.is_outage())
     });
     let Some(&main) = faults.first() else { return faults };
-    let phase =
-        record.run.phases.iter().rfind(|it| it.name == "healthy" && it.from <= main.commanded);
+    let phase = record.run.phases.iter().rfind(|it| it.is_healthy() && it.from <= main.commanded);
     let since = phase.map_or(main.commanded, |it| it.from);
     faults.retain(|it| {
         it.overlaps(since, main.ended) || evidence.fault().is_none() && is_meanwhile(it)
@@ -109,6 +116,7 @@ pub(super) fn of_course(record: &Record<'_>) -> Vec<Event> {
         None => events.push(record.service(events[0].time, Time::MAX)),
     }
     events.sort_by_key(|it| (it.kind != EventKind::Start, it.time));
+    let mut events = with_concurrency(events);
     events.push(record.end(events[events.len() - 1].time));
     events
 }

@@ -131,12 +131,17 @@ fn is_poll_beside(one: &Operation, other: &Operation) -> bool {
 
 /// For each read of the counterexample, the first write that it shows and another does not.
 fn disputed_writes<'a>(record: &Record<'a>, witness: &Witness) -> Vec<&'a Operation> {
-    let reads = || witness.operations.iter().filter(|it| is_read(it));
+    let reads = Vec::from_iter(witness.operations.iter().filter(|it| is_read(it)));
     let writer = |read: &Operation| {
         let mut writes = record.successes().filter(|it| it.key == read.key && is_write(it));
-        writes.find(|write| shows(read, write) && !reads().all(|other| shows(other, write)))
+        writes.find(|write| shows(read, write) && is_disputed(write, &reads))
     };
-    reads().filter_map(writer).collect()
+    reads.iter().copied().filter_map(writer).collect()
+}
+
+/// Whether some of these reads of its key show the write, and others do not.
+pub(super) fn is_disputed(write: &Operation, reads: &[&Operation]) -> bool {
+    reads.iter().any(|it| shows(it, write)) && !reads.iter().all(|it| shows(it, write))
 }
 
 /// Whether a read of the write's key returned its value or element.

@@ -1,19 +1,22 @@
 //! A violation and its operations in words.
 
-use splitbrain_checkers::history::{Function, Operation, Outcome, Time};
+use splitbrain_checkers::finding::Witness;
+use splitbrain_checkers::history::{Function, Operation, Outcome, Time, Value};
 
 use super::patterns::Evidence;
 use super::record::{Record, abbreviated};
 use super::subject::{Subject, Symptom};
 use super::{Event, EventKind};
+use crate::analysis::Role;
 use crate::analysis::describe::{self, Description, is_read, is_write};
-use crate::analysis::violations::invariants::first_row;
 use crate::analysis::violations::{Proof, Violation, ViolationKind, end};
-use crate::analysis::{CheckResult, Role};
+use crate::compat::fault_names::with_current_roles;
 use crate::support::text;
 
 /// Columns of an operation.
 const OPERATION: usize = 72;
+/// Columns of the last sentence of an explanation, and of all before it.
+const SENTENCE: usize = 200;
 
 impl Record<'_> {
     /// `n2 acknowledged w(7) on k3`.
@@ -42,10 +45,8 @@ impl Record<'_> {
             }
             _ => format!("{node} served {line}{key}"),
         };
-        let previous = subject.earlier.iter().take_while(|it| it.index != operation.index).last();
-        let overlaps = is_write(operation) && previous.is_some_and(|it| operation.invoke < end(it));
-        let text = if overlaps { format!("concurrently, {text}") } else { text };
-        Event::new(EventKind::Operations, end(operation), text).about([operation])
+        let event = Event::new(EventKind::Operations, end(operation), text);
+        Event { bounds: operation.invoke..end(operation), ..event }.about([operation])
     }
 
     pub fn first_violation(&self, check: &str, time: Time) -> Event {
@@ -56,9 +57,14 @@ impl Record<'_> {
             .about(operation.map(|it| &self.run.history.operations[it]))
     }
 
+    /// Says what was wrong: with the values if they show it, or else in the checker's words.
     pub fn violation(&self, subject: &Subject<'_>, evidence: &Evidence<'_>) -> Event {
         let Subject { finding, witness, time, .. } = *subject;
         let event = |text| Event::new(EventKind::Violation, time, text);
+        let event_of = |operation: &Operation, text| {
+            Event { bounds: operation.invoke..time, ..event(text) }.about([operation])
+        };
+        let explained = |text| explained(text, &describe::as_sent(self.run, witness));
         let reads =
             || witness.operations.iter().filter(|it| is_read(it) && subject.start() < it.invoke);
         match subject.symptom {
@@ -75,25 +81,25 @@ impl Record<'_> {
                     "although its expected value had been stale"
                 };
                 let who = if evidence.deposed.is_some() { "the deposed leader " } else { "" };
-                event(format!("{who}{}, {stale}{age}", self.operation(subject, read).text))
-                    .about([read])
+                event_of(read, format!("{who}{}, {stale}{age}", self.operation(subject, read).text))
+            }
+            Symptom::Lost { write } if describe::is_transaction(write) => {
+                event(explained(self.loss(write, None)))
             }
             Symptom::Lost { write } => event(self.loss(write, reads().next_back())).about(reads()),
             Symptom::Diverged => {
                 let held = Vec::from_iter(reads().map(|it| self.operation(subject, it).text));
-                event(format!("the replicas still differed: {}", held.join(", "))).about(reads())
+                let text = format!("the replicas still differed: {}", held.join(", "));
+                let is_collection = reads().any(|it| matches!(it.output, Value::List(_)));
+                event(if is_collection { explained(text) } else { text }).about(reads())
             }
             Symptom::Contradiction { last } => {
-                let label = subject
-                    .result
-                    .map_or(format!("{} violated", finding.check), CheckResult::label);
-                let row = first_row(last).map_or(String::new(), |row| format!(" {row}"));
-                event(format!("{}{row}: {label}", self.operation(subject, last).text)).about([last])
+                event_of(last, explained(self.operation(subject, last).text))
             }
             Symptom::Failure => {
                 let text = match subject.result {
                     Some(it) if it.role() == Role::Command => {
-                        format!("the command failed: {}", it.summary)
+                        format!("the command failed: {}", with_current_roles(&it.summary))
                     }
                     _ => self.labelled(&finding.summary),
                 };
@@ -130,4 +136,17 @@ impl Record<'_> {
         }
         text
     }
+}
+
+/// The clause with the checker's explanation. A long one keeps its start and its last sentence, since
+/// either may hold the conclusion.
+fn explained(clause: String, Witness { sentence, instead, .. }: &Witness) -> String {
+    let sentence = sentence.trim_end_matches('.');
+    let (start, last) = sentence.rsplit_once(". ").unwrap_or(("", sentence));
+    let instead = instead.as_ref().map_or(String::new(), |it| format!("In a correct store, {it}"));
+    let parts = [start, last, &instead].into_iter().filter(|it| !it.is_empty());
+    parts.fold(clause, |all, part| {
+        let separator = if part.starts_with(char::is_uppercase) { '.' } else { ':' };
+        format!("{all}{separator} {}", text::fit(part, SENTENCE))
+    })
 }

@@ -99,6 +99,17 @@ impl Scene {
         Scene(run)
     }
 
+    fn explains(mut self, sentence: &str, instead: Option<&str>) -> Scene {
+        if let Validity::Invalid { witness } = &mut self.0.findings[0].finding.validity {
+            (witness.sentence, witness.instead) = (sentence.into(), instead.map(Into::into));
+        }
+        self
+    }
+
+    fn texts(&self) -> Vec<String> {
+        self.story().steps.into_iter().map(|it| it.event.text).collect()
+    }
+
     fn story(&self) -> Story {
         let story = of_run(&self.0);
         assert!((3..=6).contains(&story.steps.len()), "{story:#?}");
@@ -239,7 +250,8 @@ fn overlapping_transactions_are_concurrent_and_blame_no_node() {
             "1 transaction@pay [] -> [1 []] 10..20; 2 transaction@pay [] -> [1 []] {start}..30
              2 invariant@funded -> [1 [[[id 7]]]] 40..50"
         );
-        Scene::of(&operations).violates("convergent", &[0, 1, 2]).story().steps
+        let scene = Scene::of(&operations).violates("convergent", &[0, 1, 2]);
+        scene.explains("Invariant funded returned 1 row (id=7).", None).story().steps
     };
     assert_eq!(story(25)[1].event.text, "a client of n2 ran pay() -> committed");
     let steps = story(15);
@@ -279,6 +291,91 @@ fn a_pass_has_steps_and_no_pattern() {
     let scene = scene.partition().failover(210);
     assert_eq!(scene.kinds(), [Start, Fault, Leader, Operations, Heal, End]);
     assert_eq!((scene.story().title().as_str(), scene.patterns()), ("What happened", vec![]));
+}
+
+#[test]
+fn a_heal_precedes_only_a_read_that_began_after_it_was_complete() {
+    for (read, is_healed) in [("195..205", false), ("205..215", false), ("215..220", true)] {
+        let mut scene = Scene::of(&STALE_AT_N1.replace("150..151", read)).partition();
+        scene.0.partition_records[0].healed = Some(Time(210));
+        assert_eq!(scene.kinds().contains(&EventKind::Heal), is_healed, "{read}");
+        assert_eq!(scene.story().steps.pop().unwrap().cluster.blocked.is_empty(), is_healed);
+    }
+}
+
+#[test]
+fn a_write_between_two_leader_samples_shares_the_step_of_the_election() {
+    let scene =
+        |write| Scene::of(&STALE_AT_N1.replace("130..131", write)).partition().failover(210);
+    let (election, write) = ("n2 became leader", "n2 acknowledged w(2) on x");
+    assert_eq!(scene("110..112").texts()[1..3], [write, election]);
+    assert_eq!(scene("130..131").texts()[1..3], [election, write]);
+    let step = scene("116..118").story().steps.remove(1);
+    assert_eq!(step.event.text, format!("{election}; concurrently, {write}"));
+    assert!(step.cluster.nodes[1].leader);
+}
+
+#[test]
+fn a_write_during_an_injection_is_concurrent_with_it() {
+    for (write, overlaps) in [("80..85", false), ("85..95", true), ("95..105", true)] {
+        let mut scene = Scene::of(&STALE_AT_N1.replace("130..131", write)).partition();
+        scene.0.partition_records[0].commanded = Time(90);
+        assert_eq!(scene.texts()[1].starts_with("concurrently, "), overlaps, "{write}");
+    }
+}
+
+#[test]
+fn the_last_step_says_what_was_wrong() {
+    let last = |sentence: &str, instead| {
+        let scene = Scene::of("1 add 1 10..11; 2 read -> 0 20..21").violates("convergent", &[0, 1]);
+        scene.explains(sentence, instead).texts().pop().unwrap()
+    };
+    assert_eq!(last("The sum was 1.", None), "n2 served r -> 0 on x. The sum was 1");
+    assert!(
+        last("too low", Some("1 was due")).ends_with("x: too low. In a correct store, 1 was due")
+    );
+    let long = last(&format!("{}It went back.", "It read. ".repeat(99)), None);
+    assert!(long.len() < 300 && long.ends_with("It went back"), "{long}");
+}
+
+#[test]
+fn a_missing_element_is_divergence_if_the_last_reads_dispute_it() {
+    let patterns = |held, anomaly| {
+        let operations =
+            format!("1 add 7 130..131; 1 read -> {held} 300..301; 2 read -> [] 310..311");
+        let mut scene = Scene::of(&operations).partition().violates("set-full", &[0, 2]);
+        let mut other = scene.0.findings[0].clone();
+        other.anomaly = anomaly;
+        scene.0.findings.push(other);
+        scene.patterns()
+    };
+    assert_eq!(patterns("[7]", Some(Anomaly::Divergence)), [Divergence]);
+    assert_eq!(patterns("[8]", Some(Anomaly::Divergence)), []);
+    assert_eq!(patterns("[7]", None), []);
+}
+
+#[test]
+fn a_fault_after_the_write_had_gone_missing_is_left_out() {
+    const SECOND: u64 = 1_000_000_000;
+    let at = |second: u64| format!("{}..{}", second * SECOND + 300, second * SECOND + 301);
+    let shows_kill = |scene: Scene| {
+        let texts = scene.fault("kill", ALL, 5 * SECOND..6 * SECOND).texts();
+        texts.iter().any(|it| it.starts_with("kill"))
+    };
+    for (elements, second, is_suspect) in [("[8]", 2, false), ("[7]", 2, true), ("[8]", 0, true)] {
+        let (early, late) = (at(second), at(9));
+        let set = format!("1 add 7 130..131; 2 read -> {elements} {early}; 2 read -> [8 9] {late}");
+        assert_eq!(
+            shows_kill(Scene::of(&set).partition().violates("set-full", &[0, 2])),
+            is_suspect
+        );
+        let list = format!(
+            "1 txn [[append k 7]] -> [[append k 7]] 130..131
+             3 txn [[r k nil]] -> [[r k {elements}]] {early}
+             2 txn [[r k nil]] -> [[r k [8 9]]] {late}"
+        );
+        assert_eq!(shows_kill(Scene::of(&list).loses(0)), is_suspect, "{list}");
+    }
 }
 
 #[test]

@@ -191,11 +191,6 @@ fn rows(check: &Operation) -> &[Value] {
     }
 }
 
-/// The first row that an invariant check returned: `(room=1)`.
-pub(in crate::analysis) fn first_row(check: &Operation) -> Option<String> {
-    rows(check).first().filter(|_| row_count(check) > 0).map(describe)
-}
-
 /// The names and values of a row, or of the parameters of a transaction.
 fn fields(pairs: &Value) -> impl Iterator<Item = (&Value, &Value)> {
     let pairs = if let Value::List(pairs) = pairs { &pairs[..] } else { &[] };
