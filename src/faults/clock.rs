@@ -153,11 +153,13 @@ fn course(options: &Options) -> Result<Course, InvalidOption> {
         }
         ["drift"] => {
             let text = options.text("drift").unwrap_or_default();
-            let number = text.strip_suffix("ppm").and_then(|number| number.trim().parse().ok());
+            let number = [("ppm", 1.0), ("%", 1e4)].into_iter().find_map(|(unit, ppm)| {
+                Some(text.strip_suffix(unit)?.trim().parse::<f64>().ok()? * ppm)
+            });
             let number = number.filter(|ppm: &f64| *ppm != 0.0 && ppm.abs() <= MOST_DRIFT);
             let parts_per_million = number.ok_or_else(|| {
                 let message = format!("`{text}` is not a valid drift");
-                invalid("drift", message, "up to 100000 parts per million: `500ppm`, `-500ppm`")
+                invalid("drift", message, "up to 100000 parts per million: `500ppm`, `-10%`")
             })?;
             Ok(Course::Drift { parts_per_million })
         }
@@ -204,6 +206,7 @@ mod tests {
         let strobe = read(&[("strobe", "1s"), ("every", "20ms")]);
         assert_eq!(strobe, Ok(Course::Strobe { by: second, every }));
         let drift = read(&[("drift", "-500ppm")]);
+        assert_eq!(read(&[("drift", "-0.05%")]), drift);
         assert_eq!(drift, Ok(Course::Drift { parts_per_million: -500.0 }));
         for (options, option, message) in [
             (&[][..], "jump", "`clock` requires `jump`, `strobe` or `drift`"),
@@ -212,7 +215,7 @@ mod tests {
             (&[("jump", "-")], "jump", "`-`"),
             (&[("jump", "ä")], "jump", "`ä`"),
             (&[("jump", "9999h")], "jump", "`9999h`"),
-            (&[("drift", "1%")], "drift", "`1%`"),
+            (&[("drift", "11%")], "drift", "`11%`"),
             (&[("drift", "nanppm")], "drift", "`nanppm`"),
             (&[("jump", "1s"), ("every", "1s")], "every", "`every` requires `strobe`"),
             (&[("strobe", "1s"), ("every", "1ms")], "every", "invalid strobe interval `1ms`"),

@@ -7,7 +7,7 @@ use super::partition::shape::Partition;
 use super::partition::{Cut, CutError};
 use super::{Choice, FaultSpec, FaultTarget, Options, Topology, TriggerEvent};
 
-const PRIMARY: &str = "primary";
+pub(super) const PRIMARY: &str = "primary";
 /// One follower.
 const REPLICA: &str = "replica";
 /// All followers.
@@ -70,7 +70,22 @@ impl FaultSpec {
 
     /// The fault with the role words in its lists of nodes replaced. They stay if no leader is given.
     pub(crate) fn with_roles(&self, cluster: &[Name], roles: &Roles) -> FaultSpec {
-        self.map_names(|word| self.expand(word, cluster, roles))
+        // A partition has each node on one side, so beside `replica`, `replicas` are the other followers.
+        let names = self.shape().map(Partition::names).unwrap_or_default();
+        let has_replica = names.iter().any(|it| it.as_str() == REPLICA && is_role(it, cluster));
+        let taken = self.replica(cluster, roles).filter(|_| has_replica);
+        self.map_names(|word| {
+            let mut nodes = self.expand(word, cluster, roles);
+            if word == REPLICAS && is_role(word, cluster) {
+                nodes.retain(|node| Some(node) != taken.as_ref());
+            }
+            nodes
+        })
+    }
+
+    /// For display only: the fault with its roles as the manual spells them.
+    pub(crate) fn respelt(&self, cluster: &[Name]) -> FaultSpec {
+        self.map_names(|word| vec![if is_role(word, cluster) { spelt(word) } else { word }.into()])
     }
 
     /// The node that `replica` means.
@@ -234,6 +249,7 @@ mod tests {
             (one_way("replica", "primary"), "one-way n3 -> n2"),
             (FaultSpec::partition(Partition::Bridge("primary".into())), "bridge n2: n1 | n3"),
             (FaultSpec::partition(groups), "groups n2 | n1 n3"),
+            (one_way("replica", "primary replicas"), "one-way n3 -> n2 n1"),
             (kill("replicas"), "kill n1 n3"),
             (kill("primary n2"), "kill n2"),
         ] {

@@ -4,7 +4,7 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::partition::shape::Partition;
-use super::resolve::REPLICAS;
+use super::resolve::{PRIMARY, REPLICAS, is_role};
 use super::{Choice, FaultSpec, FaultTarget, Topology};
 
 impl FaultSpec {
@@ -39,8 +39,17 @@ impl FaultSpec {
             && let [isolated, others] = &mut groups[..]
             && others.is_empty()
         {
-            others.extend(topology.all().iter().filter(|node| !isolated.contains(node)).cloned());
+            *others = complement(isolated, topology);
             groups.retain(|group| !group.is_empty());
+        }
+        if let FaultTarget::Links(Partition::OneWay { from, to }) = &mut spec.target {
+            let all = Choice::All.word();
+            let is_all = |side: &[Name]| side == [Name::from(all)] && lookup(all).is_empty();
+            match (is_all(from), is_all(to)) {
+                (true, false) => *from = complement(to, topology),
+                (false, true) => *to = complement(from, topology),
+                _ => {}
+            }
         }
         spec
     }
@@ -52,4 +61,15 @@ impl FaultSpec {
             _ => &[],
         }
     }
+}
+
+/// The nodes that are not on this side of a partition: by role if the side has a role, else by name.
+fn complement(side: &[Name], topology: &Topology) -> Vec<Name> {
+    let mut others = topology.all().to_vec();
+    if side.iter().any(|word| is_role(word, topology.all())) {
+        others.retain(|node| !topology.is_selectable(node));
+        others.extend([PRIMARY, REPLICAS].map(Name::from));
+    }
+    others.retain(|word| !side.contains(word));
+    others
 }

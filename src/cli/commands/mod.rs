@@ -26,7 +26,7 @@ pub(crate) mod loading;
 pub(crate) use loading::with_registry;
 pub mod matrix;
 pub mod memory;
-mod outlook;
+pub(crate) mod outlook;
 pub mod plan;
 mod recorded;
 pub mod reference_node;

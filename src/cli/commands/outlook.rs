@@ -1,11 +1,14 @@
 //! The notes and warnings that `plan` and `run` print before anything starts.
 
-use splitbrain_checkers::verdict::Failover;
+use std::collections::BTreeSet;
+
+use splitbrain_checkers::verdict::{Failover, Kind};
 
 use crate::drivers::password;
 use crate::faults::partition::{Cut, CutError, union};
-use crate::faults::{FaultSpec, Roles};
+use crate::faults::{FaultSpec, Roles, Timing};
 use crate::plan::partition_length;
+use crate::spec::expect::{self, LatencyWindow, Limit};
 use crate::spec::{
     Check, FAILOVER_ADVICE, FAILOVER_WAIT, Partition, PhaseSpec, RunSpec, TargetSpec, cap_phases,
     fail_fast,
@@ -40,6 +43,10 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     }
     lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));
     lines.extend(failover_note(plan));
+    lines.extend(BTreeSet::from_iter(phases.iter().filter_map(early_heal_note)));
+    if phases.iter().any(PhaseSpec::is_fault) {
+        lines.extend(expect::limits(&plan.workload.expect).filter_map(window_note));
+    }
     if plan.command.is_some() && !phases.iter().any(PhaseSpec::is_fault) {
         lines.push(match plan.tests_after_recovery() {
             true => "warning: `command` cannot pass: the workload has no fault".into(),
@@ -50,6 +57,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     if !judged.is_empty() && !plan.workload.is_of_promise() && !plan.workload.checks.is_empty() {
         let reasons = why_no_verdict(plan, &judged).into_iter();
         lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
+        lines.extend(verdict_warning(plan, &judged));
         if judged.len() < partitions.len() {
             lines.push(format!(
                 "note: the CAP verdict covers {} of {} phases with partitions: those with only \
@@ -60,6 +68,47 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
         }
     }
     lines
+}
+
+/// `after` is easily mistaken for the start of a fault.
+fn early_heal_note(phase: &PhaseSpec) -> Option<String> {
+    let [FaultSpec { fault, timing, .. }] = phase.faults() else { return None };
+    let has_only_end = *timing == Timing { lasts: timing.lasts, ..Timing::default() };
+    let time = duration::format(timing.lasts);
+    (has_only_end && !timing.lasts.is_zero()).then(|| {
+        format!(
+            "note: `{fault}` starts with its phase and heals after {time}. To start it later instead, \
+             use `from: {time}`"
+        )
+    })
+}
+
+/// For a latency limit that names no window.
+fn window_note(limit: &Limit) -> Option<String> {
+    let has_window = LatencyWindow::ALL.iter().any(|(word, _)| limit.text.contains(word));
+    (limit.figure.is_latency() && !has_window).then(|| {
+        let name = limit.figure.name;
+        let whole = match limit.text.contains(')') {
+            true => limit.text.replacen(')', ",whole-run)", 1),
+            false => limit.text.replacen(name, &format!("{name}(whole-run)"), 1),
+        };
+        format!(
+            "note: `{limit}` covers only the time {}. `{whole}` includes the faults",
+            limit.window
+        )
+    })
+}
+
+/// For an expected verdict that none of the `judged` partitions can give.
+fn verdict_warning(plan: &RunSpec, judged: &[&PhaseSpec]) -> Option<String> {
+    let expected = Vec::from_iter(expect::verdicts(&plan.workload.expect));
+    let kind = expected.first().filter(|_| !expected.contains(&Kind::Inconclusive))?;
+    judged.iter().all(|phase| without_sides(plan, phase).is_some()).then(|| {
+        format!(
+            "warning: the run cannot pass: it expects `{kind}`, but no partition splits the cluster into \
+             separate sides. Use `partition: {{ isolate: one }}`, or remove the verdict"
+        )
+    })
 }
 
 /// For a partition of the leader that may heal before a slow failover.

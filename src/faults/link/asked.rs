@@ -170,7 +170,9 @@ mod tests {
         let asked =
             Asked { impairment, regions: Regions::default(), selection, spares_clients: true };
         assert_eq!(Asked::read(&all), Ok(asked));
-        for (written, bits) in [("1.5 gbit", 1_500_000_000), ("8000bit/s", 8_000)] {
+        for (written, bits) in
+            [("1.5 gbit", 1_500_000_000), ("8000bit/s", 8_000), ("1Mbps", 1_000_000)]
+        {
             assert_eq!(rate(&json!(written)), Ok(bits));
         }
     }

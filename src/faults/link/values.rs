@@ -60,7 +60,8 @@ pub fn share(value: &Value) -> Result<f64, Refusal> {
 /// Bits per second.
 pub fn rate(value: &Value) -> Result<u64, Refusal> {
     let text = scalar(value, "`10Mbit/s`")?;
-    let lower = text.to_lowercase();
+    // `MBps` would be bytes.
+    let lower = text.replace("bps", "bit/s").to_lowercase();
     let amount = lower.strip_suffix("/s").unwrap_or(&lower);
     let bits = UNITS.iter().find_map(|(unit, bits)| {
         let number: f64 = amount.strip_suffix(&unit.to_lowercase())?.trim_end().parse().ok()?;

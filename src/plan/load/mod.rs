@@ -12,6 +12,7 @@ mod read;
 mod resolve;
 pub mod search_space;
 pub mod settings;
+mod top_level;
 mod validate;
 
 use std::collections::BTreeSet;

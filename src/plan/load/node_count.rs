@@ -9,7 +9,16 @@ use crate::plan::target::recipe::{Recipe, range};
 use crate::plan::workload::{Draft, own_target};
 
 /// `NAME=VALUE`, and its position.
-type Assignment = (String, Range<usize>);
+pub type Assignment = (String, Range<usize>);
+
+pub fn assigns(all: &[Assignment], name: &str) -> bool {
+    all.iter().any(|(set, _)| own_target::name(set) == name)
+}
+
+/// The schema's example may be a size that the target does not support.
+fn set_example(workload: &Read<Draft>, size: &str) {
+    workload.value.entry("nodes").into_iter().for_each(|it| workload.reader.set_example(it, size));
+}
 
 /// Adds the size to the workload's `own` settings. The command line overrides it.
 pub fn choose(
@@ -22,14 +31,16 @@ pub fn choose(
         Some(NodeCount::Setting(name)) => name,
         _ => "n",
     };
-    let is_in = |all: &[Assignment]| all.iter().any(|(set, _)| own_target::name(set) == name);
+    if let Some(default) = recipe.settings.get(name).and_then(|values| values.first()) {
+        set_example(workload, default);
+    }
     let nodes = &mut workload.value.nodes;
     let Some(((count, bytes), values)) = nodes.clone().zip(recipe.settings.get(name)) else {
         return;
     };
-    if is_in(of_line) {
+    if assigns(of_line, name) {
         *nodes = None;
-    } else if !is_in(own) {
+    } else if !assigns(own, name) {
         own.push((format!("{name}={count}"), bytes));
         // The setting reports a value that it does not allow.
         nodes.take_if(|_| !range::allows(values, &count.to_string()));
@@ -42,6 +53,7 @@ pub fn verify(workload: &Read<Draft>, cluster: &Cluster) {
     {
         let message =
             format!("`nodes` is {count}, but {} has {}", cluster.description, nodes.len());
+        set_example(workload, &nodes.len().to_string());
         workload.reader.refuse(bytes, message, "remove it, or change the target's `nodes`");
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use super::input::{self, Opened, Read};
 use super::kinds::Kind;
 use super::planner::{self, Cache};
-use super::{Context, Purpose, node_count, search_space};
+use super::{Context, Purpose, node_count, search_space, top_level};
 use crate::document::Node;
 use crate::document::mistakes::{Mistake, Mistakes};
 use crate::faults::restart::Settings;
@@ -95,6 +95,7 @@ pub fn files<'a>(
     let seed = request.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let mut written = None;
     let read = |reader: &Reader, root: &Node, name: &str| {
+        let seed = request.seed.or(workload::own_seed(reader, root)).unwrap_or(seed);
         if !may_be_open || !search_space::is_open(root, is_built_in.then_some(&request.workload)) {
             return workload::read(reader, root, name, seed);
         }
@@ -111,6 +112,7 @@ pub fn files<'a>(
         Purpose::Generated(workload, _) => Some(planner::draft(workload, name, seed)),
         _ => workload.map(|file| file.read(read)),
     };
+    let seed = workload.as_ref().map_or(seed, |read| read.value.seed);
 
     let mut request = request.clone();
     let own = workload.as_ref().map(|read| read.value.own_targets.beside(&line, &arguments));
@@ -141,6 +143,8 @@ pub fn files<'a>(
         let nodes = recipe.cluster(name, &recipe.choose([])).nodes;
         workload.value.resolve_selectors(nodes.unwrap_or_default());
         node_count::choose(workload, recipe, &arguments.named.set, &mut own.set);
+        top_level::choose_isolation(workload, recipe, &arguments.named.set, &mut own.set);
+        top_level::point_to_set(workload, recipe);
     }
     request.set.extend(own.set.iter().map(|(set, _)| set.clone()));
     request.control = false;

@@ -119,13 +119,13 @@ fn phases(
             _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
             _ => time(phase.length()),
         };
+        let faults = phase.faults().iter().map(|it| it.respelt(topology.all()).to_string());
+        let faults = Vec::from_iter(faults).join(" and ");
         let mut what = match phase {
             PhaseSpec::Healthy { .. } => "healthy".to_string(),
             PhaseSpec::Settle { .. } if workload.clients == 0 => "settle: no final reads".into(),
             PhaseSpec::Settle { .. } => format!("settle: {}", workload.data_type.describe_settle()),
-            PhaseSpec::Faults { .. } if phase.shapes().len() < phase.faults().len() => {
-                phase.faults_in_words()
-            }
+            PhaseSpec::Faults { .. } if phase.shapes().len() < phase.faults().len() => faults,
             PhaseSpec::Faults { .. } => {
                 let longer = match phase.longest() > phase.length() {
                     true => format!(
@@ -134,7 +134,7 @@ fn phases(
                     ),
                     false => String::new(),
                 };
-                format!("partition: {}{longer}", phase.faults_in_words())
+                format!("partition: {faults}{longer}")
             }
         };
         if phase.has_fixed_roles() {
@@ -320,7 +320,7 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
         line(page, "after-start", &format!("on {node}: {command}"));
     }
     if let Some((node, probe)) = hooks.leader.first_key_value() {
-        line(page, "primary", &format!("as run for {node}: {}", probe.command));
+        line(page, "leader", &format!("as run for {node}: {}", probe.command));
     }
     for (operation, commands) in &target.admin {
         if let Some((node, command)) = commands.first_key_value() {

@@ -11,6 +11,8 @@ use crate::sandbox::hosts::is_clients;
 use crate::support::duration;
 use crate::support::names::instead_of;
 
+const SEVERAL: &str = "use `minority`, `majority`, `followers` or names such as `[n1, n2]`";
+
 /// `place` is the number of the fault's phase and its position there.
 pub fn check(
     place: (usize, usize),
@@ -140,6 +142,11 @@ fn selection(
                 || is_clients(node, nodes) && fault.names_clients(nodes)
         };
         for node in names.iter().filter(|node| !is_known(node)) {
+            if node.parse::<u8>().is_ok() {
+                let message = format!("`{node}` could be a node or a number of nodes");
+                problems.add(subject.clone(), message, SEVERAL);
+                continue;
+            }
             let keywords = Choice::WORDS.map(|(word, _)| spelt(word));
             unknown(subject.clone(), node, &keywords, topology, problems);
         }
@@ -149,7 +156,11 @@ fn selection(
         }
         if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
             let message = format!("`{name}` lists a node twice");
-            problems.add(subject.clone(), message, "remove the duplicate");
+            let accepted = match names.iter().any(|node| is_role(node, nodes)) {
+                true => format!("{SEVERAL}. `follower` is always the same node"),
+                false => "remove the duplicate".into(),
+            };
+            problems.add(subject.clone(), message, accepted);
         }
     } else if choice.pick(nodes, nodes.first()).is_empty() {
         let word = spelt(choice.word());

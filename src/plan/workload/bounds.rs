@@ -1,11 +1,15 @@
-//! Limits that are written as maps: `p99: 100ms`, `agreed: { within: 5s }`, `available: { majority: 99% }`.
+//! Limits with another name for their metric, or written as maps: `p99: 100ms`, `available: { majority: 99% }`.
 
 use std::cmp::Ordering;
+use std::ops::Range;
+
+use splitbrain_checkers::availability::Class;
 
 use super::{Draft, expectations};
 use crate::document::Entry;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::expect::{FIGURES, Figure, Unit};
+use crate::spec::{PhaseSpec, WorkloadSpec};
 use crate::support::names::canonical;
 
 pub const SIGNS: [char; 5] = ['<', '>', '=', '≤', '≥'];
@@ -42,6 +46,41 @@ pub fn is_metric(word: &str) -> bool {
     figure(word).is_some()
 }
 
+/// The metric that a bound on availability limits.
+pub fn availability(workload: &WorkloadSpec) -> &'static str {
+    if workload.phases.iter().any(PhaseSpec::has_partition) { "available" } else { "uptime" }
+}
+
+/// Adds a verdict, or a limit for each metric that its name stands for.
+pub fn push(reader: &Reader, bytes: &Range<usize>, text: &str, draft: &mut Draft) -> Option<()> {
+    let (name, rest) = text.split_at(text.find(|it| it == '(' || SIGNS.contains(&it)).unwrap_or(0));
+    let mut metrics = metrics(name.trim(), rest.trim(), &draft.workload);
+    if metrics.is_empty() {
+        metrics.push(name);
+    }
+    metrics
+        .iter()
+        .try_for_each(|it| expectations::push(reader, bytes, &format!("{it}{rest}"), draft))
+}
+
+fn metrics(name: &str, bound: &str, workload: &WorkloadSpec) -> Vec<&'static str> {
+    let has = |class| {
+        workload.operations.iter().any(|(it, weight)| *weight > 0 && Class::of(it) == Some(class))
+    };
+    match &*name.replace('_', "-") {
+        "availability" => vec![availability(workload)],
+        "staleness" if bound.ends_with('%') => vec!["stale"],
+        "staleness" => vec!["stale-by"],
+        "recovery" | "recovery-time" => {
+            [(Class::Read, "reads-back"), (Class::Write, "writes-back")]
+                .into_iter()
+                .filter_map(|(class, metric)| has(class).then_some(metric))
+                .collect()
+        }
+        name => Vec::from_iter(figure(name).map(|figure| figure.name)),
+    }
+}
+
 /// Adds the limits that the value of `entry` puts on a metric.
 pub fn read(reader: &Reader, metric: &str, entry: &Entry, draft: &mut Draft) -> Option<()> {
     let prefixed = COMPARISONS.iter().find_map(|(word, sign)| {
@@ -60,7 +99,7 @@ impl<'a> Limit<'a> {
                 _ => "5s",
             };
             let bound = reader.text(&entry.value, &format!("`{}`", entry.key), example)?;
-            return expectations::push(reader, &entry.value.bytes, &self.text(bound.trim()), draft);
+            return push(reader, &entry.value.bytes, &self.text(bound.trim()), draft);
         };
         let read = entries.iter().map(|entry| self.with(&entry.key).read(reader, entry, draft));
         Vec::from_iter(read).into_iter().collect()

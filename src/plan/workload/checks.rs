@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use splitbrain_checkers::transactions::Level;
 
-use super::{Draft, bounds, expectations};
+use super::{Draft, bounds};
 use crate::document::{Entry, Kind};
 use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
@@ -21,9 +21,11 @@ pub const CHECK: Field = (
 );
 pub const EXPECT: Field =
     ("expect", "[CP, \"writes-back<2s\"]", Shape::List(&Shape::Either(&[Shape::Text, MAP])));
+pub const LEVEL: Field =
+    (ISOLATION, "serializable", Shape::Word(|| Level::all().map(Level::name).collect()));
 
 const MAP: Shape = Shape::Named(&Shape::Any);
-const ISOLATION: &str = "isolation";
+pub const ISOLATION: &str = "isolation";
 /// The keys whose values are items again, as in `cap: CP`.
 const HEADINGS: [&str; 3] = ["cap", "verdict", "consistency"];
 const WITHIN: Shape =
@@ -32,7 +34,7 @@ const WITHIN: Shape =
 const COMMON: Schema = Schema {
     what: "a check",
     fields: &[
-        (ISOLATION, "serializable", Shape::Word(|| Level::all().map(Level::name).collect())),
+        LEVEL,
         ("convergent", "{ within: 5s }", WITHIN),
         ("eventual", "{ within: 5s }", WITHIN),
         ("available", "99%", Shape::Text),
@@ -63,9 +65,7 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
             items.draft.unclear.checks = false;
         }
         Some(entry) => {
-            let own =
-                if data_type.is_one_copy { Check::Linearizable.as_str() } else { data_type.model };
-            let example = format!("[{own}]");
+            let example = own_check(items.draft);
             reader.set_example(entry, &example);
             let is_complete = items.list(entry, &example).is_some();
             items.draft.unclear.checks = !is_complete;
@@ -75,10 +75,24 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
             }
         }
     }
+    if let Some(entry) = fields.get(ISOLATION).filter(|_| items.draft.has_transactions()) {
+        // The level replaces the default one.
+        if !items.draft.places.contains_key(&Subject::Checks) {
+            items.draft.workload.checks.retain(|check| *check != Check::Model(data_type.model));
+        }
+        items.isolation(entry);
+    }
     if let Some(entry) = fields.get(EXPECT.0) {
         items.is_expect = true;
         items.list(entry, EXPECT.1);
     }
+}
+
+/// A value of `check` that suits the data type.
+fn own_check(draft: &Draft) -> String {
+    let data_type = draft.workload.data_type;
+    let name = if data_type.is_one_copy { Check::Linearizable.as_str() } else { data_type.model };
+    format!("[{name}]")
 }
 
 /// Everything that can be judged with these phases.
@@ -145,14 +159,11 @@ impl Items<'_> {
         self.known.iter().map(|(name, _)| *name).collect()
     }
 
-    fn has_transactions(&self) -> bool {
-        self.draft.workload.data_type.functions().any(|f| f.as_str() == "txn")
-    }
-
     fn find(&self, word: &str) -> Option<Check> {
         let name = canonical(word, &self.names());
         let own = self.known.iter().find(|(known, _)| Some(*known) == name).map(|(_, it)| *it);
-        let level = Level::all().find(|level| level.name() == word && self.has_transactions());
+        let level =
+            Level::all().find(|level| level.name() == word && self.draft.has_transactions());
         own.or(level.map(Check::of_level))
     }
 
@@ -170,7 +181,7 @@ impl Items<'_> {
         match self.find(word) {
             Some(check) if !(is_expectation && self.is_expect) => self.add(check, bytes),
             None if !is_expectation && !self.is_expect => return self.unknown(word, bytes),
-            _ => expectations::push(self.reader, bytes, word, self.draft)?,
+            _ => bounds::push(self.reader, bytes, word, self.draft)?,
         }
         Some(())
     }
@@ -193,7 +204,6 @@ impl Items<'_> {
             reader.refuse(key_bytes, message, accepted);
             None
         };
-        let has_partition = self.draft.workload.phases.iter().any(PhaseSpec::has_partition);
         let metric = match (self.find(key), &value.kind) {
             _ if key == ISOLATION => return self.isolation(entry),
             _ if HEADINGS.contains(&&**key) => return self.list(entry, "CP"),
@@ -203,8 +213,7 @@ impl Items<'_> {
                 let accepted = "remove it. A verdict such as `expect: AP` excuses what it implies";
                 return reject(format!("`{key}` cannot be `false`"), accepted);
             }
-            (Some(Check::Available), _) if has_partition => "available",
-            (Some(Check::Available), _) => "uptime",
+            (Some(Check::Available), _) => bounds::availability(&self.draft.workload),
             (Some(check), _) => {
                 self.add(check, key_bytes);
                 match check {
@@ -227,12 +236,15 @@ impl Items<'_> {
         bounds::read(reader, metric, entry, self.draft)
     }
 
-    fn isolation(&mut self, Entry { key_bytes, value, .. }: &Entry) -> Option<()> {
-        if !self.has_transactions() {
+    fn isolation(&mut self, entry @ Entry { key_bytes, value, .. }: &Entry) -> Option<()> {
+        if !self.draft.has_transactions() {
             let name = self.draft.workload.data_type.name;
             let message =
                 format!("`isolation` requires transactions, which `type: {name}` does not have");
-            self.reader.refuse(key_bytes, message, "use `type: list-append`, or remove the check");
+            self.reader.set_example(entry, "");
+            let accepted =
+                format!("use `check: {}`, or `type: list-append`", own_check(self.draft));
+            self.reader.refuse(key_bytes, message, accepted);
             return None;
         }
         let levels: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();

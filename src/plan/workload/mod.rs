@@ -5,7 +5,7 @@
 
 pub mod adapt;
 mod bounds;
-mod checks;
+pub mod checks;
 pub mod data;
 pub mod draw;
 pub mod expectations;
@@ -64,7 +64,7 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 32] = [
+pub const FIELDS: [Field; 34] = [
     ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -86,7 +86,9 @@ pub const FIELDS: [Field; 32] = [
     network::FIELD,
     regions::FIELD,
     ("nodes", "5", Shape::Count),
+    ("seed", "42", Shape::Count),
     checks::CHECK,
+    checks::LEVEL,
     ("promise", "no seat is sold twice", Shape::Text),
     checks::EXPECT,
     mode::FIELD,
@@ -123,6 +125,8 @@ pub struct Draft {
     /// `maelstrom-workload`.
     pub maelstrom: Option<&'static str>,
     pub data: DataFields,
+    /// The top level of the file, with its unknown fields.
+    pub entries: Vec<Entry>,
     /// Where each part was written.
     pub places: BTreeMap<Subject, Range<usize>>,
     /// The size of the cluster that it asks for, and where.
@@ -169,6 +173,7 @@ impl Draft {
             adapt: Mode::Off,
             maelstrom: None,
             data: DataFields::default(),
+            entries: Vec::new(),
             places: BTreeMap::new(),
             nodes: None,
             placements: Vec::new(),
@@ -194,6 +199,14 @@ impl Draft {
         self.use_default_operations();
     }
 
+    pub fn entry(&self, key: &str) -> Option<&Entry> {
+        self.entries.iter().find(|entry| entry.key == key)
+    }
+
+    pub fn has_transactions(&self) -> bool {
+        self.workload.data_type.functions().any(|f| f.as_str() == "txn")
+    }
+
     pub fn put(&mut self, subject: Subject, bytes: &Range<usize>) {
         self.places.insert(subject, bytes.clone());
     }
@@ -204,6 +217,11 @@ pub fn canonical(root: &Node) -> Node {
     spelling::names(root, &FIELDS.map(|(name, ..)| name))
 }
 
+/// The field `seed`, which [`read`] needs beforehand.
+pub fn own_seed(reader: &Reader, root: &Node) -> Option<u64> {
+    reader.count(&canonical(root).entry("seed")?.value, "the seed", u64::MAX, "42")
+}
+
 /// Reads a workload, with what the seed draws of its schedule; mistakes are with the reader.
 pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     let mut draft = Draft::new(name, seed);
@@ -212,6 +230,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     let Some(fields) = reader.fields(root, &head, &WORKLOAD) else {
         return draft;
     };
+    draft.entries = fields.all().to_vec();
     let types: Vec<_> = REGISTRY.iter().map(|data_type| (data_type.name, *data_type)).collect();
     draft.is_untyped = fields.all().iter().all(is_of_schedule);
     if !draft.is_untyped
@@ -273,7 +292,7 @@ fn is_of_schedule(entry: &Entry) -> bool {
         ("phases" | "network" | "await-recovery" | "adapt" | "target" | "set" | "control", _) => {
             true
         }
-        ("nodes" | "regions" | "name" | "description", _) => true,
+        ("nodes" | "seed" | "regions" | "name" | "description", _) => true,
         ("clients", _) => entry.value.to_json() == 0,
         ("check", Kind::List(checks)) => checks.is_empty(),
         _ => false,

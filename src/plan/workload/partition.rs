@@ -46,7 +46,7 @@ pub const CUTS: [(&str, &str); 12] = [
 
 /// A word, or a list of groups.
 pub const SHORT: Shape = Shape::Either(&[
-    Shape::Word(|| [&shape::names(&WORDS)[..], &ISOLATED].concat()),
+    Shape::Word(|| [&shape::names(&WORDS)[..], &ISOLATED, &["bridge"]].concat()),
     Shape::List(&NODES),
 ]);
 
@@ -103,6 +103,9 @@ pub fn read(reader: &Reader, entry: &Entry, schema: &Schema) -> Option<Located> 
     let mut node = match &entry.value.kind {
         Kind::List(_) => return as_shape("groups"),
         Kind::Text(word) if ISOLATED.contains(&&**word) => return as_shape("isolate"),
+        Kind::Text(word) if word == "bridge" => {
+            return Some((Partition::Bridge("one".into()), Vec::new()));
+        }
         Kind::Text(_) => spelling::names(&entry.value, &shape::names(&WORDS)),
         _ => entry.value.clone(),
     };

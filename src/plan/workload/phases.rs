@@ -21,6 +21,11 @@ const TWO_FAULTS: &str = "[{ partition: { one-way: { from: [n1], to: [n2] } } },
 
 const GROUP: &str = "[{ kill: leader, for: 3s }, { healthy: 2s }]";
 
+const OVERLAP: &str = "use one phase with `faults` and `from` to overlap faults: `{ faults: [{ partition: \
+                       { isolate: one } }, { kill: one, from: 10s, for: 5s }], for: 30s }`";
+const RANDOM_PACE: &str = "use `each` for the length of a fault and `rest` for the time between two: \
+                           `random: { faults: [kill, pause], each: 5s, rest: 5s }`";
+
 /// What a workload holds several of, by name.
 pub static PARTS: [(&str, &LazyLock<Schema<'static>>); 2] = [("phase", &PHASE), ("fault", &FAULT)];
 
@@ -147,6 +152,7 @@ fn append(reader: &Reader, fields: &Fields, kind: &Entry, draft: &mut Draft) -> 
 fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
     let advice = |entry: &Entry| match (&*entry.key, &*kind.key) {
         ("for", "phases") => Some("move it to a phase of the group"),
+        ("every", "random") => Some(RANDOM_PACE),
         ("for" | "repeat", _) | ("roles", "faults") => None,
         ("roles", _) => Some("move it to a phase with `faults`"),
         (key, _) if is_kind(key) || !fields.accepts(key) => None,
@@ -156,6 +162,7 @@ fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
         return Some(());
     };
     let message = format!("`{}` does not support `{}`", kind.key, other.key);
+    reader.set_example(other, "");
     reader.refuse(&other.key_bytes, message, advice);
     None
 }
@@ -175,14 +182,19 @@ fn kind<'a>(reader: &Reader, item: &Node, fields: &Fields<'a>, what: &str) -> Op
                     true => ", or list both under `faults` to inject them at once",
                     false => "",
                 };
-                reader.refuse(
-                    &second.key_bytes,
-                    format!("a {what} cannot have both `{}` and `{}`", first.key, second.key),
-                    format!(
+                let accepted = match [first, second].iter().any(|it| it.key == "phases") {
+                    true if !together.is_empty() => {
+                        reader.set_example(second, "");
+                        OVERLAP.into()
+                    }
+                    _ => format!(
                         "move it to a separate {what} that starts with `- {}:`{together}",
                         second.key
                     ),
-                );
+                };
+                let message =
+                    format!("a {what} cannot have both `{}` and `{}`", first.key, second.key);
+                reader.refuse(&second.key_bytes, message, accepted);
             }
             None
         }

@@ -1,6 +1,8 @@
 //! The words that select nodes only if no node or service has that name, such as `leader`. The reader keeps them
 //! as names, and they are resolved once the target is known.
 
+use rand::Rng;
+use rand::seq::IndexedRandom;
 use splitbrain_checkers::history::Name;
 
 use super::Draft;
@@ -52,5 +54,16 @@ pub(crate) fn resolve(fault: &mut FaultSpec, topology: &Topology) {
     });
     if let Some(target) = target {
         fault.target = target;
+    }
+}
+
+/// Replaces `bridge: one` with a node, because a plan stores a bridge by its name.
+pub fn draw_bridge(fault: &mut FaultSpec, topology: &Topology, random: &mut impl Rng) {
+    if let FaultTarget::Links(Partition::Bridge(word)) = &mut fault.target
+        && ["one", "random", "any"].contains(&word.as_str())
+        && topology.lookup(word).is_empty()
+        && let Some(node) = topology.selectable().choose(random)
+    {
+        *word = node.clone();
     }
 }

@@ -1,5 +1,7 @@
 //! Adapts a workload to a target with services, or without a driver.
 
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Function;
 
 use crate::faults::partition::{Cut, union};
@@ -18,7 +20,9 @@ pub fn name_nodes(draft: &mut Draft, cluster: &Cluster) {
         nodes => nodes,
     };
     let count = |fault: &FaultSpec| fault.shape().map_or(0, |shape| shape.names().len());
+    let mut random = ChaCha8Rng::seed_from_u64(draft.seed);
     for (number, phase) in draft.workload.phases.iter_mut().enumerate() {
+        phase.change_faults(|fault| super::selectors::draw_bridge(fault, topology, &mut random));
         let name =
             |it: &FaultSpec| it.with_nodes(topology, lookup).with_client_pause(topology.all());
         let named: Vec<_> = phase.faults().iter().map(name).collect();

@@ -7,14 +7,26 @@ use crate::faults;
 use crate::plan::yaml::fields::Schema;
 use crate::support::names::canonical;
 
-/// Keys that stand for `link` with this option.
-const LINK_SHORTHANDS: [(&str, &str); 5] = [
-    ("latency", "delay"),
-    ("delay", "delay"),
-    ("packet-loss", "loss"),
-    ("loss", "loss"),
-    ("bandwidth", "rate"),
+/// Each key with the fault and the option that it stands for.
+const SHORTHANDS: [(&str, &str, &str); 15] = [
+    ("latency", "link", "delay"),
+    ("delay", "link", "delay"),
+    ("packet-loss", "link", "loss"),
+    ("loss", "link", "loss"),
+    ("bandwidth", "link", "rate"),
+    ("disk-full", "disk", "full"),
+    ("full-disk", "disk", "full"),
+    ("slow-disk", "disk", "slow"),
+    ("disk-slow", "disk", "slow"),
+    ("remove-node", "member", "remove"),
+    ("add-node", "member", "add"),
+    ("cpu", "load", "processor"),
+    ("cpu-stress", "load", "processor"),
+    ("memory", "load", "memory"),
+    ("clock-drift", "clock", "drift"),
 ];
+/// The options that take no amount, so the value of their shorthand selects the nodes.
+const FLAGS: [&str; 3] = ["full", "remove", "add"];
 /// In the map of a shorthand, these keys hold the value of its option.
 const AMOUNTS: [&str; 4] = ["by", "amount", "rate", "percent"];
 /// Keys that only describe a phase.
@@ -126,6 +138,9 @@ pub fn phase(item: &Node, schema: &Schema) -> Node {
     entries.extend(lengths);
     if known.contains(&"faults") {
         combine_faults(&mut entries);
+    } else if has(&entries, "for") && !has(&entries, "from") {
+        // Here `for` is the duration, so `after` can only be the start.
+        entries.iter_mut().filter(|it| it.key == "after").for_each(|it| it.key = "from".into());
     }
     Node { bytes: item.bytes.clone(), kind: Kind::Map(entries) }
 }
@@ -133,12 +148,18 @@ pub fn phase(item: &Node, schema: &Schema) -> Node {
 /// `isolate: n1` and `latency: 100ms`, which omit their kind of fault.
 fn expand_shorthands(entries: &mut [Entry], known: &[&str]) {
     for at in 0..entries.len() {
-        let (has_kind, has_link) =
-            (entries.iter().any(|it| phases::is_kind(&it.key)), has(entries, "link"));
-        let entry = &mut entries[at];
-        let key = entry.key.replace('_', "-");
+        let key = entries[at].key.replace('_', "-");
+        let shorthand = SHORTHANDS.into_iter().find(|(word, ..)| *word == key);
+        let has_kind = entries.iter().any(|it| phases::is_kind(&it.key));
+        let has_fault = shorthand.is_some_and(|(_, fault, _)| has(entries, fault));
         let is_option = known.contains(&&*key);
-        match (LINK_SHORTHANDS.iter().find(|(word, _)| *word == key), &mut entry.value.kind) {
+        let entry = &mut entries[at];
+        match (shorthand, &entry.value.kind) {
+            (None, Kind::List(items))
+                if key == "random" && !items.iter().any(|it| matches!(it.kind, Kind::List(_))) =>
+            {
+                nest(entry, "random", "faults")
+            }
             (None, _) if partition::is_shape(&key) && !has_kind && !is_option => {
                 nest(entry, "partition", &key)
             }
@@ -149,16 +170,26 @@ fn expand_shorthands(entries: &mut [Entry], known: &[&str]) {
             (None, _) => {}
             // Beside `kill`, `delay` may mean a later start.
             (Some(_), _) if has_kind && is_option => {}
-            (Some((_, option)), _) if has_link => entry.key = option.to_string(),
-            (Some((_, option)), Kind::Map(inner)) => {
-                if !has(inner, option)
-                    && let Some(amount) = inner.iter_mut().find(|it| AMOUNTS.contains(&&*it.key))
-                {
-                    amount.key = option.to_string();
-                }
-                entry.key = "link".into();
-            }
-            (Some((_, option)), _) => nest(entry, "link", option),
+            (Some((.., option)), _) if has_fault => entry.key = option.into(),
+            (Some((_, fault, option)), _) => expand(entry, fault, option),
+        }
+    }
+}
+
+/// Rewrites a shorthand as its fault.
+fn expand(entry: &mut Entry, fault: &str, option: &str) {
+    let flag = FLAGS.contains(&option).then(|| entry_at(entry, option, Kind::Bool(true)));
+    match entry.value.kind {
+        Kind::Map(_) => entry.key = fault.into(),
+        Kind::Text(_) | Kind::List(_) if flag.is_some() => nest(entry, fault, fault::NODE.0),
+        _ => nest(entry, fault, option),
+    }
+    if let Kind::Map(inner) = &mut entry.value.kind
+        && !has(inner, option)
+    {
+        match inner.iter_mut().find(|it| AMOUNTS.contains(&&*it.key)) {
+            Some(amount) if flag.is_none() => amount.key = option.into(),
+            _ => inner.extend(flag),
         }
     }
 }
@@ -173,6 +204,10 @@ fn inside_fault(entry: &mut Entry) -> Vec<Entry> {
         inner.retain(|it| it.key != "one-way" || it.value.kind != Kind::Bool(true));
         let ends = take(inner, |it| ["from", "to"].contains(&&*it.key));
         inner.push(entry_at(&ends[0], "one-way", Kind::Map(ends.clone())));
+    }
+    if entry.key == "link" && has(inner, "from") {
+        // `from` alone selects the links to all other nodes.
+        inner.retain(|it| it.key != "to" || it.value.as_text() != Some("all"));
     }
     let lengths = take(inner, |it| ["for", "duration"].contains(&&*it.key));
     lengths.into_iter().map(|it| Entry { key: "for".into(), ..it }).collect()

@@ -65,6 +65,13 @@ impl Reader {
         self.examples.borrow_mut().add(entry, &entry.key, example);
     }
 
+    /// For the errors at `bytes`, if a later stage knows their cause.
+    pub fn replace_hint(&self, bytes: &Range<usize>, hint: &str) {
+        for mistake in self.mistakes.borrow_mut().iter_mut().filter(|it| it.place.bytes == *bytes) {
+            mistake.accepted = hint.into();
+        }
+    }
+
     pub fn into_mistakes(self) -> Vec<Mistake> {
         self.mistakes.into_inner()
     }

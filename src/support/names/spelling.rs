@@ -52,12 +52,18 @@ pub fn parts(name: &str) -> Vec<String> {
 pub fn misspelt<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let length = |text: &str| fold(text).chars().count();
     let allowed = (length(word) / 3).clamp(1, 3);
+    // A doubled letter identifies even a short name.
+    let mut letters = Vec::from_iter(word.chars());
+    letters.dedup();
+    let undoubled = String::from_iter(letters);
     known
         .into_iter()
         .map(|name| (distance(word, name), name))
-        .filter(|&(distance, name)| distance <= allowed && 2 * distance < length(name))
+        .filter(|&(distance, name)| {
+            distance <= allowed && (2 * distance < length(name) || name == undoubled)
+        })
         .filter(|(_, name)| !is_opposite(word, name) && !has_other_number(word, name))
-        .min_by_key(|&(distance, _)| distance)
+        .min_by_key(|&(distance, name)| (distance, name != undoubled))
         .map(|(_, name)| name)
 }
 

@@ -5,6 +5,7 @@ fn the_nearest_name_is_found_and_a_far_one_is_not() {
     let known = ["operations", "keys", "clients"];
     assert_eq!(nearest("operation", known), Some("operations"));
     assert_eq!(nearest("Kyes", known), Some("keys"));
+    assert_eq!(nearest("ipp", ["ip2", "ip"]), Some("ip"));
     assert_eq!(nearest("nemesis", known), None);
     assert_eq!(nearest("n4", ["n1", "n2"]), None);
     assert_eq!(nearest("N1", ["n1", "n2"]), Some("n1"));

@@ -31,12 +31,12 @@
       advice: remove it. Every bank has 5 accounts that open with 20 each, and `keys` is the number of banks
     - words: driver start image service http external
       advice: move it to the target file. `splitbrain init` writes an example of both files
-    - { words: seed, advice: use `--seed` on the command line }
+    - { words: distribution key-distribution zipf zipfian hot-key, advice: remove it. Fewer `keys` cause more contention }
     - { aliases: title about, means: description }
     - { words: api-version metadata spec option, advice: remove it. `splitbrain init` writes an example workload }
     - { words: kind test, aliases: workload data-type, means: type }
     - { words: model consistency-model consistency validate, aliases: checks checker checkers verify, means: check }
-    - { words: isolation isolation-level, means: check, advice: "use `check: [{ isolation: serializable }]`" }
+    - { aliases: isolation-level, means: isolation }
     - { words: threshold assertion limit availability expectation, aliases: thresholds assert limits slo sla verdict expected expectations, means: expect }
     - { words: weight ratio read write cas read-ratio, aliases: ops mix weights, means: operations }
     - { words: key-space, aliases: key-count, means: keys }
@@ -90,6 +90,7 @@
       means: admin
       advice: "use an admin operation such as `admin: transfer-leader` or `admin: snapshot`"
     - { words: selector on host service victim pod proxy, aliases: target nodes, means: node }
+    - { words: after, means: from, advice: "use `from: 5s` to start the fault later, or `for: 5s` to heal it earlier" }
     - { words: at offset start-at start-time begin, means: from }
     - { words: count loop iteration, aliases: times, means: repeat }
     - { words: nemesis nemeses combined, aliases: parallel together, means: faults }
@@ -134,7 +135,7 @@
     - { words: primaries master, advice: "use `partition: { isolate: leader }`" }
     - { words: secondary, advice: "use `partition: { isolate: follower }`" }
     - { aliases: half random-halves random split split-brain, means: halves }
-    - { words: bridge partial, advice: "use `partition: { bridge: n2 }`" }
+    - { words: partial, advice: "use `partition: { bridge: n2 }`" }
     - { words: one-way asymmetric, advice: "use `partition: { one-way: { from: [n1], to: [n2] } }`" }
     - { words: minority-third, aliases: majority majority-minority, means: minority }
 
@@ -147,7 +148,7 @@
     - *duration
 - has: [full, flip]
   entries:
-    - { words: latency delay, means: slow }
+    - { aliases: latency delay, means: slow }
     - { words: fault errno eio fail, means: errors }
     - { words: corrupt corruption bitflip mistake, means: flip }
     - { words: fill enospc, means: full }
@@ -155,6 +156,7 @@
 - has: [processor, memory]
   entries:
     - { aliases: cpu, means: processor }
+    - { words: limit quota throttle, advice: "use the share that is taken from the node: `processor: 90%` leaves it 10%" }
     - { words: mem ram, means: memory }
     - *duration
 - has: [process, node]
@@ -182,6 +184,8 @@
     - words: error error-rate failure failure-rate failed http-req-failed rate success success-rate check
       means: uptime
       advice: "use the share of the run that got responses, as in `uptime>=99%`"
+    - { words: duplicate duplicated, advice: "remove it. The default checks of `queue`, `log` and `ids` reject duplicates" }
+    - { words: throughput ops rps qps tps, advice: "remove it. Set the load with `rate`, and limit a latency such as `p99`" }
     - { words: availability, means: uptime available }
     - { words: downtime unavailable unavailability, means: outage failover }
     - { words: recovery recovery-time rto mttr, means: writes-back reads-back }
@@ -189,7 +193,7 @@
     - { words: loss lost-write rpo, aliases: data-loss lost-writes, means: lost }
     - { words: staleness stale-read, aliases: stale-reads, means: stale stale-by }
     - { words: lag replication-lag, means: stale-by }
-    - { words: converge converges converged convergence agreement, aliases: convergence-time, means: agreed }
+    - { words: converged agreement, aliases: converge converges convergence convergence-time, means: agreed }
     - { words: unexpected phantom, means: made-up }
     - { words: consistent strong, means: CP }
     - words: convergent eventual
@@ -209,7 +213,7 @@
     - words: >
         serializable strict-serializable snapshot-isolation repeatable-read read-committed read-uncommitted
         read-atomic monotonic-atomic-view strong-session-serializable
-      advice: "use `{ isolation: WORD }`, with a type that has transactions, such as `list-append`"
+      advice: "use a check of this type. `{ isolation: WORD }` requires `type: list-append` or `rw-register`"
     - { words: elle isolation serializability, advice: "use `{ isolation: serializable }`, with a type such as `list-append`" }
     - words: perf timeline stats latency latency-graph rate-graph clock-plot
       advice: remove it. Every report has the timeline and the latencies

@@ -37,6 +37,8 @@ workload:
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
   invariants: "For `type: sql`: queries by name, which must never return a row."
+  seed: The default of `--seed` for `run` and `plan`.
+  isolation: The isolation level to check. It also sets the target's `isolation`, unless `set` or `--set` does.
   nodes: The number of nodes. It sets the target's `n`, unless `--set` does.
   regions: Names for groups of nodes, which faults can use. The same as `regions` in `network`.
   name: A title for people. Results are named after the file.

@@ -2,6 +2,7 @@
 
 use super::super::built_in;
 use super::plan;
+use crate::cli::commands::outlook::outlook;
 use crate::spec::WorkloadSpec;
 
 const PARTITION: &str = "{ partition: { isolate: n1 }, for: 9s }";
@@ -59,6 +60,21 @@ fn faults() {
         delay: 1s => link: { delay: 1s }
         packet-loss: { rate: 5%, node: n1 } => link: { loss: 5%, node: n1 }
         kill: n1, clock-skew: { node: n2, by: 1s } => faults: [{ kill: n1 }, { clock: { node: n2, jump: 1s } }]
+        disk-full: leader => disk: { node: primary, full: true }
+        slow-disk: { node: n1, delay: 1s } => disk: { node: n1, slow: 1s }
+        remove-node: n3 => member: { remove: n3 }
+        cpu: { node: n1, percent: 50% } => load: { node: n1, processor: 50% }
+        link: { from: n1, to: all, loss: 1% } => link: { node: n1, one-way: true, loss: 1% }
+        partition: { from: n2, to: all } => partition: { one-way: { from: n2, to: [n1, n3] } }
+        partition: { from: all, to: leader } => partition: { one-way: { from: replicas, to: primary } }
+        partition: { isolate: [leader, follower] } => partition: { groups: [[primary, replica], [replicas]] }
+        partition: bridge => partition: { bridge: random }
+        faults: [{ kill: n1, after: 2s, for: 3s }] => faults: [{ kill: n1, from: 2s, for: 3s }]
+        faults: [{ kill: n1, after: 2s }] !! unknown field `after`
+        partition: { isolate: [leader, n2] } !! twice
+        cpu: { limit: 10% } !! unknown field `limit`
+        bandwidth: 1MBps !! not a valid rate
+        kill: 2 !! a node or a number of nodes
         kill: n1, delay: 1s !! does not support `delay`
         kill: n1, restart: n1 !! cannot have both
         kill: n1, crash: n2 !! duplicate key
@@ -76,6 +92,7 @@ fn phases() {
         { pause: n1 }, { sleep: 2s }, heal => { pause: n1, for: 2s }
         { sleep: 2s, comment: a }, { heal: 3s } => { healthy: 2s }, { healthy: 3s }
         { repeat: { times: 2, steps: [{ kill: n1, for: 2s }] } } => { kill: n1, for: 2s, repeat: 2 }
+        { random: [kill, pause], for: 1m } => { random: { faults: [kill, pause] }, for: 1m }
         &a { kill: n1, for: 2s }, { <<: *a, kill: n2 } => { kill: n1, for: 2s }, { kill: n2, for: 2s }
         { kill: n1 }, { wait: 2s }, { restart: n2 } !! missing field `for`";
     check(cases, |phases| file(phases, ""));
@@ -94,6 +111,10 @@ fn fields() {
         check: [{ available: { majority: { min: 99% } } }] => expect: ['available(majority)>=99%']
         check: [{ latency: { p95: 1s, reads: { p50: 2s } } }] => expect: [p95<=1s, 'p50(reads)<=2s']
         regions: { tokyo: [n1, n3], london: n2 } => network: { regions: [tokyo, london, tokyo] }
+        expect: [recovery<5s, lost_writes = 0] => expect: [reads-back<5s, writes-back<5s, lost=0]
+        expect: [staleness<2s, staleness<1%, availability>9%] => expect: [stale-by<2s, stale<1%, available>9%]
+        expect: [errors<1%] !! unknown metric
+        seed: many !! whole number
         operations: { read: 80%, write: 5 } !! do not add up
         operations: { read: 80%, write: 30% } !! do not add up
         expect: { linearizable: false } !! cannot be `false`
@@ -151,4 +172,49 @@ fn nodes_sets_or_requires_the_size_of_the_cluster() {
     assert_eq!(size("reference", &["n=7"]), Some(7));
     assert_eq!(size("driver: etcd\nnodes: 5\nstart: a", &[]), Some(5));
     assert_eq!(size("driver: etcd\nnodes: 3\nstart: a", &[]), None);
+}
+
+#[test]
+fn isolation_is_checked_and_set() {
+    let text = file(PARTITION, "isolation: repeatable-read").replace("register", "list-append");
+    let explicit = text.replace("isolation: repeatable-read", "check: repeatable-read");
+    let check = planned(&explicit, "postgres").checks[0];
+    assert!(planned(&text, "postgres").checks.contains(&check));
+    let level = |set| plan(&text, "postgres", set).unwrap().target.settings["isolation"].clone();
+    assert_eq!(level(&[]), "repeatable-read");
+    assert_eq!(level(&["isolation=serializable"]), "serializable");
+    plan(&file(PARTITION, "isolation: serializable"), "etcd", &[]).expect_err("it has no effect");
+}
+
+#[test]
+fn the_replacement_in_a_hint_plans() {
+    let follow = |written: &str, start: &str, target: &str, file: &dyn Fn(&str) -> String| {
+        let (_, hint) = super::only(plan(&file(written), target, &[]));
+        planned(&file(hint.split('`').find(|it| it.starts_with(start)).expect(&hint)), target);
+    };
+    let field = |it: &str| file(PARTITION, it);
+    follow("lease: 2s", "set: { lease", "etcd", &field);
+    follow("nodes: 2", "nodes: ", "redis", &field);
+    for check in ["check: [snapshot-isolation]", "check: [{ isolation: serializable }]"] {
+        follow(check, "check: ", "etcd", &|it| field(it).replace("register", "bank"));
+    }
+    follow("{ kill: n1, for: 9s, phases: [] }", "{ faults", "etcd", &|it| file(it, ""));
+    follow("[follower, follower]", "minority", "etcd", &|it| with_fault(&format!("kill: {it}")));
+}
+
+#[test]
+fn a_likely_misreading_is_noted() {
+    let bridge = "{ partition: bridge, for: 9s }";
+    for (misread, clear, note) in [
+        (with_fault("kill: n1, after: 5s"), with_fault("kill: n1, from: 5s"), "`from: 5s`"),
+        (
+            file(PARTITION, "expect: p95<1s"),
+            file(PARTITION, "expect: p95(before-faults)<1s"),
+            "whole-run)<1s`",
+        ),
+        (file(bridge, "expect: CP"), file(PARTITION, "expect: CP"), "it expects `CP`"),
+    ] {
+        let is_noted = |text| outlook(&plan(text, "etcd", &[]).unwrap()).concat().contains(note);
+        assert!(is_noted(&misread) && !is_noted(&clear), "{note}");
+    }
 }

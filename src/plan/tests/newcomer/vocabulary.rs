@@ -135,3 +135,14 @@ fn names_and_settings() {
         RunRequest { set: vec![set.into()], ..run("register", target) }
     });
 }
+
+#[test]
+fn the_command_line_overrides_the_seed_of_a_workload() {
+    let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+    std::fs::write(&file, format!("{WORKLOAD}seed: 42")).unwrap();
+    for (seed, expected) in [(None, 42), (Some(7), 7)] {
+        let request = RunRequest { seed, ..run(file.path().to_str().unwrap(), "reference") };
+        let plan = with_registry(|registry| Ok(load_spec(&request, registry))).unwrap().unwrap();
+        assert_eq!(plan.seed, expected);
+    }
+}
