@@ -154,9 +154,9 @@ fn plan_shows_the_extended_settle_phase_and_rejects_wrong_fields() {
         ("assume: CP", &[STORE], 254, "use AP, mixed or neither"),
         ("assume: AP\npromise: no stale read", &[STORE], 254, "checks an invariant"),
         ("check: [convergent: { within: 5s }]", &[STORE], 0, "agreed<=5s"),
-        ("check: [available: 99%]", &[STORE], 254, "uptime>=99%"),
+        ("check: [available: 99%]", &[STORE], 0, "available>=99%"),
         ("expect: converge<5s", &[STORE], 254, "`agreed`"),
-        ("expect: [convergent: { within: 5s }]", &[STORE], 254, "agreed<5s"),
+        ("expect: [convergent: { within: 5s }]", &[STORE], 0, "agreed<=5s"),
     ] {
         let output = splitbrain()
             .args(["plan", &workload(&scene, fields), "--target"])

@@ -85,7 +85,7 @@ fn the_printed_command_plans_what_the_hunt_ran() {
         ("hunt", "reference", "mode=single", json!({})),
         ("hunt", "reference", "mode=abd", json!({})),
         ("bank", "reference", "mode=two-phase-commit", json!({})),
-        ("broadcast", "maelstrom --node /bin/sh", "", json!({ "latency": "100ms" })),
+        ("hunt", "maelstrom --node /bin/sh", "workload=broadcast", json!({ "latency": "100ms" })),
     ] {
         let asked = json!({
             "workload": workload, "target": target, "set": settings(set), "load": overrides,
