@@ -3,7 +3,7 @@
 use super::{Event, EventKind};
 
 /// `events` are sorted by time. One that may have begun before its predecessor was complete is
-/// concurrent with it.
+/// concurrent with it. Of such an election only the latest time is stated.
 pub(super) fn with_concurrency(events: Vec<Event>) -> Vec<Event> {
     let mut steps: Vec<Event> = Vec::new();
     for mut event in events {
@@ -20,7 +20,9 @@ pub(super) fn with_concurrency(events: Vec<Event>) -> Vec<Event> {
     }
     for next in 1..steps.len() {
         if steps[next - 1].overlaps(&steps[next]) {
-            steps[next].text.insert_str(0, "concurrently, ");
+            let is_sampled = steps[next].kind == EventKind::Leader;
+            let prefix = if is_sampled { "by this time, " } else { "concurrently, " };
+            steps[next].text.insert_str(0, prefix);
         }
     }
     steps

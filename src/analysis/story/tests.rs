@@ -313,6 +313,9 @@ fn a_write_between_two_leader_samples_shares_the_step_of_the_election() {
     let step = scene("116..118").story().steps.remove(1);
     assert_eq!(step.event.text, format!("{election}; concurrently, {write}"));
     assert!(step.cluster.nodes[1].leader);
+    let mut sparse = scene("130..131");
+    sparse.0.measurements.leaders.retain(|it| !(100..120).contains(&it.asked.0));
+    assert_eq!(sparse.texts()[1], format!("by this time, {election}"));
 }
 
 #[test]
