@@ -103,7 +103,9 @@ fn window_note(limit: &Limit) -> Option<String> {
 fn verdict_warning(plan: &RunSpec, judged: &[&PhaseSpec]) -> Option<String> {
     let expected = Vec::from_iter(expect::verdicts(&plan.workload.expect));
     let kind = expected.first().filter(|_| !expected.contains(&Kind::Inconclusive))?;
-    judged.iter().all(|phase| without_sides(plan, phase).is_some()).then(|| {
+    // A single node gets its verdict without sides.
+    let needs_sides = plan.target.nodes.database().len() > 1;
+    (needs_sides && judged.iter().all(|phase| without_sides(plan, phase).is_some())).then(|| {
         format!(
             "warning: the run cannot pass: it expects `{kind}`, but no partition splits the cluster into \
              separate sides. Use `partition: {{ isolate: one }}`, or remove the verdict"
