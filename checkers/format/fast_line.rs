@@ -248,6 +248,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
 
     /// Takes the literal if it is there. Its length is known here, so this is a comparison or
     /// two and no call.
+    #[inline(always)]
     fn takes<const N: usize>(&mut self, literal: &[u8; N]) -> bool {
         let is_there = self.bytes[self.position..].first_chunk() == Some(literal);
         if is_there {
