@@ -17,7 +17,7 @@ impl FaultSpec {
     ) -> FaultSpec {
         let mut spec = self.clone();
         if let Some(Partition::IsolateNode(word)) = self.shape()
-            && lookup(word).len() > 1
+            && (lookup(word).len() > 1 || word == REPLICAS && is_role(word, topology.all()))
         {
             spec.target =
                 FaultTarget::Links(Partition::Groups(vec![vec![word.clone()], Vec::new()]));

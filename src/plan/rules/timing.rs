@@ -37,9 +37,10 @@ pub fn check(
         && !length.is_zero()
     {
         let (last, length) = (duration::format(last), duration::format(length));
+        let node = if timing.rolling.is_zero() { "" } else { " of the last node" };
         problems.add(
             Subject::Fault(place.0, place.1),
-            format!("`{name}` would start after {last}, but the phase lasts only {length}"),
+            format!("`{name}`{node} would start after {last}, but the phase lasts only {length}"),
             format!("use a `for` longer than {last} for the phase"),
         );
     }

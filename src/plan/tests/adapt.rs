@@ -94,6 +94,17 @@ fn a_fault_on_the_command_line_is_adapted_only_if_it_names_no_node() {
 }
 
 #[test]
+fn the_default_operations_suit_a_target_without_cas() {
+    let load = |field: &str| {
+        let file = format!("type: register\nphases: [healthy: 3s]\n{field}");
+        load_texts(&file, &without_cas(), &[], None)
+    };
+    let operations = load("").unwrap().workload.operations;
+    assert_eq!(Vec::from_iter(operations.into_keys()), [Function::Read, Function::Write]);
+    assert!(load("operations: [read, write, cas]").is_err());
+}
+
+#[test]
 fn a_file_is_adapted_only_with_adapt() {
     for target in [without_cas(), leaderless(TARGET)] {
         for (field, is_accepted) in [("adapt: true", true), ("adapt: false", false), ("", false)] {

@@ -22,6 +22,7 @@ use crate::spec::PhaseSpec;
 pub const NODE: Field = ("node", "one", NODES);
 /// Inside `link`: the nodes whose outgoing packets are affected.
 const FROM: Field = ("from", "n1", NODES);
+const REPEAT: &str = "use `repeat` for a periodic fault: `{ repeat: 6, phases: [{ pause: one, for: 5s }, { healthy: 5s }] }`";
 /// The options that take one value or a list.
 const LISTS: [&str; 2] = ["port", "to"];
 
@@ -112,7 +113,11 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, lasts: &str) -> Opt
     for option in inside.chain(fields.all().iter().filter(is_option)) {
         if !accepted.contains(&&*option.key) {
             let message = format!("`{}` does not support `{}`", kind.name, option.key);
-            let advice = format!("remove it, or use one of: `{}`", accepted.join("`, `"));
+            let advice = match &*option.key {
+                "every" => REPEAT.into(),
+                _ => format!("remove it, or use one of: `{}`", accepted.join("`, `")),
+            };
+            reader.set_example(option, "");
             reader.refuse(&option.key_bytes, message, advice);
             return None;
         }

@@ -69,6 +69,7 @@ fn phases_and_faults() {
         ("{ kill-leader: true, for: 5s }", "`kill`"),
         ("{ faults: [{ pod-kill: n1 }], for: 5s }", "`kill`"),
         ("{ random: { faults: [die] }, for: 1m }", "`kill`"),
+        ("{ pause: leader, every: 10s, for: 1m }", "use `repeat`"),
         ("{ wipe: n2, for: 5s }", "`kill: { node: n2, wipe: true }`"),
         ("{ wipe: true, for: 5s }", "`kill: { wipe: true }`"),
         ("{ clock: { jump: 1s, period: 1s }, for: 5s }", "`every`"),

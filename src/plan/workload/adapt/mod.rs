@@ -38,11 +38,9 @@ pub fn to_target(draft: &mut Draft, cluster: &Cluster) {
     if may_change(Subject::Timeout) {
         workload.timeout = workload.timeout.max(cluster.traits.timeout.unwrap_or_default());
     }
-    if !adapts {
-        return;
-    }
     let supports = |function| cluster.operations.as_ref().map(|all| all.contains(&function));
-    if (supports(Function::Write), supports(Function::Cas)) == (Some(true), Some(false))
+    if may_change(Subject::Operations)
+        && (supports(Function::Write), supports(Function::Cas)) == (Some(true), Some(false))
         && let Some(weight) = workload.operations.remove(&Function::Cas)
     {
         // A cas counts as a write, so the ratio of reads to writes is kept.
