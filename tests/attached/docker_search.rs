@@ -46,7 +46,7 @@ fn a_hunt_passes_the_fixed_worker() {
 fn an_audit_tests_every_service() {
     let audit = "audit --compose shop --only network -- python3 orders.py";
     for (variables, exit, expected) in [
-        ("", 1, "a failed command with an isolated service"),
+        ("", 1, "✗ isolate-services the command exited with code 1"),
         ("WORKER=fixed", 0, "no violations in 4 schedules"),
     ] {
         let docker = Docker::start();
