@@ -155,7 +155,7 @@ fn plan_shows_the_extended_settle_phase_and_rejects_wrong_fields() {
         ("assume: AP\npromise: no stale read", &[STORE], 254, "checks an invariant"),
         ("check: [convergent: { within: 5s }]", &[STORE], 0, "agreed<=5s"),
         ("check: [available: 99%]", &[STORE], 0, "available>=99%"),
-        ("expect: converge<5s", &[STORE], 254, "`agreed`"),
+        ("expect: converge<5s", &[STORE], 0, "agreed<5s"),
         ("expect: [convergent: { within: 5s }]", &[STORE], 0, "agreed<=5s"),
     ] {
         let output = splitbrain()
