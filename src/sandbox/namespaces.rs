@@ -44,11 +44,23 @@ pub(super) struct Child {
 /// Makes the namespaces with a user namespace, or as root without one where that is refused.
 /// Returns twice, in the original and in the copy. The refusal is that of the first try.
 pub(super) fn split(ids: IdRange) -> Result<Copy, Refusal> {
-    let threads = fs::read_dir("/proc/self/task").map_or(1, Iterator::count);
-    assert_eq!(threads, 1, "the sandbox has to be entered before a thread is started");
+    assert_eq!(remaining_threads(), 1, "the sandbox has to be entered before a thread is started");
     match split_with(Some(ids)) {
         Err(refusal) if refusal.root => split_with(None).map_err(|_| refusal),
         result => result,
+    }
+}
+
+/// A thread that has finished its work, such as an installer's, takes a moment to exit.
+fn remaining_threads() -> usize {
+    use std::time::{Duration, Instant};
+    let deadline = Instant::now() + Duration::from_secs(5);
+    loop {
+        let threads = fs::read_dir("/proc/self/task").map_or(1, Iterator::count);
+        if threads == 1 || Instant::now() >= deadline {
+            return threads;
+        }
+        std::thread::sleep(Duration::from_millis(5));
     }
 }
 
