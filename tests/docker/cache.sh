@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Functions that `images` and `engine` share: the cache and its downloads.
+# The cache of the Docker and Kubernetes scripts, and its downloads.
 
 # One cache per user, because the engine's files belong to root.
-# shellcheck disable=SC2034 # used by both scripts
+# shellcheck disable=SC2034 # used by those scripts
 cache=${SPLITBRAIN_DOCKER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/splitbrain/docker-$(id -u)}
 
 die() {
@@ -43,4 +43,12 @@ unpack() {
         dpkg-deb --extract "$package" "$directory"
     done
     rm -r "$directory/debs"
+}
+
+# conda_install DIRECTORY PACKAGE...: creates an environment with packages from conda-forge.
+conda_install() {
+    local client
+    client=$(command -v micromamba mamba conda | head -n 1) || true
+    [ -n "$client" ] || die "$2 comes from conda-forge: install micromamba, mamba or conda"
+    "$client" create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "${@:2}"
 }
