@@ -71,7 +71,8 @@ pub struct Counterexample {
     pub added: usize,
     /// The name and the SQL of each kind of transaction or invariant in it.
     pub statements: Vec<(String, Vec<String>)>,
-    pub explanation: String,
+    /// With its circumstances, and under the system's own names.
+    pub witness: Witness,
 }
 
 pub struct OperationRow {
@@ -329,12 +330,12 @@ pub(super) fn counterexample_of(
         omits_earliest: result.is_some_and(|it| it.starts_with_context),
         added: witness.operations.len() - proof.operations.len(),
         statements,
-        explanation: witness.sentence,
+        witness,
     })
 }
 
 /// A checker's counterexample as the reports show it: with its circumstances, and under the system's own names.
-pub(super) fn shown_witness(recording: &Recording<'_>, proof: &Witness) -> Witness {
+fn shown_witness(recording: &Recording<'_>, proof: &Witness) -> Witness {
     let witness = with_circumstances(proof, recording.history, recording.clock);
     match recording.run {
         Some(run) => describe::as_sent(run, &witness),

@@ -258,7 +258,7 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     }
     let title = screen.bold(&text::fit(&text::plain(&example.title), screen.columns));
     let table = table.iter().flatten().map(|line| format!("  {line}"));
-    let explanation = paragraph("  ", &example.explanation, SENTENCE + 3, screen);
+    let explanation = paragraph("  ", &example.witness.sentence, SENTENCE + 3, screen);
     let mut lines = Vec::from_iter([title].into_iter().chain(table).chain(explanation));
     for (name, statements) in example.statements.iter().take(OPERATIONS) {
         lines.extend(paragraph("  ", &format!("{name}:"), 1, screen));

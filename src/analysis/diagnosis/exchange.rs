@@ -13,8 +13,8 @@ use splitbrain_checkers::history::{Function, Name, Operation, Time, Value};
 use splitbrain_checkers::partition::{Link, Partition};
 use splitbrain_targets::maelstrom::trace::{Trace, TracedMessage};
 
+use crate::analysis::RunData;
 use crate::analysis::describe::{is_read, is_write, steps};
-use crate::analysis::{RunData, story};
 use crate::store::RunFolder;
 
 /// The most messages that are selected.
@@ -48,9 +48,10 @@ pub(crate) enum Delivery {
 }
 
 impl Exchange {
-    /// `None` without a violation or a trace.
+    /// `None` without a violation or a trace. Requires `data.diagnosis.story`.
     pub fn of_run(data: &RunData, folder: &RunFolder) -> Option<Exchange> {
-        let (operations, time) = data.measurements.messages.and_then(|_| story::violation(data))?;
+        let (operations, time) =
+            data.measurements.messages.and(data.diagnosis.story.violation.as_ref())?;
         let trace = folder.message_trace()?;
         let (target, copies) = (&data.plan.target, data.plan.workload.data_type.copies);
         let ids: HashMap<Name, Name> = target.program_ids().into_iter().collect();
@@ -64,7 +65,7 @@ impl Exchange {
         let unique = operations.iter().filter(|_| copies != Some(DataType::Counter));
         let writes = unique.filter(|it| is_write(it));
         let writes: Vec<Write> = writes.flat_map(Write::all_of).collect();
-        let focus = Focus::new(&operations, time);
+        let focus = Focus::new(&operations, *time);
         let (values, candidates) = focus.candidates(&trace.messages, &writes);
         let classified =
             |it: &TracedMessage| (it.clone(), delivery(it, &trace, &data.partitions, &ids));

@@ -38,6 +38,9 @@ pub(crate) struct Story {
     pub key: Option<Name>,
     /// Three to six, in time order.
     pub steps: Vec<Step>,
+    /// The operations of the violation in the order of their invocations, and when it showed.
+    #[serde(skip)]
+    pub violation: Option<(Vec<Operation>, Time)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -107,16 +110,6 @@ pub(crate) enum Liveness {
     Removed,
 }
 
-/// The operations of the story's violation in the order of their invocations, and when it showed.
-pub(super) fn violation(run: &RunData) -> Option<(Vec<Operation>, Time)> {
-    let subject = Subject::of(&Record::of(run))?;
-    let all = subject.earlier.into_iter().chain(&subject.witness.operations);
-    let mut operations: Vec<Operation> = all.cloned().collect();
-    operations.sort_by_key(|it| it.index);
-    operations.dedup_by_key(|it| it.index);
-    Some((operations, subject.time))
-}
-
 /// Requires the violations, the exits and the command of `run.diagnosis`.
 pub(crate) fn of_run(run: &RunData) -> Story {
     let record = Record::of(run);
@@ -137,6 +130,7 @@ pub(crate) fn of_run(run: &RunData) -> Story {
     let key = operation.and_then(|it| it.key.as_ref());
     let step = |event: Event| Step { cluster: record.cluster(&event, key), event };
     Story {
+        violation: subject.as_ref().map(|it| (it.operations(), it.time)),
         check: subject.map(|it| it.finding.check.clone()),
         patterns,
         key: operation.and_then(|it| run.plan.target.as_sent(it).key.clone()),

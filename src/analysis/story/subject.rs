@@ -77,6 +77,15 @@ impl<'a> Subject<'a> {
         Some(Subject { finding, result, witness, symptom, earlier, time })
     }
 
+    /// The earlier operations and those of the counterexample, in the order of their invocations.
+    pub fn operations(&self) -> Vec<Operation> {
+        let all = self.earlier.iter().copied().chain(&self.witness.operations);
+        let mut operations: Vec<Operation> = all.cloned().collect();
+        operations.sort_by_key(|it| it.index);
+        operations.dedup_by_key(|it| it.index);
+        operations
+    }
+
     /// The invocation of its first operation.
     pub fn start(&self) -> Time {
         self.earlier.iter().map(|it| it.invoke).min().unwrap_or(self.time)

@@ -2,7 +2,6 @@
 //! a list instead of a diagram that is laid out by time.
 
 use askama::Template;
-use splitbrain_checkers::finding::Witness;
 
 use super::{history_link, transactions};
 use crate::report::counterexamples::Counterexample;
@@ -16,7 +15,6 @@ struct Article<'a> {
     item: &'a Counterexample<'a>,
     number: usize,
     example: overview::Counterexample,
-    shown: Witness,
     link: Option<String>,
     logs: String,
 }
@@ -31,18 +29,17 @@ pub fn render(
     let Some(example) = overview::counterexample_of(recording, finding) else {
         return Ok(String::new());
     };
-    let shown = overview::shown_witness(recording, item.witness);
     let link = history_link(recording, item.witness);
     let logs = recording.run.map_or(String::new(), |run| logs::excerpt(run, finding));
-    Article { recording, item, number, example, shown, link, logs }.render()
+    Article { recording, item, number, example, link, logs }.render()
 }
 
 impl Article<'_> {
     fn by_transaction(&self) -> Option<String> {
-        transactions::svg(self.recording, &self.shown, &self.item.id)
+        transactions::svg(self.recording, &self.example.witness, &self.item.id)
     }
 
     fn by_time(&self) -> String {
-        witness::svg(self.recording, &self.shown, &self.item.id)
+        witness::svg(self.recording, &self.example.witness, &self.item.id)
     }
 }
