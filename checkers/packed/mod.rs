@@ -117,6 +117,19 @@ impl PackedHistory {
         Operation { node: node.clone(), key: key.clone(), ..record.without_place() }
     }
 
+    /// The key of the operation at a position, without unpacking it.
+    ///
+    /// # Panics
+    /// The position is not below [`len`](Self::len).
+    pub fn key(&self, position: usize) -> Option<&Name> {
+        self.labels[self.label_index(self.offsets[position])].key.as_ref()
+    }
+
+    #[inline]
+    fn label_index(&self, offset: u32) -> usize {
+        Decoder::new(&self.bytes[offset as usize + 1..]).natural() as usize
+    }
+
     /// As [`keys::split_by_key`](crate::keys::split_by_key).
     pub fn split_by_key(&self) -> BTreeMap<Option<Name>, PackedKey<'_>> {
         let mut places: BTreeMap<Option<&Name>, usize> = BTreeMap::new();
@@ -127,8 +140,7 @@ impl PackedHistory {
         }
         let mut lists = vec![Vec::new(); places.len()];
         for (position, offset) in (0..).zip(&self.offsets) {
-            let label = Decoder::new(&self.bytes[*offset as usize + 1..]).natural();
-            if let Some(place) = place_of[label as usize] {
+            if let Some(place) = place_of[self.label_index(*offset)] {
                 lists[place].push(position);
             }
         }

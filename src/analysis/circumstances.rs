@@ -5,6 +5,7 @@ use std::borrow::Borrow;
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{Function, History, Operation, Outcome, Time, Value};
+use splitbrain_checkers::packed::PackedHistory;
 
 use super::violations::end;
 use crate::support::text;
@@ -19,7 +20,7 @@ const EXAMINED: usize = 100_000;
 pub(crate) fn with_circumstances(witness: &Witness, history: &History, clock: Clock) -> Witness {
     let mut extended = witness.clone();
     let Some(last) = observer(witness) else { return extended };
-    let before = preceding(witness, history.operations.iter());
+    let before = preceding(last, history.operations.iter().filter(|it| it.key == last.key));
     let vanished = vanished(&before, last, clock);
     let (acknowledged, mut writes) = indeterminate(&before, last);
     // They cannot explain a read that also missed earlier acknowledged writes, unless they erased the key.
@@ -48,15 +49,21 @@ fn observer(witness: &Witness) -> Option<&Operation> {
     last.filter(|it| !matches!(it.f, Function::Write | Function::Other(_)))
 }
 
-/// All that [`with_circumstances`] needs of a history: the latest operations on the counterexample's key.
-pub(crate) fn preceding<O: Borrow<Operation>>(
-    witness: &Witness,
-    all: impl DoubleEndedIterator<Item = O>,
-) -> Vec<O> {
+/// All that [`with_circumstances`] needs of a packed history. Only the counterexample's key is unpacked.
+pub(crate) fn unpack_circumstances(witness: &Witness, history: &PackedHistory) -> Vec<Operation> {
     let Some(last) = observer(witness) else { return Vec::new() };
-    let precedes = |it: &Operation| it.key == last.key && it.invoke < end(last);
-    let mut before =
-        Vec::from_iter(all.rev().filter(|it: &O| precedes(O::borrow(it))).take(EXAMINED));
+    let positions = (0..history.len()).filter(|it| history.key(*it) == last.key.as_ref());
+    preceding(last, positions.map(|it| history.operation(it)))
+}
+
+/// The latest operations of its key that were invoked before `last` ended.
+fn preceding<O: Borrow<Operation>>(
+    last: &Operation,
+    of_key: impl DoubleEndedIterator<Item = O>,
+) -> Vec<O> {
+    let ended = end(last);
+    let precedes = |it: &O| O::borrow(it).invoke < ended;
+    let mut before = Vec::from_iter(of_key.rev().filter(precedes).take(EXAMINED));
     before.reverse();
     before
 }

@@ -72,7 +72,7 @@ use checks::convergent::CONVERGENT;
 use checks::linearizable::LINEARIZABLE;
 use checks::{CheckDef, durable};
 pub(crate) use checks::{Role, ServerFailure};
-pub(crate) use circumstances::{preceding, with_circumstances};
+pub(crate) use circumstances::{unpack_circumstances, with_circumstances};
 pub(crate) use conditions::conditions;
 use context::{Context, Processes};
 pub use cost::{Choice, Cost, Step, Wait};

@@ -17,7 +17,7 @@ use super::{
     mismatch_note, remarks, session_note,
 };
 use crate::analysis::check::{Beginning, Input, Source, incomplete, run_packed, within};
-use crate::analysis::preceding;
+use crate::analysis::unpack_circumstances;
 use crate::cli::CheckArguments;
 
 /// The result for a file.
@@ -176,9 +176,8 @@ fn check_packed(
     remarks::remark(&mut finding, &[], (checker, beginning, &options));
     let outcomes = [Some(Outcome::Ok), Some(Outcome::Fail), Some(Outcome::Info), None];
     let [ok, fail, info, open] = outcomes.map(|outcome| reading.history.count(outcome));
-    let all = (0..reading.history.len()).map(|position| reading.history.operation(position));
     let printed = finding.validity.witness().filter(|_| !arguments.json);
-    let operations = printed.map_or(Vec::new(), |witness| preceding(witness, all));
+    let operations = printed.map_or(Vec::new(), |it| unpack_circumstances(it, &reading.history));
     Summary {
         finding,
         excerpt: History { operations, ..History::default() },
@@ -253,6 +252,17 @@ mod tests {
                 let json = |answer: Answer<'_>| serde_json::to_value(answer).unwrap();
                 assert_eq!(json(checked.answer()), json(general.unwrap().answer()), "{format}");
                 assert_eq!(checked.answer().finding.validity.rank(), rank, "{format} {number}");
+                if let ("edn", 2, Checked::Compact(summary)) = (format, rank, &checked) {
+                    let read =
+                        summary.finding.validity.witness().unwrap().operations.last().unwrap();
+                    let excerpt = &summary.excerpt.operations;
+                    assert!(excerpt.iter().all(|it| it.key == read.key));
+                    // A write and a read in each round of the seven keys.
+                    assert_eq!(
+                        (excerpt.len(), excerpt.last()),
+                        (2 * (11_001 / 14 + 1), Some(read))
+                    );
+                }
                 let is_irregular = format == "edn" && rank == 1;
                 assert_eq!(
                     matches!(checked, Checked::General(_)),
