@@ -8,7 +8,7 @@ use splitbrain_checkers::history::Name;
 use super::{
     Anomaly, CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, durable,
 };
-use crate::analysis::replicas::Answers;
+use crate::analysis::replicas::{Answers, Difference};
 use crate::spec::{Check, RunSpec};
 use crate::store::recovery::{Outage, Service};
 use crate::support::text;
@@ -45,9 +45,11 @@ fn rank(result: &CheckResult, _: &RunSpec) -> Rank {
 
 fn eventual(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let replicas = context.assessment.as_ref()?;
+    let nodes = context.recorded.plan.target.nodes.database_names();
+    let outages = context.processes.recovery.as_ref().map(|it| &it.outages[..]);
     let anomaly = match replicas.answers.agree {
         _ if replicas.invention.is_some() => Some(Anomaly::Invention),
-        Some(false) if outage_may_explain(context, &replicas.answers) => {
+        Some(false) if outage_may_explain(outages, &nodes, &replicas.answers.differences) => {
             Some(Anomaly::DivergenceInOutage)
         }
         Some(false) => Some(Anomaly::Divergence),
@@ -59,13 +61,16 @@ fn eventual(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult
 }
 
 /// Any failure to recover may explain a divergence, except the ready probe of a replica that agrees with the
-/// majority.
-fn outage_may_explain(context: &Context<'_>, answers: &Answers) -> bool {
-    let Some(recovery) = &context.processes.recovery else { return false };
-    let mut agreeing = context.recorded.plan.target.nodes.database_names();
-    agreeing.retain(|node| answers.differences.iter().all(|it| it.node != *node));
-    let is_unrelated = |it: &Outage| it.service == Service::Ready && agreeing.contains(&it.node);
-    recovery.outages.is_empty() || !recovery.outages.iter().all(is_unrelated)
+/// majority. `outages` is `None` if the cluster recovered, and empty if it only stalled or stayed degraded.
+fn outage_may_explain(
+    outages: Option<&[Outage]>,
+    replicas: &[Name],
+    differences: &[Difference],
+) -> bool {
+    let agrees =
+        |node: &Name| replicas.contains(node) && differences.iter().all(|it| it.node != *node);
+    let is_unrelated = |it: &Outage| it.service == Service::Ready && agrees(&it.node);
+    outages.is_some_and(|all| all.is_empty() || !all.iter().all(is_unrelated))
 }
 
 /// The counterexample of `eventual` comes first, because no expected verdict excuses it.
@@ -122,4 +127,54 @@ pub(crate) fn undone_deletes<'c>(
         Breach::Resurrected { key, removed_by, .. } if has_registers => Some((key, *removed_by)),
         _ => None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use splitbrain_checkers::history::Time;
+
+    use super::*;
+    use crate::store::recovery::Extent;
+
+    fn outage(node: &str, service: Service) -> Outage {
+        Outage {
+            node: node.into(),
+            service,
+            last_served: Time(0),
+            since: Time(1),
+            asked: Duration::from_secs(30),
+            failures: 100,
+            error: "timeout".into(),
+            extent: Extent::Node,
+        }
+    }
+
+    /// n3 differs from n1 and n2.
+    fn explains(outages: Option<&[Outage]>) -> bool {
+        let difference = Difference { node: "n3".into(), keys: 1, missing: 0 };
+        outage_may_explain(outages, &["n1", "n2", "n3"].map(Name::from), &[difference])
+    }
+
+    #[test]
+    fn a_failure_to_recover_may_explain_a_divergence() {
+        assert!(explains(Some(&[])), "a stall");
+        for related in [
+            outage("n3", Service::Ready),
+            outage("broker", Service::Ready),
+            outage("n1", Service::Reads),
+            outage("n1", Service::Writes),
+            outage("n1", Service::ReplicaReads),
+        ] {
+            let outages = [related, outage("n2", Service::Ready)];
+            assert!(explains(Some(&outages[..1])) && explains(Some(&outages)), "{outages:?}");
+        }
+    }
+
+    #[test]
+    fn a_recovery_and_the_ready_probes_of_agreeing_replicas_explain_no_divergence() {
+        assert!(!explains(None));
+        assert!(!explains(Some(&[outage("n1", Service::Ready), outage("n2", Service::Ready)])));
+    }
 }
