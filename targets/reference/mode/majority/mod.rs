@@ -107,6 +107,7 @@ enum Message {
     Forward(Operation),
     ForwardChanges(Changes),
     SetMember(String, bool),
+    RemoveLearner(String),
     Append(AppendEntriesRequest<Types>),
     Vote(VoteRequest<u64>),
     InstallSnapshot(InstallSnapshotRequest<Types>),
@@ -130,6 +131,10 @@ struct Majority {
 
 pub fn start(node: Node, reads: Reads) -> Starting {
     Box::pin(async move {
+        if node.joins && node.bug == Bug::RemovedMemberVotes {
+            // The bug keeps the predecessor as a learner, and a leader panics if a learner's log shrinks.
+            request_change(&node.peers, &Message::RemoveLearner(node.name.clone())).await;
+        }
         let (journal, records) = node.open_journal()?;
         let log = LogStore::new(journal, records);
         let machine = Machine::new(log.clone(), node.bug);
@@ -200,12 +205,17 @@ async fn initialize(raft: Raft<Types>, peers: Arc<Peers>) {
 /// A new member requests its own addition. If it were added earlier, its predecessor could still
 /// acknowledge entries under the same ID, and Raft does not allow a member to lose those.
 async fn join(name: String, peers: Arc<Peers>, is_joining: Arc<AtomicBool>) {
-    let request = Message::SetMember(name, true);
+    request_change(&peers, &Message::SetMember(name, true)).await;
+    is_joining.store(false, Ordering::Relaxed);
+}
+
+/// Retries until the leader has committed the membership change.
+async fn request_change(peers: &Peers, request: &Message) {
     loop {
         for peer in peers.others() {
-            let response = peers.call::<_, Result<(), String>>(peer, &request, CHANGE_LIMIT).await;
+            let response = peers.call::<_, Result<(), String>>(peer, request, CHANGE_LIMIT).await;
             if matches!(response, Ok(Ok(()))) {
-                return is_joining.store(false, Ordering::Relaxed);
+                return;
             }
         }
         sleep(Duration::from_millis(50)).await;
@@ -332,6 +342,14 @@ impl Majority {
             true => ChangeMembers::AddVoters([(id, EmptyNode {})].into()),
             false => ChangeMembers::RemoveVoters([id].into()),
         };
+        self.commit_change(change).await
+    }
+
+    async fn remove_learner(&self, node: &str) -> Result<(), String> {
+        self.commit_change(ChangeMembers::RemoveNodes([self.id_of(node)?].into())).await
+    }
+
+    async fn commit_change(&self, change: ChangeMembers<u64, EmptyNode>) -> Result<(), String> {
         let goes_on = self.node.bug == Bug::RemovedMemberVotes;
         match timeout(CHANGE_LIMIT, self.raft.change_membership(change, goes_on)).await {
             Ok(Ok(_)) => Ok(()),
@@ -411,6 +429,7 @@ impl Replica for Majority {
             Message::Forward(operation) => encode(&self.lead(operation).await),
             Message::ForwardChanges(changes) => encode(&self.lead_changes(changes).await),
             Message::SetMember(node, is_member) => encode(&self.change(&node, is_member).await),
+            Message::RemoveLearner(node) => encode(&self.remove_learner(&node).await),
             Message::Append(request) => {
                 // A deposed leader that has missed this node's replacement sends entries without
                 // their predecessor, and openraft would append them.
