@@ -48,6 +48,7 @@ pub(super) enum Unverified {
     NoPartition { detail: String },
     FinishedJob,
     NoLockHolder,
+    NotRejoined { nodes: Vec<Name> },
 }
 
 /// The unsynced changes that a power cut discarded.
@@ -199,6 +200,9 @@ impl fmt::Display for Unverified {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Unverified::NoLockHolder => f.write_str("none of the paused clients held a lock"),
+            Unverified::NotRejoined { nodes } => {
+                write!(f, "{} did not rejoin within `ready.within`", text::list(nodes))
+            }
             Unverified::NothingWiped => f.write_str(
                 "the data directory had no data to wipe (keep the data in `{data}`, or omit `wipe` \
                  for an in-memory store)",

@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use tokio::time::{Instant, sleep};
 
+use super::effect::Unverified;
 use super::{
-    Choice, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
-    Options, Topology,
+    Choice, Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState,
+    Ongoing, Options, Topology,
 };
 
 pub const MEMBER: Fault = Fault {
@@ -41,6 +42,12 @@ pub struct Membership {
     /// Replaces the recipe's `start` for a new member.
     pub start: String,
 }
+
+/// A new member was started, and exited or did not become ready. The run continues, and judges that as it
+/// does a failed restart.
+#[derive(Debug, thiserror::Error)]
+#[error("the new member did not become ready")]
+pub(crate) struct NotRejoined;
 
 struct Member;
 
@@ -109,15 +116,26 @@ struct Outside(FaultContext);
 #[async_trait]
 impl Ongoing for Outside {
     async fn end(self: Box<Self>) -> io::Result<Evidence> {
-        let Outside(context) = *self;
+        Ok(self.heal().await?.0)
+    }
+
+    async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
+        let (Outside(context), mut failed) = (*self, Vec::new());
         // One after the other: a cluster takes one change at a time.
         for (name, server) in context.affected() {
             if let Some(command) = server.membership()?.add {
                 at_another(&context, name, &command).await?;
             }
-            server.join().await?;
+            if let Err(error) = server.join().await {
+                let NotRejoined = error.downcast::<NotRejoined>()?;
+                failed.push(name.clone());
+            }
         }
-        Ok("the node was removed and rejoined the cluster".into())
+        if failed.is_empty() {
+            return Ok(("the node was removed and rejoined the cluster".into(), Effect::default()));
+        }
+        let unverified = Unverified::NotRejoined { nodes: failed };
+        Ok((unverified.to_string().into(), Effect::unverified(Some(unverified))))
     }
 }
 

@@ -61,6 +61,7 @@ pub use link::Regions;
 pub(crate) use link::{AppliedNetwork, BaselineNetwork, Heal, Impairer, NetworkRecord};
 pub use load::keep_on;
 pub use member::Membership;
+pub(crate) use member::NotRejoined;
 pub(crate) use options::share;
 pub use options::{InvalidOption, Options};
 pub(crate) use pause_clients::Pausable;

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::recovery::converges_after_two_faults;
 use crate::scene::{Scene, events, faults};
+use crate::support::{self, Run};
 
 const PHASES: [&str; 5] = [
     "healthy: 1s",
@@ -71,4 +72,41 @@ fn a_member_that_rejoins_after_a_compaction_gets_the_snapshot_and_restarts() {
     ]);
     let mut run = scene.start(&["run", &workload, "--target", "reference"]);
     assert_eq!(run.end(), 0, "{}{}", run.stdout(), run.stderr());
+}
+
+/// Replaces n3 with a member that runs this command first, and has 8 s to become ready.
+fn rejoin_after(scene: &Scene, command: &str, flags: &[&str]) -> Run {
+    let start = format!("start: {command}; rm ");
+    let target = scene.target(&[("start: rm ", &start), ("within: 30s", "within: 8s")]);
+    let workload = scene.workload(&[&PHASES[..3], &["settle: 5s"]].concat());
+    support::run(&scene.results(), &workload, &target, flags)
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_history_is_checked_if_a_member_exits_while_it_rejoins() {
+    let scene = Scene::new();
+    let run = rejoin_after(&scene, "exit 3", &["--set", "bug=cas-ignores-expected"]);
+    let findings = ["linearizable", "crash-free"].map(|check| run.finding(check));
+    assert_eq!(findings, ["invalid", "unknown"], "{}", run.story());
+    assert_eq!(run.exit, 1, "{}", run.story());
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_member_that_never_rejoins_is_a_failed_restart() {
+    let scene = Scene::new();
+    let run = rejoin_after(&scene, "sleep 600", &[]);
+    let summary = run.summary("crash-free");
+    assert!(summary.starts_with("n3 did not restart after a member fault"), "{}", run.story());
+    assert_eq!(run.exit, if summary.contains("overloaded") { 2 } else { 1 }, "{}", run.story());
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_member_that_rejoins_late_leaves_the_fault_unverified() {
+    let scene = Scene::new();
+    let run = rejoin_after(&scene, "sleep 9", &[]);
+    assert_eq!(run.exit, 2, "{}", run.story());
+    assert!(run.verdict_file().to_string().contains("n3 did not rejoin"), "{}", run.story());
 }

@@ -105,7 +105,7 @@ struct Node {
     restart: Option<Restart>,
     /// How many faults that have not healed have killed or stopped it.
     held_down: usize,
-    /// Starting as a new member, which is a first start and not a restart.
+    /// Starting as a new member, so its removal no longer excuses an exit.
     is_joining: bool,
     /// An earlier fault that may have damaged its files.
     damage: Option<Reason>,
@@ -246,8 +246,14 @@ impl Monitor {
         self.save(&state);
     }
 
+    /// A rejoin counts as a restart, which the end of the run has to confirm.
     pub fn set_joining(&self, node: &Name, is_joining: bool) {
-        self.state().node(node).is_joining = is_joining;
+        let mut state = self.state();
+        let (time, node) = (state.now(), state.node(node));
+        node.is_joining = is_joining;
+        if is_joining {
+            node.restart = Some(Restart { fault: "member".into(), process: None, time });
+        }
     }
 
     /// Whether a fault that made the node exit still lasts.
@@ -295,7 +301,7 @@ impl Monitor {
         if observed.restarts {
             state.note_allowed_exit(&observed);
         }
-        if state.phase == Phase::Starting || state.node(&observed.node).is_joining {
+        if state.phase == Phase::Starting {
             return if observed.restarts { Reaction::Restart } else { Reaction::Abort(None) };
         }
         let time = state.now();
@@ -384,9 +390,14 @@ impl State {
     fn classify(&mut self, observed: &Observed, time: Time) -> (Cause, Reaction) {
         let node = &observed.node;
         let damage = self.failed_start_on_damage(node, time);
-        // The excuse of a failed start after a wipe is for log lines only.
-        let reasons: Vec<Reason> =
-            self.record.reasons(node, time).filter(|&reason| reason != Reason::Wipe).collect();
+        let is_joining = self.node(node).is_joining;
+        // The excuse of a failed start after a wipe or as a new member is for log lines only.
+        let covers_exit = |reason: &Reason| match reason {
+            Reason::Wipe => false,
+            Reason::Removal => !is_joining,
+            _ => true,
+        };
+        let reasons: Vec<Reason> = self.record.reasons(node, time).filter(covers_exit).collect();
         self.excuse_start(node, damage, time);
         if observed.restarts {
             return (Cause::Restart, Reaction::Restart);
@@ -426,10 +437,11 @@ impl State {
     }
 
     /// The damage and the time of the restart, if the node is starting on files that a fault may
-    /// have damaged.
+    /// have damaged, or without any.
     fn failed_start_on_damage(&self, name: &Name, now: Time) -> Option<(Reason, Time)> {
         let node = self.nodes.get(name)?;
-        let (damage, restart) = (node.damage?, node.restart.as_ref()?);
+        let damage = if node.is_joining { Some(Reason::Removal) } else { node.damage };
+        let (damage, restart) = (damage?, node.restart.as_ref()?);
         let is_starting = now < restart.time + GRACE || self.unconfirmed_restart(name).is_some();
         is_starting.then_some((damage, restart.time))
     }
@@ -448,6 +460,10 @@ pub fn damaged(reason: Reason) -> String {
     match reason {
         Reason::Wipe => {
             "Its data was wiped. If it can rejoin only as a new member, use the `member` fault"
+                .into()
+        }
+        Reason::Removal => {
+            "A new member may exit if it cannot reach the cluster. See its log and `members.start`"
                 .into()
         }
         _ => format!("Its files may have been damaged by {reason}"),

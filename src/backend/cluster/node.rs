@@ -254,17 +254,24 @@ impl RunningNode {
         }
     }
 
-    /// Restarts its processes, the server with this command, and waits until the node is ready.
-    pub async fn start_as(&self, command: String) -> Result<(), HarnessFault> {
+    /// Restarts its processes, the server with this command, and returns whether the node became ready.
+    pub async fn start_as(&self, command: String) -> Result<bool, HarnessFault> {
         self.monitor.set_joining(&self.name, true);
         self.beside.iter().for_each(RunningProcess::release);
         self.server.release_with(command);
         self.server.respawned().await;
-        if let Some(ready) = self.recipe().ready {
-            super::ready::wait(&ready, self).await?;
-        }
+        let is_ready = match self.recipe().ready {
+            Some(ready) => tokio::select! {
+                result = super::ready::wait(&ready, self) => match result {
+                    Err(HarnessFault::NeverReady { .. }) => Ok(false),
+                    result => result.map(|()| true),
+                },
+                () = self.server.given_up() => Ok(false),
+            },
+            None => Ok(true),
+        };
         self.monitor.set_joining(&self.name, false);
-        Ok(())
+        is_ready
     }
 
     /// Call after a start.

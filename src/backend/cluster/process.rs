@@ -195,6 +195,13 @@ impl RunningProcess {
         }
     }
 
+    /// Waits until it will never be restarted.
+    pub async fn given_up(&self) {
+        while self.watched.state().wanted != Wanted::Gone {
+            sleep(PAUSE).await;
+        }
+    }
+
     /// The tail of its log.
     pub fn last_words(&self) -> LastWords {
         self.watched.launch.last_words(None)

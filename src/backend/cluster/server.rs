@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout};
 use super::node::RunningNode;
 use super::process::RunningProcess;
 use super::signals::ProcessSet;
-use crate::faults::{Membership, Reconfiguration, Server};
+use crate::faults::{Membership, NotRejoined, Reconfiguration, Server};
 use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 
 /// How long a shell command may take.
@@ -83,7 +83,8 @@ impl Server for RunningNode {
 
     async fn join(&self) -> io::Result<()> {
         self.all().kill().await?;
-        self.start_as(self.membership()?.start).await.map_err(io::Error::other)
+        let is_ready = self.start_as(self.membership()?.start).await.map_err(io::Error::other)?;
+        if is_ready { Ok(()) } else { Err(io::Error::other(NotRejoined)) }
     }
 
     async fn answer_name(&self, of: &Name, answer: Option<&Name>) -> io::Result<()> {

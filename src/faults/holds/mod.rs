@@ -249,9 +249,10 @@ impl Server for Hold {
             drop(signalling);
             sleep(POLL).await;
         };
-        node.server.join().await?;
+        // The run continues with a member that did not become ready.
+        let joined = node.server.join().await;
         node.claims().is_removed = false;
-        node.restore_pin()
+        node.restore_pin().and(joined)
     }
 
     async fn answer_name(&self, of: &Name, answer: Option<&Name>) -> io::Result<()> {

@@ -122,6 +122,19 @@ fn an_excuse_covers_the_node_that_was_hit_and_ends_with_the_fault() {
 }
 
 #[test]
+fn an_exit_is_unclear_while_a_member_rejoins_and_a_crash_afterwards() {
+    let (scene, node) = (Scene::ready(), Name::from("n1"));
+    let injection = scene.inject("member", &[("remove", "x")]);
+    scene.monitor.set_joining(&node, true);
+    assert_eq!(scene.monitor.exited(observed("n1", ExitKind::Other)), Reaction::StayDown);
+    assert_eq!(scene.monitor.exits().exits[0].cause, Cause::Unclear(damaged(Reason::Removal)));
+    scene.monitor.set_joining(&node, false);
+    scene.heal(injection);
+    assert!(scene.monitor.unconfirmed_restart(&node).is_some());
+    assert_eq!(scene.cause("n1", 10), Cause::Crash);
+}
+
+#[test]
 fn a_slow_disk_and_a_busy_cpu_excuse_nothing() {
     for (fault, option) in [("disk", "slow"), ("load", "processor"), ("pause", "node")] {
         let scene = Scene::ready();
