@@ -14,13 +14,14 @@ mod watch;
 
 use std::net::Ipv4Addr;
 
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use splitbrain_checkers::history::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use super::*;
 use crate::driver::{Reply, Request};
+use crate::section::Mistake;
 
 /// A section in which everything is used; the port is filled in.
 fn config(port: u16) -> Json {
