@@ -8,8 +8,9 @@ use std::process::Command;
 use serde_json::Value as Json;
 use splitbrain_targets::tools;
 
+use super::Error;
+use super::checksum::check;
 use super::work::Work;
-use super::{Error, check};
 use crate::spec::CondaPackage;
 use crate::spec::versions::Version;
 

@@ -6,11 +6,13 @@
 
 use std::fmt::Write;
 use std::path::PathBuf;
+use std::process::Command;
 
 use serde::Deserialize;
 
+use super::Error;
+use super::checksum::check;
 use super::work::Work;
-use super::{Error, check};
 use crate::spec::{GoModule, versions};
 
 /// The first version of Go that fetches the version which a module asks for.
@@ -52,13 +54,12 @@ struct Replace {
 
 /// Builds the program in the folder of the work; where it is then.
 pub fn build(work: &Work, wanted: &GoModule) -> Result<PathBuf, Error> {
-    refuse_old_toolchain(&work.run("go", &["env", "GOVERSION"])?)?;
+    refuse_old_toolchain(&go(work, &["env", "GOVERSION"])?)?;
     let name = format!("{}@{}", wanted.module, wanted.version);
     let downloaded = download(work, &name)?;
     check(&name, &downloaded.sum, &wanted.checksum)?;
     let its_mod = downloaded.dir.join("go.mod");
-    let its_mod: GoMod =
-        json(&work.run("go", &["mod", "edit", "-json", &its_mod.to_string_lossy()])?)?;
+    let its_mod: GoMod = json(&go(work, &["mod", "edit", "-json", &its_mod.to_string_lossy()])?)?;
     let its_sums = downloaded.dir.join("go.sum");
     let its_sums =
         std::fs::read_to_string(&its_sums).map_err(|error| Error::file(&its_sums, error))?;
@@ -82,13 +83,20 @@ pub fn build(work: &Work, wanted: &GoModule) -> Result<PathBuf, Error> {
         "program",
         package,
     ];
-    work.run("go", &words)?;
+    go(work, &words)?;
     Ok(work.folder().join("program"))
+}
+
+/// Lets `go` fetch the toolchain that a module requires, as Go does by default. Some distributions turn
+/// that off (<https://go.dev/doc/toolchain>).
+fn go(work: &Work, arguments: &[&str]) -> Result<String, Error> {
+    let toolchain = std::env::var_os("GOTOOLCHAIN").unwrap_or("auto".into());
+    work.run_command(Command::new("go").args(arguments).env("GOTOOLCHAIN", toolchain))
 }
 
 /// `name` is `MODULE@VERSION`.
 fn download(work: &Work, name: &str) -> Result<Download, Error> {
-    let downloaded: Download = json(&work.run("go", &["mod", "download", "-json", name])?)?;
+    let downloaded: Download = json(&go(work, &["mod", "download", "-json", name])?)?;
     if downloaded.error.is_empty() { Ok(downloaded) } else { Err(Error::Refused(downloaded.error)) }
 }
 
@@ -98,7 +106,7 @@ pub fn checksum(work: &Work, name: &str) -> Result<String, Error> {
 }
 
 pub fn versions(work: &Work, module: &str) -> Result<Vec<versions::Version>, Error> {
-    let listed = work.run("go", &["list", "-m", "-versions", module])?;
+    let listed = go(work, &["list", "-m", "-versions", module])?;
     Ok(listed.split_whitespace().skip(1).filter_map(versions::Version::parse).collect())
 }
 

@@ -2,7 +2,8 @@
 
 use splitbrain_targets::tools;
 
-use super::identify::{conflict, is_built_in};
+use super::built_in::is_built_in;
+use super::identify::conflict;
 use crate::spec::{Need, Origin};
 
 #[derive(Debug, Clone, Copy)]
@@ -63,6 +64,11 @@ impl Host {
             _ => need.clone(),
         }
     }
+}
+
+/// A missing need with the advice that applies on this host, for messages.
+pub(crate) fn for_this_host(need: &Need) -> Need {
+    Host::this().adapt(need)
 }
 
 #[cfg(test)]

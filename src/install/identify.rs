@@ -1,12 +1,36 @@
-//! Finds out which version of a program is installed.
+//! Finds out whether a program is installed, and in which version.
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use splitbrain_targets::{TARGETS, tools};
+use splitbrain_targets::tools;
 
+use super::built_in::is_built_in;
+use super::tool::{link, version_folder};
 use crate::spec::versions::Version;
 use crate::spec::{Need, Origin, quoted};
+
+/// Whether the program or its `or` alternative is present.
+pub(crate) fn is_present(need: &Need) -> bool {
+    tools::find(&need.program).is_some() || has_another(need)
+}
+
+fn has_another(need: &Need) -> bool {
+    need.or.as_ref().is_some_and(|other| tools::find(other).is_some())
+}
+
+/// Whether there is nothing to install. Another version counts only if the user has installed it in
+/// place of a built-in recipe's.
+pub(crate) fn is_satisfied(need: &Need) -> bool {
+    if has_another(need) {
+        return true;
+    }
+    let Some(found) = tools::find(&need.program) else { return false };
+    match (version_folder(need), found.read_link()) {
+        (Some(version), Ok(to)) if found.starts_with(tools::folder()) => to == link(need, &version),
+        _ => conflict(need).is_none(),
+    }
+}
 
 /// The first line that a version command prints within a minute.
 pub(crate) fn first_line(command: &str) -> Option<String> {
@@ -19,7 +43,7 @@ pub(crate) fn first_line(command: &str) -> Option<String> {
 }
 
 /// The version and checksum of a program that is installed onto `PATH`.
-fn pin(need: &Need) -> Option<(&str, &str)> {
+pub(super) fn pin(need: &Need) -> Option<(&str, &str)> {
     match &need.from {
         _ if need.program.contains('/') => None,
         Origin::Conda(it) => Some((&it.version, &it.checksum)),
@@ -27,11 +51,6 @@ fn pin(need: &Need) -> Option<(&str, &str)> {
         Origin::Npm(it) => Some((&it.version, &it.checksum)),
         _ => None,
     }
-}
-
-pub(super) fn is_built_in(checksum: &str) -> bool {
-    let line = format!("checksum: \"{checksum}\"");
-    TARGETS.iter().any(|target| target.recipe.contains(line.as_str()))
 }
 
 /// The user's own installation, if it runs in place of a pinned program.

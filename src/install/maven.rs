@@ -3,8 +3,9 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
+use super::Error;
+use super::checksum::{check, sha256};
 use super::work::Work;
-use super::{Error, check, sha256};
 use crate::spec::MavenArtifacts;
 use crate::spec::versions::Version;
 

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use serde_json::{Value as Json, json};
 
+use super::Error;
+use super::checksum::{check, sha256};
 use super::work::Work;
-use super::{Error, check, sha256};
 use crate::spec::NpmPackage;
 
 /// Whether the `program` of a need is a directory for a library instead of a name on `PATH`.

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use super::Error;
+use super::checksum::unpinned;
 use super::work::Work;
-use super::{Error, unpinned};
 use crate::spec::versions::Version;
 use crate::spec::{Origin, PypiPackage};
 

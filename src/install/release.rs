@@ -7,8 +7,9 @@ use std::sync::{Mutex, PoisonError};
 use indicatif::MultiProgress;
 use splitbrain_targets::tools;
 
+use super::tool::client_of;
 use super::work::Work;
-use super::{Error, client_of, conda, go, is_present, maven, pypi};
+use super::{Error, conda, go, is_present, maven, pypi};
 use crate::spec::GoModule;
 use crate::spec::versions::{PackageRegistry, ReleaseSource, Version};
 
