@@ -135,6 +135,12 @@ impl CommandExit {
         matches!(self.status, Code(_) | Signal(_) | TimedOut) && self.status != Code(0)
     }
 
+    /// The first word of its message, such as `AssertionError`. Words with digits vary between runs.
+    pub fn error_kind(&self) -> Option<&str> {
+        let mut words = self.quote.as_ref()?.split(|letter: char| !letter.is_alphanumeric());
+        words.find(|word| !word.is_empty() && word.chars().all(char::is_alphabetic))
+    }
+
     /// A sentence about the failure, followed by the command's own message.
     pub fn explain(&self, sentence: &str) -> String {
         let quote = self.quote.as_ref().map(|line| format!(" It printed: \"{line}\""));

@@ -18,6 +18,8 @@ pub(crate) use dotenv::Assignments;
 use dotenv::Layered;
 use interpolate::Lookup;
 
+/// Always among [`Origin::fixed`].
+pub(crate) const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 /// The limit for a file, and for the values that a file of variables assigns.
 const MAX_FILE_MIB: usize = 16;
 /// The limit for all expansions of a project together.

@@ -68,12 +68,7 @@ fn another_user_reproduces_the_failure_without_the_original_files() {
     for name in ["greet.sh", "store.yaml", "w.yaml"] {
         fs::remove_file(scene.path().join(name)).unwrap();
     }
-    let command = issue.lines().find(|line| line.starts_with("splitbrain run")).expect(&issue);
-    let user = Ordinary::in_scene(&scene);
-    let output =
-        user.shell(&format!("cp -r ../bug-report copy; cd copy; {command}")).output().unwrap();
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
-    assert!(output.stdout.starts_with(b"FAIL"), "{output:?}");
+    fail_elsewhere(&scene);
 }
 
 #[test]
@@ -90,4 +85,52 @@ fn a_failing_control_a_broken_bundle_and_a_passed_run_are_reported() {
     run(&scene, "bundle -o b --runs 1 --include .hidden", 0);
     run(&scene, "run w.yaml --control", 0);
     assert!(run(&scene, "bundle -o c", 254).contains("did not fail"));
+}
+
+/// Runs the command of the issue text as another user, in a copy of the bundle. Returns its output.
+#[track_caller]
+fn fail_elsewhere(scene: &Scene) -> String {
+    let issue = text(&scene.path().join("bug-report/ISSUE.md"));
+    let command = issue.lines().find(|line| line.starts_with("splitbrain run")).expect(&issue);
+    let user = Ordinary::in_scene(scene);
+    let output =
+        user.shell(&format!("cp -r ../bug-report copy; cd copy; {command}")).output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert!(output.stdout.starts_with(b"FAIL"), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_command_that_lacks_a_file_does_not_reproduce_its_failure() {
+    let scene = Scene::new();
+    for directory in ["cases", "helpers"] {
+        fs::create_dir(scene.path().join(directory)).unwrap();
+    }
+    scene.file("cases/one", "");
+    scene.file("helpers/__init__.py", "");
+    scene.file("check.py", "import helpers, os, sys\nassert not os.listdir(sys.argv[1])");
+    scene.file("w.yaml", "target: reference\nphases: [{ healthy: 1s }]");
+    let run = |line: &str, exit| run(&scene, &format!("{line} -- python3 check.py cases"), exit);
+    run("run w.yaml", 1);
+    let printed = run("bundle -o b --runs 1", 2);
+    for part in ["ModuleNotFoundError", "directory   cases", "program     python3"] {
+        assert!(printed.contains(part), "{part}: {printed}");
+    }
+    assert!(!run("bundle --runs 1 --include helpers --include cases", 0).contains("directory   "));
+    fs::remove_file(scene.path().join("check.py")).unwrap();
+    assert!(fail_elsewhere(&scene).contains("AssertionError"));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_node_program_is_bundled() {
+    let scene = Scene::new();
+    let program = scene.file("node.py", include_str!("maelstrom/node.py"));
+    let mut command = splitbrain();
+    command.args(["run", "echo", "--time", "2s", "--node", "python3 node.py echo-broken"]);
+    assert_eq!(command.current_dir(scene.path()).output().unwrap().status.code(), Some(1));
+    assert!(run(&scene, "bundle --runs 1", 0).contains("bug-report/program/node.py"));
+    fs::remove_file(program).unwrap();
+    assert!(fail_elsewhere(&scene).contains("hello"));
 }

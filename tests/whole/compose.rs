@@ -77,6 +77,31 @@ fn a_test_with_the_fixture_finds_the_double_charge() {
     user.shell(&format!("cd examples/payments; patch shop.py fix.patch; {test}"), 0);
 }
 
+#[test]
+#[ignore = "long: make test-all"]
+fn a_bundle_lists_or_includes_the_mounts_and_variables_of_a_project() {
+    let user = User::new();
+    user.write(
+        "c.yaml",
+        "services: { app: { image: ./app.tar, command: sh /srv/main.sh, volumes: ['./code:/srv'], \
+         environment: { PASSWORD: '${PASSWORD:?}' } } }",
+    );
+    user.write("w.yaml", "phases: [{ healthy: 1s }]");
+    let command = r#"-- python3 -c 'import urllib.request as r; exit(r.urlopen("http://app:8000/main.sh").reason)'"#;
+    let project = "mkdir -p mine/code; cd mine; cp ../app.tar .; cp ../c.yaml compose.yaml
+        echo PASSWORD=hush-hush > .env; echo 'cd /srv; exec python3 -m http.server' > code/main.sh";
+    user.shell(&format!("{project}; splitbrain run ../w.yaml -t compose.yaml {command}"), 1);
+    let listed = user.shell(&format!("cd mine; splitbrain bundle -o b --runs 1 {command}"), 0);
+    for row in ["directory   mine/code", "file        mine/.env", "variable    PASSWORD"] {
+        assert!(listed.contains(row), "{row}: {listed}");
+    }
+    let bundle = "cd mine; splitbrain bundle -o ../b --runs 0 --include .env --include code";
+    assert!(!user.shell(&format!("{bundle} {command}"), 0).contains("PASSWORD"));
+    user.shell("mv mine gone; grep -r hush-hush b", 1);
+    let printed = user.shell("cd b; grep '^splitbrain run' ISSUE.md | sh", 1);
+    assert!(printed.starts_with("FAIL") && printed.contains("OK"), "{printed}");
+}
+
 /// Runs the commands of a guide, which fail with this `symptom` and then pass.
 fn follow(guide: &'static str, symptom: &str) {
     let user = User::new();

@@ -24,25 +24,48 @@ pub struct Root {
     pub to: PathBuf,
 }
 
+impl Root {
+    /// The relative form of a path in this directory.
+    pub fn below<'p>(&self, path: &'p Path) -> Result<&'p Path> {
+        path.strip_prefix(&self.from).ok().with_context(|| {
+            format!(
+                "{} is outside {}. Move it there, and repeat the run",
+                path.display(),
+                self.from.display()
+            )
+        })
+    }
+}
+
 impl Files {
     pub fn add(&mut self, path: impl Into<PathBuf>, text: String) {
         self.0.insert(path.into(), File { content: text.into(), is_executable: false });
     }
 
-    /// Copies a file below the root with the files that it refers to, or a directory without its hidden
-    /// entries and links.
+    /// Copies a file, or a directory without its hidden entries and links. The subdirectory with the `run` is
+    /// left out too: results contain data directories.
+    pub fn copy_tree(&mut self, root: &Root, path: &Path, run: &Path) -> Result<()> {
+        let unreadable = || format!("cannot read {}", root.from.join(path).display());
+        let from = root.from.join(path).canonicalize().with_context(unreadable)?;
+        if !from.is_dir() {
+            return self.copy(root, path);
+        }
+        for entry in fs::read_dir(&from).with_context(unreadable)? {
+            let entry = entry.with_context(unreadable)?;
+            let is_own = !entry.path().is_symlink() && !run.starts_with(entry.path());
+            if is_own && is_visible(entry.file_name().as_ref()) {
+                self.copy_tree(root, &path.join(entry.file_name()), run)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Copies a file below the root with the files that it refers to.
     pub fn copy(&mut self, root: &Root, path: &Path) -> Result<()> {
         let (from, to) = (root.from.join(path), root.to.join(path));
         let unreadable = || format!("cannot read {}", from.display());
         let metadata = fs::metadata(&from).with_context(unreadable)?;
-        if metadata.is_dir() {
-            for entry in fs::read_dir(&from).with_context(unreadable)? {
-                let entry = entry.with_context(unreadable)?;
-                if is_visible(entry.file_name().as_ref()) && !entry.path().is_symlink() {
-                    self.copy(root, &path.join(entry.file_name()))?;
-                }
-            }
-        } else if metadata.is_file() && !self.0.contains_key(&to) {
+        if metadata.is_file() && !self.0.contains_key(&to) {
             let content = fs::read(&from).with_context(unreadable)?;
             let text = String::from_utf8(content.clone()).unwrap_or_default();
             let is_executable = metadata.permissions().mode() & 0o100 != 0;
@@ -112,7 +135,10 @@ mod tests {
             Vec::from_iter(files.0.keys()),
             ["t/bin/store.py", "t/bin/wire.py", "t/t.yaml"].map(Path::new)
         );
-        files.copy(&root, "data".as_ref()).unwrap();
+        let run = root.from.join("data/db").canonicalize().unwrap();
+        files.copy_tree(&root, "".as_ref(), &run).unwrap();
+        assert!(files.0.contains_key(Path::new("t/other.yaml")) && files.0.len() == 4);
+        files.copy_tree(&root, "data".as_ref(), "elsewhere".as_ref()).unwrap();
         assert!(files.0.contains_key(Path::new("t/data/db")));
     }
 }

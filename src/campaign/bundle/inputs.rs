@@ -7,12 +7,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 
 use super::files::{Files, Root};
+use super::prerequisites::{Prerequisites, container_inputs, containers};
 use super::redact::{Redactor, replace_host_paths};
 use crate::plan::maelstrom::settings_for_file;
 use crate::plan::{target_fields, workload_yaml};
 use crate::spec::command::UserCommand;
 use crate::spec::hunt::mode_flags;
 use crate::spec::{RunRequest, RunSpec, TargetRef, TargetSource, WorkloadSpec, quoted};
+use crate::variables::{PROJECT_NAME, host_path};
 
 pub(super) const WORKLOAD: &str = "workload.yaml";
 
@@ -30,8 +32,7 @@ pub struct Control {
 #[derive(Default)]
 pub struct Bundle {
     pub files: Files,
-    /// The user's own builds, which are not copied.
-    pub(super) builds: Vec<Root>,
+    pub prerequisites: Prerequisites,
     pub(super) target: TargetRef,
     pub(super) has_control: bool,
     /// The arguments of `splitbrain` before the user's command, and from it on.
@@ -39,12 +40,13 @@ pub struct Bundle {
 }
 
 impl Bundle {
-    /// `include` has further files and directories.
+    /// `include` has further files and directories. `run` is the directory of the run.
     ///
     /// # Errors
     /// If a file cannot be read, or depends on this host.
     pub fn new(
         plan: &RunSpec,
+        run: &Path,
         control: Option<&Control>,
         include: &[PathBuf],
         redactor: &Redactor,
@@ -58,10 +60,12 @@ impl Bundle {
             .target
             .folder
             .clone()
-            .map(|from| Root { from, to: plan.target.name.clone().into() });
+            .map(|from| Root { to: directory_name(plan, &from).into(), from });
         let here = Root { from: env::current_dir()?, to: PathBuf::new() };
         of_target.iter().try_for_each(|root| bundle.add_target(plan, root))?;
-        bundle.name_builds();
+        if let Some(versions) = &mut bundle.target.versions {
+            *versions = bundle.prerequisites.name_builds(versions, "build", "the failing run");
+        }
         let of_program = bundle.add_program()?;
 
         let workload = bundle.workload(plan, control);
@@ -73,8 +77,21 @@ impl Bundle {
         let roots = Vec::from_iter(
             of_target.iter().chain(&of_program).chain(plan.command.as_ref().map(|_| &here)),
         );
-        include.iter().try_for_each(|path| bundle.include(path, &roots))?;
+        let included = include.iter().map(|path| bundle.include(path, &roots, run));
+        let included = included.collect::<Result<Vec<_>>>()?;
         bundle.files.add(WORKLOAD, workload);
+
+        if let Some(root) = &of_target {
+            bundle.require(root, container_inputs(plan)?, &included)?;
+        }
+        if let Some(UserCommand { program, arguments, .. }) = &plan.command {
+            bundle.prerequisites.add_program(program);
+            let words = arguments.iter().chain(program.contains('/').then_some(program));
+            let relative = words.filter(|word| !word.is_empty() && !word.starts_with('/'));
+            let paths = relative.map(|word| host_path(&here.from, word));
+            bundle.require(&here, paths.filter(|path| path.exists()).collect(), &included)?;
+        }
+        bundle.prerequisites.add_target(plan);
 
         // Only the flag `--node` resolves the files among a program's arguments.
         let is_program = matches!(bundle.target.source, TargetSource::Node(_));
@@ -101,36 +118,39 @@ impl Bundle {
     fn add_target(&mut self, plan: &RunSpec, root: &Root) -> Result<()> {
         let (file, compose_files) =
             (PathBuf::from(&self.target.base), &plan.target.stack.compose_files);
-        let below = |path: &Path| {
-            let outside =
-                || format!("{} is outside the target's directory. Move it there", path.display());
-            path.strip_prefix(&root.from).map(Path::to_path_buf).with_context(outside)
-        };
         for path in [&file].into_iter().chain(compose_files).filter(|it| !it.is_dir()) {
-            self.files.copy(root, &below(path)?)?;
+            self.files.copy(root, root.below(path)?)?;
             let directory = if compose_files.contains(path) { "./" } else { "{target-dir}/" };
-            if let Some(copy) = self.files.0.get_mut(&root.to.join(below(path)?))
+            if let Some(copy) = self.files.0.get_mut(&root.to.join(root.below(path)?))
                 && let Ok(text) = str::from_utf8(&copy.content)
             {
                 copy.content = text.replace(&format!("{}/", root.from.display()), directory).into();
             }
         }
-        self.target = self.target.at(&root.to.join(below(&file)?));
+        self.target = self.target.at(&root.to.join(root.below(&file)?));
         Ok(())
     }
 
-    /// Gives each of the user's own builds a relative directory.
-    fn name_builds(&mut self) {
-        let Some(versions) = &mut self.target.versions else { return };
-        let portable = |selector: &str| {
-            if !Path::new(selector).is_absolute() {
-                return selector.to_string();
+    /// Makes a prerequisite of each of these paths that has not been copied.
+    fn require(
+        &mut self,
+        root: &Root,
+        paths: BTreeSet<PathBuf>,
+        included: &[PathBuf],
+    ) -> Result<()> {
+        for from in paths {
+            let (to, real) = (root.to.join(root.below(&from)?), from.canonicalize()?);
+            if self.files.0.keys().any(|file| file.starts_with(&to)) {
+                ensure!(
+                    from.is_file() || included.iter().any(|it| real.starts_with(it)),
+                    "the run uses a whole directory, of which only a part would be copied. Add `--include {}`",
+                    quoted(&from.to_string_lossy())
+                );
+            } else {
+                self.prerequisites.add_path(Root { from, to });
             }
-            let name = format!("./build-{}", self.builds.len() + 1);
-            self.builds.push(Root { from: selector.into(), to: name.clone().into() });
-            name
-        };
-        *versions = Vec::from_iter(versions.split(',').map(portable)).join(",");
+        }
+        Ok(())
     }
 
     /// Copies the files in `--node`, and returns their directories.
@@ -149,11 +169,12 @@ impl Bundle {
                 roots.push(root);
             }
         }
+        words.iter().take(1).for_each(|program| self.prerequisites.add_program(program));
         *command = Vec::from_iter(words.iter().map(|word| quoted(word))).join(" ");
         Ok(roots)
     }
 
-    fn workload(&self, plan: &RunSpec, control: Option<&Control>) -> String {
+    fn workload(&mut self, plan: &RunSpec, control: Option<&Control>) -> String {
         let workload =
             WorkloadSpec { phases: plan.workload.as_written().phases, ..plan.workload.clone() };
         let mut text = workload_yaml(&workload, &self.target, &settings_for_file(plan), "")
@@ -161,15 +182,17 @@ impl Bundle {
             .to_string();
         if let Some(Control { target, version, set }) = control {
             let mut target = target.as_ref().unwrap_or(&self.target).clone();
-            target.versions = version.clone().or(target.versions);
+            target.versions = (version.clone().or(target.versions)).map(|versions| {
+                self.prerequisites.name_builds(&versions, "control", "the control")
+            });
             text +=
                 &format!("\ncontrol:\n{}", textwrap::indent(&target_fields(&target, set), "  "));
         }
         text
     }
 
-    /// Copies it for every root that it is below.
-    fn include(&mut self, path: &Path, roots: &[&Root]) -> Result<()> {
+    /// Copies it for every root that it is below, and returns its real path.
+    fn include(&mut self, path: &Path, roots: &[&Root], run: &Path) -> Result<PathBuf> {
         let real = path.canonicalize().with_context(|| format!("--include {}", path.display()))?;
         let below = Vec::from_iter(roots.iter().filter_map(|root| {
             Some((root, real.strip_prefix(root.from.canonicalize().ok()?).ok()?))
@@ -179,7 +202,9 @@ impl Bundle {
             "--include {}: it must be in the directory of the target file, of `--node` or of the command",
             path.display()
         );
-        below.into_iter().try_for_each(|(root, path)| self.files.copy(root, path))
+        let run = run.canonicalize()?;
+        below.into_iter().try_for_each(|(root, path)| self.files.copy_tree(root, path, &run))?;
+        Ok(real)
     }
 
     /// Replaces the secrets, and rejects what cannot be shared without changing its meaning.
@@ -197,6 +222,15 @@ impl Bundle {
         );
         Ok(())
     }
+}
+
+/// The name of the target's directory in the bundle. Compose names a project, and so its containers and
+/// built images, after its directory.
+fn directory_name<'p>(plan: &'p RunSpec, directory: &Path) -> &'p str {
+    let mut origins = containers(plan).filter_map(|it| Some(&it.references.as_ref()?.origin));
+    let project =
+        origins.find(|it| it.directory == directory).and_then(|it| it.fixed.get(PROJECT_NAME));
+    project.unwrap_or(&plan.target.name)
 }
 
 fn host_paths(text: &str) -> BTreeSet<String> {

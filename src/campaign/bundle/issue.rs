@@ -1,6 +1,5 @@
 //! The text for an issue tracker, and the evidence that it refers to.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
@@ -64,6 +63,13 @@ fn markdown(
     commands.push(data.scope.command.clone());
     commands.extend(bundle.has_control.then(|| command(&bundle.arguments(&["--control"]))));
     let workload = String::from_utf8_lossy(&bundle.files.0[Path::new(WORKLOAD)].content);
+    let prerequisites = match bundle.prerequisites.is_empty() {
+        true => String::new(),
+        false => format!(
+            "\n\nYou must supply these, which are not attached:\n\n{}",
+            fenced("text", &bundle.prerequisites.to_string())
+        ),
+    };
     let blocks = [
         format!("# {}", escaped(&redactor.output(&format!("{}: {}", data.subject(), data.outcome.headline)))),
         "Found by fault injection with splitbrain. The attached directory has the full report (`report.html`), \
@@ -72,7 +78,7 @@ fn markdown(
         fenced("text", &textwrap::fill(&redactor.output(&summary), COLUMNS)),
         "## Environment".into(),
         fenced("text", &environment(bundle, data).join("\n")),
-        "## Reproduce".into(),
+        format!("## Reproduce{prerequisites}"),
         format!("Run this in the attached directory, on Linux. Exit code 1 is a failure. {}", verification.sentences()),
         fenced("sh", &commands.join("\n")),
         format!("`{WORKLOAD}`:"),
@@ -90,27 +96,6 @@ fn environment(bundle: &Bundle, RunData { scope, plan, .. }: &RunData) -> Vec<St
         ),
         ("version", scope.version.clone().unwrap_or("not reported".into())),
     ];
-    rows.extend(
-        bundle
-            .builds
-            .iter()
-            .map(|it| ("build", format!("not attached: put it in {}", it.to.display()))),
-    );
-    let (mut images, mut variables) = (BTreeSet::new(), BTreeSet::new());
-    for container in nodes.iter().filter_map(|node| node.site.container()) {
-        images.insert(format!(
-            "{} {}",
-            container.image.source,
-            container.image.digest.as_deref().unwrap_or_default()
-        ));
-        variables.extend(container.references.iter().flat_map(|it| it.variables.clone()));
-    }
-    rows.extend(images.into_iter().map(|image| ("image", image)));
-    rows.extend(
-        variables
-            .into_iter()
-            .map(|name| ("variable", format!("{name} was set; its value is not attached"))),
-    );
     let settings =
         Vec::from_iter(scope.settings.iter().map(|(name, value)| format!("{name}={value}")));
     rows.extend((!settings.is_empty()).then(|| ("settings", settings.join(", "))));

@@ -2,6 +2,7 @@
 //!
 //! - `inputs`: the workload and the user's files, which reproduce the run
 //! - `files`: the content of the directory, and which files a text refers to
+//! - `prerequisites`: what the recipient must supply
 //! - `redact`: removes secrets and the paths of this host
 //! - `verify`: runs the bundle and its control
 //! - `issue`: the Markdown text, and the evidence from the run
@@ -9,6 +10,7 @@
 mod files;
 mod inputs;
 pub mod issue;
+mod prerequisites;
 mod redact;
 mod verify;
 

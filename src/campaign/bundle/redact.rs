@@ -8,8 +8,22 @@ use crate::spec::RunSpec;
 use crate::support::secrets::Secrets;
 
 /// Paths below these directories mean the same on other hosts.
-const SYSTEM: [&str; 10] =
-    ["/bin", "/dev", "/etc", "/lib", "/proc", "/run", "/sbin", "/sys", "/usr", "/var/lib"];
+const SYSTEM: [&str; 14] = [
+    "/bin",
+    "/dev",
+    "/etc",
+    "/lib",
+    "/proc",
+    "/run",
+    "/sbin",
+    "/sys",
+    "/usr",
+    "/var/cache",
+    "/var/lib",
+    "/var/log",
+    "/var/run",
+    "/var/www",
+];
 /// A plain word, so that a server and its clients still share a valid password.
 const PLACEHOLDER: &str = "redacted";
 
@@ -77,10 +91,14 @@ pub fn replace_host_paths(text: &str, mut replace: impl FnMut(&str) -> String) -
     replaced
 }
 
-fn is_of_host(path: &Path) -> bool {
+pub fn is_of_host(path: &Path) -> bool {
+    // A project may be below a system directory, as in /var/lib/jenkins.
+    let is_in_project = |system: &str| {
+        std::env::current_dir().is_ok_and(|here| here.starts_with(system) && path.starts_with(here))
+    };
     path.is_absolute()
         && path.components().count() > 2
-        && !SYSTEM.iter().any(|directory| path.starts_with(directory))
+        && !SYSTEM.iter().any(|system| path.starts_with(system) && !is_in_project(system))
         && PathBuf::from_iter(path.components().take(3)).exists()
 }
 

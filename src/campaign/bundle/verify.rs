@@ -1,5 +1,6 @@
 //! Runs the command line of a bundle in a copy of it, as its reader will.
 
+use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
@@ -38,7 +39,11 @@ impl Verification {
             Verification { runs, reproduced: 0, control_passes: bundle.has_control.then_some(0) };
         let interrupt = Interrupt::listen()?;
         bundle.files.write(directory)?;
-        bundle.builds.iter().try_for_each(|it| symlink(&it.from, directory.join(&it.to)))?;
+        for link in &bundle.prerequisites.links {
+            let path = directory.join(&link.to);
+            fs::create_dir_all(path.parent().unwrap_or(directory))?;
+            symlink(&link.from, path)?;
+        }
         let run = |name: String, flags: &[&str]| -> Result<(Outcome, RunFolder)> {
             let mut command = child_runs::command(&bundle.arguments(flags));
             let child =
@@ -63,7 +68,14 @@ impl Verification {
             }
             let (outcome, folder) = run(format!("run {number}"), &["--json"])?;
             let failures = Failure::of_run(&outcome, &folder)?;
-            result.reproduced += usize::from(failures.iter().any(|it| failure.is_repeated_by(it)));
+            if failures.iter().any(|it| is_repeated(failure, it)) {
+                result.reproduced += 1;
+            } else if let Some(other) = failures.first() {
+                say(format!(
+                    "splitbrain: that is another failure: {}\nIf a file is missing, add it with `--include`",
+                    text::plain(&other.evidence)
+                ));
+            }
         }
         Ok(result)
     }
@@ -85,4 +97,10 @@ impl Verification {
         };
         format!("The failure reproduced in {} of {runs}. {control}", self.reproduced)
     }
+}
+
+/// A command that lacks a file may exit with the same code as for its failed assertion.
+fn is_repeated<'f>(original: &'f Failure, other: &'f Failure) -> bool {
+    let kind = |failure: &'f Failure| failure.command.as_ref()?.error_kind();
+    original.is_repeated_by(other) && kind(original) == kind(other)
 }

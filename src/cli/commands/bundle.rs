@@ -13,6 +13,7 @@ use crate::campaign::bundle::issue::{self, ISSUE};
 use crate::campaign::bundle::{Bundle, Control, Redactor, Verification};
 use crate::campaign::hunt::{Failure, Record, report};
 use crate::plan::{load_target_spec, load_with_command};
+use crate::spec::versions::Build;
 use crate::spec::{RunRequest, RunSpec, TargetRef};
 use crate::store::{RunFolder, create_unique};
 use crate::support::exit::Exit;
@@ -113,7 +114,7 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
         false => Redactor::of(&plan)
             .map_err(|why| anyhow!("cannot find the secrets to remove: {why}"))?,
     };
-    let bundle = Bundle::new(&plan, control.as_ref(), &arguments.include, &redactor)?;
+    let bundle = Bundle::new(&plan, &directory, control.as_ref(), &arguments.include, &redactor)?;
     Ok(Prepared { run, data, failure, redactor, bundle })
 }
 
@@ -148,7 +149,7 @@ fn given_control(given: &[String], plan: &RunSpec) -> Result<Control> {
     let target = load_target_spec(&target, &set, &registry())
         .map_err(|errors| anyhow!("invalid `--control`\n{errors}"))?;
     // `@latest` becomes the exact version.
-    control.version = control.version.and(target.versions.builds.first().map(|it| it.selector()));
+    control.version = control.version.and(Build::selector(&target.versions.builds));
     Ok(control)
 }
 
@@ -194,6 +195,10 @@ fn write(
         let note =
             if str::from_utf8(&file.content).is_ok() { "" } else { "  (binary: not checked)" };
         println!("  {}{note}", text::plain(&output.join(path).to_string_lossy()));
+    }
+    if !bundle.prerequisites.is_empty() {
+        println!("\nThe recipient must supply these. `--include` attaches a file or directory:");
+        print!("{}", textwrap::indent(&bundle.prerequisites.to_string(), "  "));
     }
     println!("\nissue text  {}", text::plain(&output.join(ISSUE).to_string_lossy()));
     Ok(if verification.is_doubtful() { Exit::Unknown } else { Exit::Valid })

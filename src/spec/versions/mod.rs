@@ -74,9 +74,13 @@ impl Build {
         Some(Need::new(&self.directory, from))
     }
 
-    /// The text after `@` that selects exactly this build.
-    pub fn selector(&self) -> String {
-        if self.release.is_some() { self.version.to_string() } else { self.directory.clone() }
+    /// The text after `@` that selects exactly these builds.
+    pub fn selector(builds: &[Build]) -> Option<String> {
+        let one = |it: &Build| match it.release {
+            Some(_) => it.version.to_string(),
+            None => it.directory.clone(),
+        };
+        builds.iter().map(one).reduce(|old, new| format!("{old},{new}"))
     }
 }
 

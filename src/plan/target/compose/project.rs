@@ -10,9 +10,8 @@ use crate::document::mistakes::Mistake;
 use crate::document::source::Place;
 use crate::plan::yaml::fields::Reader;
 use crate::support::names::instead_of;
+use crate::variables::PROJECT_NAME;
 use crate::variables::interpolate::Lookup;
-
-const NAME: &str = "COMPOSE_PROJECT_NAME";
 
 pub struct Project<'a> {
     pub decoder: Decoder<'a>,
@@ -51,7 +50,7 @@ impl<'a> Project<'a> {
         let documents = loader.parse(&files, &directory, place)?;
 
         let name = name(&loader.decoder, &documents);
-        loader.decoder.origin.fixed.insert(NAME.into(), name.clone());
+        loader.decoder.origin.fixed.insert(PROJECT_NAME.into(), name.clone());
         loader.decoder.values = loader.decoder.origin.load().map_err(refuse).ok()?;
         let root = loader.model(documents, None, place)?;
         let files = files.iter().map(|file| absolute(file)).collect();
@@ -102,7 +101,7 @@ fn name(decoder: &Decoder, documents: &[Value]) -> String {
         Some(name.trim_start_matches(['-', '_']).to_string()).filter(|name| !name.is_empty())
     };
     let named = documents.iter().rfind(|root| root.get("name").is_some());
-    (decoder.values.get(NAME).and_then(valid))
+    (decoder.values.get(PROJECT_NAME).and_then(valid))
         .or_else(|| valid(decoder.text_of(named?, "name")?))
         .or_else(|| valid(real(&decoder.origin.directory).file_name()?.to_string_lossy().into()))
         .unwrap_or_default()

@@ -90,7 +90,7 @@ impl VersionsSection {
 
     /// The text after `@` that selects exactly the same builds.
     pub fn selector(&self) -> Option<String> {
-        self.builds.iter().map(Build::selector).reduce(|old, new| format!("{old},{new}"))
+        Build::selector(&self.builds)
     }
 }
 

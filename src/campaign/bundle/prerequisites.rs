@@ -1,0 +1,130 @@
+//! What a bundle needs but does not contain, and so its recipient must supply.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::{env, fmt};
+
+use anyhow::{Error, Result};
+
+use super::files::Root;
+use super::redact::is_of_host;
+use crate::image::spec::{ContainerSpec, ImageSource, MountSource};
+use crate::install;
+use crate::spec::RunSpec;
+use crate::support::text;
+use crate::variables::{Origin, host_path};
+
+#[derive(Default)]
+pub struct Prerequisites {
+    /// The user's files and directories that are left out. Verification links to them.
+    pub(super) links: Vec<Root>,
+    /// A label and a description.
+    rows: BTreeSet<(&'static str, String)>,
+}
+
+impl Prerequisites {
+    pub fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
+    /// Add a directory before anything in it.
+    pub(super) fn add_path(&mut self, path: Root) {
+        if !self.links.iter().any(|link| path.to.starts_with(&link.to)) {
+            let label = if path.from.is_dir() { "directory" } else { "file" };
+            self.rows.insert((label, path.to.display().to_string()));
+            self.links.push(path);
+        }
+    }
+
+    /// Gives each of the user's own builds in the text after `@` a directory in the bundle.
+    pub(super) fn name_builds(&mut self, selectors: &str, name: &str, of: &str) -> String {
+        let portable = |(index, selector): (usize, &str)| {
+            if !Path::new(selector).is_absolute() {
+                return selector.to_string();
+            }
+            let directory = format!("./{name}-{}", index + 1);
+            self.rows.insert(("build", format!("{directory}, with the server of {of}")));
+            self.links.push(Root { from: selector.into(), to: directory.clone().into() });
+            directory
+        };
+        Vec::from_iter(selectors.split(',').enumerate().map(portable)).join(",")
+    }
+
+    /// The first word of a command, unless it is a file of the bundle.
+    pub(super) fn add_program(&mut self, program: &str) {
+        if !program.contains('/') || program.starts_with('/') {
+            self.rows.insert(("program", program.into()));
+        }
+    }
+
+    /// The registry clients, images and variables of the target. Add the paths first.
+    pub(super) fn add_target(&mut self, plan: &RunSpec) {
+        for build in &plan.target.versions.builds {
+            self.rows.extend(build.release.as_ref().map(|source| {
+                let client = install::client_of(source.registry).program;
+                ("program", format!("{client}, to install {build}"))
+            }));
+        }
+        for ContainerSpec { image, references, .. } in containers(plan) {
+            if let ImageSource::Engine(name) = &image.source {
+                let id = image.digest.as_ref().map(|id| format!(" ({id})")).unwrap_or_default();
+                let how = match image.build_command {
+                    Some(_) => "was built locally: load it from the reporter's `docker save`",
+                    None => "in Docker or Podman",
+                };
+                self.rows.insert(("image", format!("{name}{id} {how}")));
+            }
+            let Some(references) = references else { continue };
+            let lacks_file = dotenv_files(&references.origin)
+                .any(|file| self.links.iter().any(|link| file.starts_with(&link.from)));
+            let exported = env::vars_os().filter_map(|(name, _)| name.into_string().ok());
+            let exported = exported
+                .filter(|name| name.starts_with("COMPOSE_") || references.variables.contains(name));
+            let names = references.variables.iter().filter(|_| lacks_file).cloned().chain(exported);
+            self.rows.extend(names.map(|name| ("variable", name)));
+        }
+    }
+}
+
+/// A line for each.
+impl fmt::Display for Prerequisites {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.rows.iter().try_for_each(|(label, it)| writeln!(f, "{label:12}{}", text::plain(it)))
+    }
+}
+
+pub(super) fn containers(plan: &RunSpec) -> impl Iterator<Item = &ContainerSpec> {
+    plan.target.nodes.all().iter().filter_map(|node| node.site.container())
+}
+
+fn dotenv_files(origin: &Origin) -> impl Iterator<Item = PathBuf> {
+    let included = origin.includes.iter().flat_map(|include| &include.dotenv);
+    origin.dotenv.iter().chain(&origin.defaults).chain(included).map(|file| file.path.clone())
+}
+
+/// The user's files and directories that containers read: images, bind mounts and files of variables.
+pub(super) fn container_inputs(plan: &RunSpec) -> Result<BTreeSet<PathBuf>> {
+    let mut paths = BTreeSet::new();
+    for ContainerSpec { image, mounts, references, .. } in containers(plan) {
+        if let ImageSource::File { path, .. } = &image.source {
+            paths.insert(path.clone());
+        }
+        let mounted = mounts.iter().filter_map(|mount| match &mount.source {
+            MountSource::Bind(path) => Some(path.clone()),
+            _ => None,
+        });
+        let Some(references) = references else {
+            paths.extend(mounted);
+            continue;
+        };
+        let values = references.load().map_err(Error::msg)?;
+        for template in mounted {
+            let written = values.expand(&template.to_string_lossy()).map_err(Error::msg)?;
+            paths.insert(host_path(&references.origin.directory, &written));
+        }
+        paths.extend(dotenv_files(&references.origin));
+        paths.extend(references.env_files.iter().map(|file| file.path.clone()));
+    }
+    paths.retain(|path| path.exists() && is_of_host(path));
+    Ok(paths)
+}
