@@ -278,6 +278,14 @@ pub trait Driver: Send + Sync {
     /// The database has no leader by design, or the nodes could not be queried.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String>;
 
+    /// The leader of every shard. A rolling upgrade restarts them last.
+    ///
+    /// # Errors
+    /// As [`Driver::primary`].
+    async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
+        Ok(Vec::from_iter(self.primary(cluster).await?))
+    }
+
     /// The TCP port that clients connect to on a node that has no [port](Node::port) of its own.
     fn client_port(&self) -> Option<u16> {
         None

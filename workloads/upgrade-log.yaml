@@ -9,7 +9,7 @@ timeout: 2s
 await-recovery: true                  # one node at a time
 phases:
   - healthy: 3s
-  - { upgrade: majority, for: 1s }    # Kafka's last node is no broker
+  - { upgrade: majority, for: 1s }    # one of Kafka's nodes is no broker
   - healthy: 3s
   - { partition: { isolate: leader }, for: 12s }
   - healthy: 3s

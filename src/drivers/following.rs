@@ -94,6 +94,11 @@ impl Driver for Following {
         instance.driver.primary(&cluster).await
     }
 
+    async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
+        let (instance, cluster) = self.now(cluster)?;
+        instance.driver.primaries(&cluster).await
+    }
+
     async fn ping(&self, cluster: &Cluster, node: &Node) -> Option<Result<(), String>> {
         let (driver, cluster, node) = self.at(cluster, node).ok()?;
         driver.ping(&cluster, &node).await

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
 pub(super) const ALL_NODES: &str = "all nodes";
+pub(super) const RANDOM: &str = "a random ";
 
 /// The nodes that a workload selects for a fault. Random nodes are the first of an order that the seed
 /// determines when the plan is made.
@@ -70,11 +71,11 @@ impl Choice {
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Choice::One => f.write_str("a random node"),
+            Choice::One => write!(f, "{RANDOM}node"),
             Choice::Primary => f.write_str("the leader"),
-            Choice::Replica => f.write_str("a random follower"),
-            Choice::Minority => f.write_str("a random minority"),
-            Choice::Majority => f.write_str("a random majority"),
+            Choice::Replica => write!(f, "{RANDOM}follower"),
+            Choice::Minority => write!(f, "{RANDOM}minority"),
+            Choice::Majority => write!(f, "{RANDOM}majority"),
             Choice::All => f.write_str(ALL_NODES),
             Choice::Nodes(nodes) => f.write_str(&nodes.join(" ")),
         }

@@ -7,6 +7,8 @@ use splitbrain_checkers::history::Name;
 
 use super::partition::PARTITION;
 use super::partition::shape::Partition;
+use super::recipe::Rendered;
+use super::upgrade::UPGRADE;
 use super::{Choice, Fault, Options, Roles, Trigger};
 use crate::support::duration;
 
@@ -93,6 +95,16 @@ impl FaultSpec {
     /// Whether it is healed as soon as it is in effect.
     pub fn is_brief(&self) -> bool {
         self.kind().is_some_and(|kind| kind.is_brief(&self.options))
+    }
+
+    /// Whether it restarts nodes with other settings or on another version.
+    pub(crate) fn reconfigures(&self) -> bool {
+        matches!(self.options.rendered(), Some(Rendered::Configurations(_)))
+    }
+
+    /// An upgrade takes its nodes in an [order](super::upgrade::order) that is known only at run time.
+    pub(crate) fn is_upgrade(&self) -> bool {
+        self.fault == UPGRADE.name
     }
 
     /// Whether it ends by itself, so that `until: others-end` waits for it.

@@ -3,7 +3,9 @@
 use std::io;
 
 use async_trait::async_trait;
+use splitbrain_checkers::history::Name;
 
+use super::choice::RANDOM;
 use super::restart::{Reconfiguration, Settings};
 use super::stop::shut_down;
 use super::{Fault, FaultContext, Injector, NodeState, Ongoing, Options};
@@ -23,12 +25,25 @@ pub(crate) const UPGRADE: Fault = Fault {
     injector: &Upgrade,
 };
 
+/// The order in which an upgrade takes the nodes: followers, then leaders, then those that are done. An old
+/// follower may be unable to replicate from a new leader. The next node is at the index `turn`.
+pub(crate) fn order(drawn: &[Name], upgraded: &[Name], leaders: &[Name], turn: usize) -> Vec<Name> {
+    let mut order = drawn.to_vec();
+    order.sort_by_key(|node| (upgraded.contains(node), leaders.contains(node)));
+    order.rotate_right(turn.min(drawn.len()));
+    order
+}
+
 struct Upgrade;
 
 #[async_trait]
 impl Injector for Upgrade {
     fn is_brief(&self, _: &Options) -> bool {
         true
+    }
+
+    fn label(&self, nodes: &str, _: &Options) -> Option<String> {
+        Some(format!("{} the next {}", UPGRADE.name, nodes.strip_prefix(RANDOM)?))
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
@@ -43,5 +58,20 @@ impl Injector for Upgrade {
             false => format!("; already on {version}"),
         };
         Ok(Box::new(down))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_turn_takes_a_new_node_and_a_leader_only_after_the_followers() {
+        let names = |text: &str| Vec::from_iter(text.split(' ').map(Name::from));
+        let mut upgraded = Vec::new();
+        for (turn, leaders) in ["a b", "a d", "a d", "c d"].into_iter().enumerate() {
+            upgraded.push(order(&names("a b c d"), &upgraded, &names(leaders), turn).remove(turn));
+        }
+        assert_eq!(upgraded, names("c b a d"));
     }
 }

@@ -11,10 +11,9 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::feed::Events;
 use super::file_trigger;
-use super::session::{Hit, Session};
+use super::session::{Hit, ReadySign, Session};
 use super::stopped;
 use super::triggers::Armed;
-use crate::faults::upgrade::UPGRADE;
 use crate::faults::{
     Edge, Fault, FaultId, FaultSpec, Firing, NodeState, Roles, SKIPPED, Trigger, TriggerEvent,
     TriggerRecord,
@@ -30,6 +29,8 @@ pub struct Schedule<'a> {
     phase: usize,
     faults: Vec<FaultSpec>,
     length: Duration,
+    /// How long `await-recovery` waits. Zero without it.
+    recovery: Duration,
     stop: &'a watch::Receiver<bool>,
     state: watch::Sender<State>,
 }
@@ -48,6 +49,7 @@ impl<'a> Schedule<'a> {
     pub fn new(
         session: &'a Session,
         (number, phase): (usize, &PhaseSpec),
+        recovery: Duration,
         stop: &'a watch::Receiver<bool>,
     ) -> Schedule<'a> {
         let faults = phase.faults().to_vec();
@@ -57,7 +59,7 @@ impl<'a> Schedule<'a> {
             unfinished: faults.len(),
             is_closed: false,
         });
-        Schedule { session, phase: number, faults, length: phase.length(), stop, state }
+        Schedule { session, phase: number, faults, length: phase.length(), recovery, stop, state }
     }
 
     /// Returns when every fault has ended, which for most requires [`close`](Schedule::close).
@@ -222,12 +224,11 @@ impl<'a> Schedule<'a> {
             }
             let affected = self.session.affected(id);
             self.session.heal(id).await?;
-            if fault.fault == UPGRADE.name && self.session.shared.workload.await_recovery {
-                let nodes = affected.map(|(nodes, _)| nodes).unwrap_or_default();
-                tokio::select! {
-                    () = self.session.until_started(&nodes) => {}
-                    () = stopped(self.stop) => {}
-                }
+            if fault.reconfigures() && !self.recovery.is_zero() {
+                let (nodes, _) = affected.unwrap_or_default();
+                self.session
+                    .await_ready(&nodes, ReadySign::Started, self.recovery, self.stop)
+                    .await;
             }
         }
         Ok(())

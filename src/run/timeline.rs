@@ -22,14 +22,13 @@ use super::controller::Controller;
 use super::final_reads::final_reads;
 
 use super::schedule::Schedule;
-use super::session::{Session, is_missing_leader};
+use super::session::{ReadySign, Session, is_missing_leader};
 use super::{recovery, stopped};
 use crate::spec::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
 use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
-use crate::support::screen::say;
 use status::Status;
 
 /// How much longer the healthy beginning may take until the cluster is well.
@@ -236,7 +235,7 @@ impl<'a> Timeline<'a> {
     }
 
     /// The wait of `await-recovery` for the nodes that have no clients to show their recovery. False if it
-    /// expires: a node that is never ready is judged at the end of the run.
+    /// expires.
     async fn await_readiness(&mut self, progress: &Progress, stop: &watch::Receiver<bool>) -> bool {
         if self.recovery.is_zero() {
             return true;
@@ -246,12 +245,8 @@ impl<'a> Timeline<'a> {
             if self.session.shared.workload.clients > 0 { topology.database().len() } else { 0 };
         let (nodes, began) = (&topology.long_running()[with_clients..], Instant::now());
         self.report(RECOVERY, progress);
-        let is_ready = tokio::select! {
-            waited = self.session.until_ready(nodes, self.recovery) => {
-                waited.inspect_err(|why| say(format!("splitbrain: {why}. The schedule continues"))).is_ok()
-            }
-            () = stopped(stop) => true,
-        };
+        let is_ready =
+            self.session.await_ready(nodes, ReadySign::Serves, self.recovery, stop).await;
         self.total += began.elapsed();
         self.recovered = Some(Instant::now());
         is_ready
@@ -302,7 +297,7 @@ impl<'a> Timeline<'a> {
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
         let session = self.session;
-        let schedule = Schedule::new(session, (number, phase), stop);
+        let schedule = Schedule::new(session, (number, phase), self.recovery, stop);
         let most = phase.length() + extension(phase);
         self.controller.faults_begin(most > phase.length());
         let awaited = |controller: &Controller| {

@@ -57,7 +57,7 @@ pub(crate) struct WorkloadSpec {
 
 impl WorkloadSpec {
     pub fn upgrades(&self) -> bool {
-        self.faults().any(|fault| fault.fault == crate::faults::upgrade::UPGRADE.name)
+        self.faults().any(FaultSpec::is_upgrade)
     }
 
     /// The data type for which the driver creates tables. A SQL workload has its own.

@@ -134,6 +134,10 @@ impl Driver for RedisDriver {
         topology::primary(&self.login, cluster).await
     }
 
+    async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
+        topology::primaries(&self.login, cluster).await
+    }
+
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {
         topology::require_cluster_mode(&self.login, cluster).await
     }

@@ -24,24 +24,29 @@ struct Claim {
 
 /// The primary with the most slots; of two with as many, the one that was elected last.
 pub async fn primary(login: &Login, cluster: &Cluster) -> Result<Option<Name>, String> {
-    let best = best_answer(cluster, |node| {
-        let login = login.clone();
-        async move {
-            let mut command = redis::cmd("CLUSTER");
-            command.arg("NODES");
-            let claim = match ask::<String>(&login, &node.address(PORT).to_string(), &command).await
-            {
-                Ok(answer) => own_claim(&answer),
-                Err(error) if !error.contains("cluster support disabled") => return Err(error),
-                Err(error) => match standalone_role(&info(&login, &node).await?) {
-                    Some(role) => (role == "master").then_some(Claim { slots: 0, epoch: 0 }),
-                    None => return Err(error),
-                },
-            };
-            Ok(claim.map(|claim| (claim, node.name)))
-        }
-    });
+    let best = best_answer(cluster, |node| claim(login.clone(), node));
     Ok(best.await?.map(|(_, name)| name))
+}
+
+/// Every node that claims slots.
+pub async fn primaries(login: &Login, cluster: &Cluster) -> Result<Vec<Name>, String> {
+    let claims = answers(cluster, |node| claim(login.clone(), node)).await?;
+    Ok(claims.into_iter().filter_map(|(_, claim)| Some(claim?.1)).collect())
+}
+
+/// `None` for a replica.
+async fn claim(login: Login, node: Node) -> Result<Option<(Claim, Name)>, String> {
+    let mut command = redis::cmd("CLUSTER");
+    command.arg("NODES");
+    let claim = match ask::<String>(&login, &node.address(PORT).to_string(), &command).await {
+        Ok(answer) => own_claim(&answer),
+        Err(error) if !error.contains("cluster support disabled") => return Err(error),
+        Err(error) => match standalone_role(&info(&login, &node).await?) {
+            Some(role) => (role == "master").then_some(Claim { slots: 0, epoch: 0 }),
+            None => return Err(error),
+        },
+    };
+    Ok(claim.map(|claim| (claim, node.name)))
 }
 
 /// Rejects several nodes without cluster mode: replicas would reject all writes, and unrelated servers would

@@ -100,6 +100,21 @@ fn a_rolling_upgrade_waits_for_the_ready_probe_of_each_node() {
 }
 
 #[test]
+fn a_rolling_upgrade_takes_the_leader_last() {
+    let scene = scene();
+    let phases = "[{ healthy: 1s }, { upgrade: all, rolling: 300ms, for: 1s }, { healthy: 1s }]";
+    let fields = "type: register\nrate: 20/s\ncheck: [linearizable]\nawait-recovery: true";
+    scene.file("w.yaml", &format!("{fields}\nphases: {phases}"));
+    for leader in ["n1", "n3"] {
+        scene.file("t.yaml", &format!("{TARGET}primary: {{ command: echo {leader} }}"));
+        let run = expect(&scene, "run w.yaml -t t.yaml@1.9,1.10 --seed 1", 0, "PASS").run();
+        let faults = text(&run.join("faults.jsonl"));
+        assert_eq!(faults.matches("; upgraded to 1.10").count(), 3, "{faults}");
+        assert!(faults.lines().last().unwrap().contains(&format!("upgrade {leader}")), "{faults}");
+    }
+}
+
+#[test]
 fn another_version_than_planned_is_an_error() {
     let scene = scene();
     for (field, source) in [("start", ""), ("version", "`version` command ")] {

@@ -20,10 +20,10 @@ pub fn name_drawn_nodes(phases: &[PhaseSpec], nodes: &[Name]) -> Vec<PhaseSpec> 
     let mut phases = phases.to_vec();
     for phase in &mut phases {
         phase.change_faults(|fault| {
-            let drawn = std::mem::take(&mut fault.drawn);
+            let (drawn, is_upgrade) = (std::mem::take(&mut fault.drawn), fault.is_upgrade());
             match &mut fault.target {
                 FaultTarget::Links(shape) => *shape = drawn_shape(shape, &drawn, nodes),
-                FaultTarget::Nodes(choice) if choice.needs_primary() => {}
+                FaultTarget::Nodes(choice) if choice.needs_primary() || is_upgrade => {}
                 FaultTarget::Nodes(choice) => *choice = Choice::Nodes(choice.pick(&drawn, None)),
             }
         });

@@ -92,7 +92,7 @@ fn a_rolling_upgrade_takes_each_node_once_around_a_partition() {
     for (name, before) in [("upgrade", 1), ("upgrade-log", 2), ("upgrade-queue", 1)] {
         let RunSpec { workload, target, .. } = plan(name, "etcd@3.5.32,3.6.4").unwrap();
         let faults = Vec::from_iter(workload.faults().map(|fault| fault.to_string()));
-        let mut expected = vec!["upgrade n3", "upgrade n2", "upgrade n1"];
+        let mut expected = vec!["upgrade the next node"; 3];
         expected.insert(before, "isolate the leader");
         assert_eq!(faults, expected);
         assert!(workload.await_recovery && target.stack.warnings.is_empty());

@@ -17,7 +17,7 @@ use super::{Console, RECOVERY, Web, ports, prepared};
 use crate::backend::attach;
 use crate::faults::{FaultId, FaultSpec, NodeState, Resolved, Roles};
 use crate::plan::{self, Mistakes, plan_file};
-use crate::run::session::Session;
+use crate::run::session::{ReadySign, Session};
 use crate::run::{recovery, stopped};
 use crate::spec::{Check, PhaseSpec, RatePolicy, RunSpec};
 use crate::store::PLAN;
@@ -123,7 +123,7 @@ impl<'a> Service<'a> {
         let mut nodes = target.nodes.topology().long_running().to_vec();
         nodes.retain(|node| self.session.states(node).is_empty());
         let ready = tokio::select! {
-            ready = self.session.until_ready(&nodes, recovery::allowance(target)) => ready,
+            ready = self.session.until_ready(&nodes, ReadySign::Serves, recovery::allowance(target)) => ready,
             () = stopped(self.stop) => Err("the cluster is shutting down".into()),
         };
         match ready {

@@ -39,6 +39,7 @@ use crate::support::screen::say;
 use crate::workload::canaries::WATCH_MARK;
 pub(super) use crash_points::Hit;
 use order::Steps;
+pub(super) use readiness::ReadySign;
 pub(super) use roles::is_missing_leader;
 
 pub(crate) struct Session {
@@ -162,7 +163,7 @@ impl Session {
         if let Some(reason) = self.handles.capabilities.rejection(spec, self.topology.all()) {
             return Err(HarnessFault::Sandbox(reason));
         }
-        let resolved = spec.resolve(&self.topology, roles, turn);
+        let resolved = self.in_upgrade_order(spec, turn).await.resolve(&self.topology, roles, turn);
         let Resolved { name, nodes, options, cut } =
             resolved.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         let id = FaultId(self.last_id.get().0 + 1);

@@ -4,45 +4,48 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use super::Session;
+use crate::run::stopped;
+use crate::support::screen::say;
 use crate::support::text;
 
 /// Between two probes of a node.
 const PAUSE: Duration = Duration::from_millis(250);
-/// How long a node without a ready probe may take to listen.
-const LISTENS_WITHIN: Duration = Duration::from_secs(30);
+
+/// What shows that a node is ready.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ReadySign {
+    /// A read or the ready probe: the probe may expect a role that has failed over, and a follower may refuse
+    /// reads.
+    Serves,
+    /// It listens and passes its ready probe, which gets as long as at the first start. A read shows nothing,
+    /// because a driver may route around the node.
+    Started,
+}
 
 impl Session {
-    /// Waits until these nodes of the sandbox pass their ready probe, or listen if they have none. Responses
-    /// to clients do not show that, because a driver may route around a node. `recovers` judges a timeout.
-    pub async fn until_started(&self, nodes: &[Name]) {
-        for node in self.handles.nodes.iter().filter(|node| nodes.contains(node.name())) {
-            let deadline = Instant::now() + node.ready_within().unwrap_or(LISTENS_WITHIN);
-            while Instant::now() < deadline
-                && (node.listening_ports().is_empty() || node.probe_ready().await.is_err())
-            {
-                sleep(PAUSE).await;
-            }
-        }
-    }
-
     /// Returns when each of these nodes has been ready once.
     ///
     /// # Errors
     /// A node that is still not ready after this time, with the reason.
-    pub async fn until_ready(&self, nodes: &[Name], within: Duration) -> Result<(), String> {
+    pub async fn until_ready(
+        &self,
+        nodes: &[Name],
+        sign: ReadySign,
+        within: Duration,
+    ) -> Result<(), String> {
         let (since, deadline) = (self.shared.clock.now(), Instant::now() + within);
         let probes = self.handles.readiness();
-        let delay = |node: &Name| {
-            probes
-                .iter()
-                .find(|(name, _)| name == node)
-                .map_or(Duration::ZERO, |(_, it)| it.delay())
+        let delay = |node: &Name| match (probes.iter().find(|(name, _)| name == node), sign) {
+            (Some((_, probe)), ReadySign::Serves) => probe.delay(),
+            (Some((_, probe)), ReadySign::Started) => probe.within().saturating_sub(within),
+            (None, _) => Duration::ZERO,
         };
         let wait = async |node: &Name| loop {
-            match self.check_ready(node, since).await {
+            match self.check_ready(node, sign, since).await {
                 Err(_) if Instant::now() < deadline + delay(node) => sleep(PAUSE).await,
                 result => {
                     let (node, within) = (self.topology.label(node), text::duration(within));
@@ -54,11 +57,30 @@ impl Session {
         try_join_all(nodes.iter().map(wait)).await.map(drop)
     }
 
-    /// For a database node either sign is enough: its ready probe may expect a role that has failed over,
-    /// and a follower may refuse reads.
-    async fn check_ready(&self, node: &Name, since: Time) -> Result<(), String> {
+    /// The wait of `await-recovery`. False if it expires: a node that is never ready is judged at the end of
+    /// the run.
+    pub async fn await_ready(
+        &self,
+        nodes: &[Name],
+        sign: ReadySign,
+        within: Duration,
+        stop: &watch::Receiver<bool>,
+    ) -> bool {
+        tokio::select! {
+            waited = self.until_ready(nodes, sign, within) => {
+                waited.inspect_err(|why| say(format!("splitbrain: {why}. The schedule continues"))).is_ok()
+            }
+            () = stopped(stop) => true,
+        }
+    }
+
+    async fn check_ready(&self, node: &Name, sign: ReadySign, since: Time) -> Result<(), String> {
         let mut read = Ok(());
-        if let Some(clients) = self.clients.iter().find(|clients| clients.node == *node) {
+        if sign == ReadySign::Started {
+            if self.handles.node(node).is_some_and(|node| node.listening_ports().is_empty()) {
+                return Err("it listens on no TCP port".into());
+            }
+        } else if let Some(clients) = self.clients.iter().find(|clients| clients.node == *node) {
             read = clients.first_answer(Duration::ZERO).await;
             if read.is_ok() {
                 return read;

@@ -1,5 +1,6 @@
 //! Leader lookups for faults that select nodes by role.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,6 +9,8 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Session;
+use crate::faults::upgrade::{self, UPGRADED};
+use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::support::error::HarnessFault;
 
 /// How long a cluster may take to name its leader when a fault needs it.
@@ -42,6 +45,28 @@ impl Session {
             }
             sleep(RETRY).await;
         }
+    }
+
+    /// An upgrade that names no nodes, with its current [order](upgrade::order). Other faults are unchanged.
+    pub(super) async fn in_upgrade_order<'s>(
+        &self,
+        spec: &'s FaultSpec,
+        turn: usize,
+    ) -> Cow<'s, FaultSpec> {
+        if !spec.is_upgrade() || matches!(spec.target, FaultTarget::Nodes(Choice::Nodes(_))) {
+            return Cow::Borrowed(spec);
+        }
+        let driver = &self.shared.registers;
+        // An election may be in progress. Without a leader, any order will do.
+        let leaders = match driver.knows_primary() && self.primary().await.is_ok() {
+            true => driver.primaries(&self.shared.cluster).await.unwrap_or_default(),
+            false => Vec::new(),
+        };
+        tracing::info!("leaders before the upgrade: {}", leaders.join(" "));
+        let upgraded = self.handles.nodes.iter().filter(|it| it.settings().contains_key(UPGRADED));
+        let upgraded = Vec::from_iter(upgraded.map(|node| node.name().clone()));
+        let drawn = upgrade::order(&spec.drawn, &upgraded, &leaders, turn);
+        Cow::Owned(FaultSpec { drawn, ..spec.clone() })
     }
 
     /// Asks once, in the background, so that the fault is not delayed.

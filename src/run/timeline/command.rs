@@ -8,6 +8,7 @@ use tokio::sync::watch;
 use super::{AWAITING_COMMAND, Purpose, Stretch, Timeline};
 use crate::run::command::{Launcher, RunningCommand};
 use crate::run::controller::Controller;
+use crate::run::session::ReadySign;
 use crate::run::{console, stopped};
 use crate::support::duration;
 use crate::support::error::HarnessFault;
@@ -70,7 +71,7 @@ impl<'a> Timeline<'a> {
         self.continue_without_clients().await?;
         tokio::select! {
             // A node that is never ready is judged at the end of the run.
-            _ = self.session.until_ready(self.session.topology.long_running(), self.recovery) => {}
+            _ = self.session.until_ready(self.session.topology.long_running(), ReadySign::Serves, self.recovery) => {}
             () = stopped(stop) => {}
         }
         self.recovered = Some(tokio::time::Instant::now());

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 
 use crate::faults::recipe::Rendered;
 use crate::faults::restart::{self, RESTART, SET, Settings};
-use crate::faults::upgrade::{UPGRADE, UPGRADED};
+use crate::faults::upgrade::UPGRADED;
 use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
 use crate::plan::target::recipe::{Recipe, range};
 use crate::spec::{Configuration, ContainerSpec, ServerSpec, Site, TargetSpec};
@@ -78,7 +78,7 @@ impl<'a> History<'a> {
         fault: &mut FaultSpec,
         target: &TargetSpec,
     ) -> Result<Option<Settings>, InvalidOption> {
-        if fault.fault == UPGRADE.name {
+        if fault.is_upgrade() {
             let new = target.versions.builds.get(1);
             return Ok(new.map(|build| [(UPGRADED.into(), build.version.to_string())].into()));
         }
