@@ -59,7 +59,8 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
 
-use crate::faults::{FaultRecord, TriggerRecord};
+use crate::compat::fault_names::name_records;
+use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
 use crate::store::{RunFolder, RunRecord};
@@ -97,7 +98,7 @@ pub(crate) use triggers::{has_fired, never_fired};
 pub use warnings::warnings;
 pub use window::faults_of;
 
-/// What was recorded.
+/// What was recorded. Partitions and faults have their display names.
 pub(crate) struct Recorded {
     pub plan: RunSpec,
     pub record: RunRecord,
@@ -169,12 +170,15 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
     let path = folder.history();
     let reading =
         check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
+    let mut partitions = folder.partitions().context("partitions.jsonl")?;
+    let mut faults = folder.faults().context("faults.jsonl")?;
+    name_records(&mut partitions, &mut faults, Spelling::Display);
     Ok(Recorded {
         plan,
         record: folder.record().context("run.json")?,
         reading,
-        partitions: folder.partitions().context("partitions.jsonl")?,
-        faults: folder.faults().context("faults.jsonl")?,
+        partitions,
+        faults,
         triggers: folder.triggers().context("triggers.jsonl")?,
         links: links(&folder.links()).context("links.jsonl")?,
         topology: cap::Topology::read(folder)?,

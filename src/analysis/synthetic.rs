@@ -253,7 +253,7 @@ impl Invented {
         let second = 16 * SECOND..(self.seconds - 4) * SECOND;
         let partitions = vec![
             partition("isolate n1", &nodes, 0, 5 * SECOND..13 * SECOND),
-            partition("isolate n3 (primary)", &nodes, 2, second),
+            partition("isolate n3 (leader)", &nodes, 2, second),
         ];
         let history = self.history(&nodes, &partitions);
         let witness = stale_witness(&history, self.stale);
@@ -355,7 +355,7 @@ impl Invented {
         if let Some(cut) = cut {
             let minority = cut.side(name) == Some(1);
             let electing =
-                cut.name.contains("primary") && due.since(cut.began) < Duration::from_millis(1400);
+                cut.name.contains("leader") && due.since(cut.began) < Duration::from_millis(1400);
             if (minority && !(is_read && self.stale)) || (electing && !is_read) {
                 latency = self.refuse(random, &mut operation);
             }

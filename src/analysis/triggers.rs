@@ -50,6 +50,7 @@ pub fn never_fired(recorded: &Recorded) -> Vec<String> {
             let Some(when) = &fault.timing.when else { continue };
             if is_complete && !has_fired(recorded, phase, index) {
                 let number = phase + 1;
+                let fault = fault.display_name(&recorded.plan.target.nodes.all_names());
                 let sentence = format!(
                     "the trigger of \"{fault}\" never fired in phase {number}, so it was not tested"
                 );

@@ -116,12 +116,13 @@ fn faults_of_command(folder: &RunFolder) -> Vec<String> {
 
 /// The faults in words: `isolate n1 for 8.00 s`.
 fn faults(plan: &RunSpec) -> Vec<String> {
+    let nodes = plan.target.nodes.all_names();
     plan.workload
         .phases
         .iter()
         .filter_map(|phase| match phase {
             PhaseSpec::Faults { length, .. } => {
-                Some(format!("{} for {}", phase.faults_in_words(), text::duration(*length)))
+                Some(format!("{} for {}", phase.display_name(&nodes), text::duration(*length)))
             }
             _ => None,
         })

@@ -3,8 +3,9 @@
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 
+use super::RunData;
 use crate::compat::fault_names;
-use crate::faults::FaultRecord;
+use crate::faults::{FaultRecord, Spelling};
 
 /// The windows of a run in time order, in the form that the availability checker takes. Faults that
 /// overlap are one window. A window without a partition blocks no link.
@@ -29,6 +30,15 @@ pub fn windows(partitions: &[Partition], faults: &[FaultRecord], nodes: &[Name])
         windows.push(Partition { name: names.join(" and "), ..window });
     }
     windows
+}
+
+impl RunData {
+    /// The windows under the names that the run stored, for JSON output.
+    pub(crate) fn stored_windows(&self) -> Vec<Partition> {
+        let (mut partitions, mut faults) = (self.partition_records.clone(), self.faults.clone());
+        fault_names::name_records(&mut partitions, &mut faults, Spelling::Stored);
+        windows(&partitions, &faults, self.plan.target.nodes.topology().selectable())
+    }
 }
 
 /// The record of overlapping partitions names all that were in effect.

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
-use crate::faults::FaultRecord;
 use crate::faults::partition::REJECT_SUFFIX;
+use crate::faults::{FaultRecord, Role, Spelling};
 
 /// The names of the partitions that were in effect together: `isolate n1`, `isolate n2`.
 pub fn partitions(record: &Partition) -> impl Iterator<Item = &str> {
@@ -18,14 +18,36 @@ pub fn rejects(record: &Partition) -> bool {
     record.name.contains(REJECT_SUFFIX)
 }
 
-/// Whether a partition of the record isolated this node because it was the primary.
-pub fn isolates_primary(record: &Partition, node: &str) -> bool {
-    record.name.contains(&format!(" {node} (primary)"))
+/// Splits the name of a record at its roles. Each role comes with the text before it, which ends with its node.
+fn parts(name: &str) -> impl Iterator<Item = (&str, Option<Role>)> {
+    name.split_inclusive(')').map(|part| {
+        let split = |spelling| {
+            let (before, word) = part.strip_suffix(')')?.rsplit_once(" (")?;
+            Some((before, Some(Role::parse(word, spelling)?)))
+        };
+        split(Spelling::Stored).or_else(|| split(Spelling::Display)).unwrap_or((part, None))
+    })
 }
 
-/// The name with its roles spelled as in the manual: `kill n1 (leader)`.
-pub fn with_current_roles(name: &str) -> String {
-    name.replace(" (primary)", " (leader)").replace(" (replica)", " (follower)")
+/// Whether a partition of the record isolated this node because it was the leader.
+pub fn isolates_primary(record: &Partition, node: &str) -> bool {
+    parts(&record.name)
+        .any(|(before, role)| role == Some(Role::Leader) && before.rsplit(' ').next() == Some(node))
+}
+
+/// The `name` of a record in either spelling. Not for labels or sentences, which also have services and
+/// users' text in parentheses.
+pub fn record_name(name: &str, spelling: Spelling) -> String {
+    let suffix = |role: Option<Role>| role.map(|it| it.suffix(spelling)).unwrap_or_default();
+    parts(name).map(|(before, role)| before.to_string() + &suffix(role)).collect()
+}
+
+/// Gives each record its [`record_name`].
+pub fn name_records(partitions: &mut [Partition], faults: &mut [FaultRecord], spelling: Spelling) {
+    let partitions = partitions.iter_mut().map(|it| &mut it.name);
+    for name in partitions.chain(faults.iter_mut().map(|it| &mut it.name)) {
+        *name = record_name(name, spelling);
+    }
 }
 
 /// Whether this fault is the first of those that a window merges.
@@ -89,6 +111,21 @@ mod tests {
         assert_eq!(listed_nodes(&both, &cluster), [&cluster[1..2], &cluster[2..]]);
         assert_eq!(cuts.each_ref().map(|cut| rejects(&record(&cut.name))), [false, true]);
         assert_eq!(["n2", "n3"].map(|node| isolates_primary(&both, node)), [true, false]);
+    }
+
+    #[test]
+    fn only_the_roles_of_a_name_have_two_spellings() {
+        for (stored, display) in [
+            ("kill primary replica", "kill primary replica"),
+            ("kill leader (replica)", "kill leader (follower)"),
+            (
+                "isolate replica (primary) (mode reject) and isolate primary (replica)",
+                "isolate replica (leader) (mode reject) and isolate primary (follower)",
+            ),
+        ] {
+            assert_eq!(record_name(stored, Spelling::Display), display);
+            assert_eq!(record_name(display, Spelling::Stored), stored);
+        }
     }
 
     #[test]

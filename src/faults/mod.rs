@@ -11,6 +11,7 @@ mod clients;
 mod clock;
 mod context;
 mod crash_point;
+mod delete_pod;
 mod disk;
 mod effect;
 mod evidence;
@@ -30,6 +31,7 @@ pub(crate) mod recipe;
 mod record;
 mod resolve;
 pub(crate) mod restart;
+mod role;
 pub(crate) mod run;
 mod server;
 mod services;
@@ -68,8 +70,9 @@ pub(crate) use pause_clients::Pausable;
 pub(crate) use power_cut::POWER_CUT;
 pub(crate) use process::SERVER;
 pub use record::FaultRecord;
-pub(crate) use resolve::{ROLE_SPELLINGS, Resolved, Roles, is_role, spelt};
+pub(crate) use resolve::{Resolved, Roles};
 pub use restart::Reconfiguration;
+pub(crate) use role::{Role, Spelling, is_role};
 pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub use splitbrain_injectors::disk::{At, FileCall as Call};
@@ -132,6 +135,7 @@ pub const KINDS: &[&Fault] = &[
     &admin::ADMIN,
     &pause_clients::PAUSE_CLIENTS,
     &upgrade::UPGRADE,
+    &delete_pod::DELETE_POD,
 ];
 
 /// Looks up a fault by name.
@@ -168,6 +172,11 @@ impl Fault {
     /// Whether the fault runs a command on the node, which may take long.
     pub(crate) fn is_command(&self) -> bool {
         self.injector.is_command()
+    }
+
+    /// Whether the node comes back as a new Kubernetes pod.
+    pub(crate) fn replaces_pod(&self) -> bool {
+        self.injector.replaces_pod()
     }
 
     /// How the fault is reverted if the controller crashes. Required for attached clusters.
@@ -263,6 +272,10 @@ trait Injector: Sync {
     }
 
     fn is_command(&self) -> bool {
+        false
+    }
+
+    fn replaces_pod(&self) -> bool {
         false
     }
 

@@ -5,27 +5,9 @@ use splitbrain_checkers::history::Name;
 
 use super::partition::shape::Partition;
 use super::partition::{Cut, CutError};
-use super::{Choice, FaultSpec, FaultTarget, Options, Topology, TriggerEvent};
-
-pub(super) const PRIMARY: &str = "primary";
-/// One follower.
-const REPLICA: &str = "replica";
-/// All followers.
-pub(super) const REPLICAS: &str = "replicas";
-
-/// Each role as workloads write it, and as plans store it.
-pub(crate) const ROLE_SPELLINGS: [(&str, &str); 3] =
-    [("leader", PRIMARY), ("follower", REPLICA), ("followers", REPLICAS)];
-
-/// A keyword of a plan as the manual spells it.
-pub(crate) fn spelt(keyword: &str) -> &str {
-    ROLE_SPELLINGS.iter().find(|(_, stored)| *stored == keyword).map_or(keyword, |(word, _)| word)
-}
-
-/// Whether a word in a list of nodes stands for a role. A node of that name takes precedence.
-pub(crate) fn is_role(word: &str, cluster: &[Name]) -> bool {
-    [PRIMARY, REPLICA, REPLICAS].contains(&word) && !cluster.iter().any(|node| **node == *word)
-}
+use super::{
+    Choice, FaultSpec, FaultTarget, Options, Role, Spelling, Topology, TriggerEvent, is_role,
+};
 
 /// What is known only at run time about the nodes that a fault selects.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -72,20 +54,15 @@ impl FaultSpec {
     pub(crate) fn with_roles(&self, cluster: &[Name], roles: &Roles) -> FaultSpec {
         // A partition has each node on one side, so beside `replica`, `replicas` are the other followers.
         let names = self.shape().map(Partition::names).unwrap_or_default();
-        let has_replica = names.iter().any(|it| it.as_str() == REPLICA && is_role(it, cluster));
+        let has_replica = names.iter().any(|it| Role::in_plan(it, cluster) == Some(Role::Follower));
         let taken = self.replica(cluster, roles).filter(|_| has_replica);
         self.map_names(|word| {
             let mut nodes = self.expand(word, cluster, roles);
-            if word == REPLICAS && is_role(word, cluster) {
+            if Role::in_plan(word, cluster) == Some(Role::Followers) {
                 nodes.retain(|node| Some(node) != taken.as_ref());
             }
             nodes
         })
-    }
-
-    /// For display only: the fault with its roles as the manual spells them.
-    pub(crate) fn respelt(&self, cluster: &[Name]) -> FaultSpec {
-        self.map_names(|word| vec![if is_role(word, cluster) { spelt(word) } else { word }.into()])
     }
 
     /// The node that `replica` means.
@@ -95,11 +72,13 @@ impl FaultSpec {
     }
 
     fn expand(&self, word: &str, cluster: &[Name], roles: &Roles) -> Vec<Name> {
-        match (word, roles.primary.as_ref().filter(|_| is_role(word, cluster))) {
-            (_, None) => vec![word.into()],
-            (PRIMARY, Some(primary)) => vec![primary.clone()],
-            (REPLICA, _) => self.replica(cluster, roles).into_iter().collect(),
-            (_, Some(primary)) => cluster.iter().filter(|node| *node != primary).cloned().collect(),
+        match Role::in_plan(word, cluster).zip(roles.primary.as_ref()) {
+            None => vec![word.into()],
+            Some((Role::Leader, primary)) => vec![primary.clone()],
+            Some((Role::Follower, _)) => self.replica(cluster, roles).into_iter().collect(),
+            Some((Role::Followers, primary)) => {
+                cluster.iter().filter(|node| *node != primary).cloned().collect()
+            }
         }
     }
 
@@ -200,11 +179,7 @@ impl FaultSpec {
                     }
                     false => nodes = nodes.into_iter().skip(turn).take(1).collect(),
                 }
-                let role = match choice {
-                    Choice::Primary => " (primary)",
-                    Choice::Replica => " (replica)",
-                    _ => "",
-                };
+                let role = choice.role().map(|it| it.suffix(Spelling::Stored)).unwrap_or_default();
                 let name = format!("{} {}{role}", self.fault, nodes.join(" "));
                 Ok(Resolved { name, nodes, options, cut: None })
             }

@@ -4,8 +4,7 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::partition::shape::Partition;
-use super::resolve::{PRIMARY, REPLICAS, is_role};
-use super::{Choice, FaultSpec, FaultTarget, Topology};
+use super::{Choice, FaultSpec, FaultTarget, Role, Spelling, Topology, is_role};
 
 impl FaultSpec {
     /// The fault with each word replaced by the nodes that `lookup` finds. Keywords and unknown words stay, and so does a
@@ -15,9 +14,12 @@ impl FaultSpec {
         topology: &Topology,
         lookup: impl Fn(&str) -> Vec<Name>,
     ) -> FaultSpec {
+        let is_group = |word: &str, cluster: &[Name]| {
+            lookup(word).len() > 1 || Role::in_plan(word, cluster) == Some(Role::Followers)
+        };
         let mut spec = self.clone();
         if let Some(Partition::IsolateNode(word)) = self.shape()
-            && (lookup(word).len() > 1 || word == REPLICAS && is_role(word, topology.all()))
+            && is_group(word, topology.all())
         {
             spec.target =
                 FaultTarget::Links(Partition::Groups(vec![vec![word.clone()], Vec::new()]));
@@ -25,7 +27,7 @@ impl FaultSpec {
         // Outside a list, each replica would become a group of its own.
         if let Some(Value::Array(groups)) = self.options.value("between") {
             let group = |group: &Value| match group.as_str() {
-                Some(word) if lookup(word).len() > 1 || word == REPLICAS => Value::from([word]),
+                Some(word) if is_group(word, &[]) => Value::from([word]),
                 _ => group.clone(),
             };
             spec.options.set("between", groups.iter().map(group).collect());
@@ -54,6 +56,17 @@ impl FaultSpec {
         spec
     }
 
+    /// Whether it may select this node, whichever node leads.
+    pub(crate) fn may_select(&self, node: &Name, topology: &Topology) -> bool {
+        let FaultTarget::Nodes(nodes) = &self.target else { return false };
+        // A trigger may steer a random choice to the node that fired it, and planning asks before it draws.
+        let is_undecided = !matches!(nodes, Choice::Nodes(_))
+            && (self.timing.when.is_some() || self.drawn.is_empty());
+        (is_undecided || self.has_roles(topology.all())) && topology.is_selectable(node)
+            || self.named_nodes().contains(node)
+            || nodes.pick(&self.drawn, None).contains(node)
+    }
+
     /// The nodes that it selects by name.
     pub(crate) fn named_nodes(&self) -> &[Name] {
         match &self.target {
@@ -68,7 +81,9 @@ fn complement(side: &[Name], topology: &Topology) -> Vec<Name> {
     let mut others = topology.all().to_vec();
     if side.iter().any(|word| is_role(word, topology.all())) {
         others.retain(|node| !topology.is_selectable(node));
-        others.extend([PRIMARY, REPLICAS].map(Name::from));
+        others.extend(
+            [Role::Leader, Role::Followers].map(|it| Name::from(it.word(Spelling::Stored))),
+        );
     }
     others.retain(|word| !side.contains(word));
     others

@@ -3,8 +3,7 @@
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
-use super::Choice;
-use crate::compat::fault_names::with_current_roles;
+use super::{Choice, is_role};
 use crate::sandbox::hosts::CLIENTS;
 
 /// Marks a name as that of a service, even if it is also a keyword or a node: `service:primary`.
@@ -20,6 +19,8 @@ pub(crate) enum NodeRole {
     Supporting,
     /// A supporting node that is expected to exit with 0.
     Job,
+    /// The API server of pods. It only takes part in partitions.
+    ApiServer,
 }
 
 /// The service that a node is a replica of.
@@ -90,7 +91,8 @@ impl Service {
 /// Whether faults give this word a meaning of their own.
 pub(crate) fn is_keyword(word: &str) -> bool {
     Choice::WORDS.iter().any(|(keyword, _)| *keyword == word)
-        || [CLIENTS, "replicas"].contains(&word)
+        || word == CLIENTS
+        || is_role(word, &[])
 }
 
 /// A name for each replica, in the same order: `n1`, `n2` for database nodes, and `worker` or `worker-2`
@@ -189,6 +191,11 @@ impl Topology {
             .unwrap_or_else(|| self.selectable().to_vec())
     }
 
+    /// Whether the nodes are Kubernetes pods, followed by their API server.
+    pub fn has_pods(&self) -> bool {
+        self.roles.last() == Some(&NodeRole::ApiServer)
+    }
+
     pub fn is_selectable(&self, node: &Name) -> bool {
         self.selectable().contains(node)
     }
@@ -245,6 +252,11 @@ impl Topology {
             None if is_keyword(word) => return Vec::new(),
             None => word,
         };
+        // Workloads for any target call the database nodes n1, n2 and so on.
+        let mut numbered = (1..).zip(self.database()).filter(|_| self.has_pods());
+        if let Some((_, pod)) = numbered.find(|(number, _)| word == format!("n{number}")) {
+            return vec![pod.clone()];
+        }
         let replicas = self.matching(|service| *service.name == *name);
         if replicas.is_empty() { self.matching(|it| it.replica_name() == name) } else { replicas }
     }
@@ -275,7 +287,8 @@ impl Topology {
         if let Some((_, alias)) = self.aliases.iter().find(|(name, _)| name == node) {
             return (alias != node).then(|| alias.to_string());
         }
-        let service = self.service(node)?;
+        // A pod's name begins with that of its workload.
+        let service = self.service(node).filter(|_| !self.has_pods())?;
         let alias = match self.matching(|other| other.name == service.name).len() {
             1 => service.name.to_string(),
             _ => service.replica_name(),
@@ -284,11 +297,10 @@ impl Topology {
     }
 
     /// A fault's name with each node replaced by its [label](Self::label): `kill n1 (db)`, or
-    /// `kill n1 (db, leader)`. Roles are respelled first, because a service may be named `primary`.
+    /// `kill n1 (db, leader)`.
     pub fn labelled(&self, text: &str) -> String {
         let is_separator = |c: char| !c.is_alphanumeric() && !"-_./@".contains(c);
-        let text = with_current_roles(text);
-        let (mut labelled, mut rest) = (String::new(), text.as_str());
+        let (mut labelled, mut rest) = (String::new(), text);
         while let Some(start) = rest.find(|c| !is_separator(c)) {
             let end = rest[start..].find(is_separator).map_or(rest.len(), |length| start + length);
             let alias = self.alias(&rest[start..end]);
@@ -316,6 +328,7 @@ impl Topology {
             let role = match word.chars().last() {
                 Some('*') => NodeRole::Database,
                 Some('!') => NodeRole::Job,
+                _ if word == "api-server" => NodeRole::ApiServer,
                 _ => NodeRole::Supporting,
             };
             let name = word.trim_end_matches(['*', '!']);
@@ -378,8 +391,8 @@ mod tests {
             topology.labelled("bridge n1: n3 | worker-1, n10 dir/n1"),
             "bridge n1 (db): n3 (cache-2) | worker-1, n10 dir/n1"
         );
-        assert_eq!(topology.labelled("kill n1 (primary)"), "kill n1 (db, leader)");
+        assert_eq!(topology.labelled("kill n1 (leader)"), "kill n1 (db, leader)");
         let named = Topology::of_services("primary* replica*");
-        assert_eq!(named.labelled("n1 | n2 (primary)"), "n1 (primary) | n2 (replica, leader)");
+        assert_eq!(named.labelled("n1 | n2 (leader)"), "n1 (primary) | n2 (replica, leader)");
     }
 }

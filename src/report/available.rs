@@ -10,7 +10,6 @@ use splitbrain_checkers::history::Name;
 use super::tables::TOP;
 use super::{downtime, labels};
 use crate::analysis::RunData;
-use crate::compat::fault_names::with_current_roles;
 use crate::support::text;
 
 /// With more cuts than this, equal ones share their columns.
@@ -132,7 +131,7 @@ fn label(data: &RunData, column: &[Period]) -> String {
 pub fn period_columns(data: &RunData) -> Vec<PeriodColumn> {
     let detail = |column: &[Period]| match column[0] {
         Period::Cut { partition } => {
-            data.partitions.get(partition).map_or(String::new(), |p| with_current_roles(&p.name))
+            data.partitions.get(partition).map_or(String::new(), |p| p.name.clone())
         }
         Period::Healthy | Period::After { .. } => String::new(),
     };
@@ -158,10 +157,7 @@ pub fn cut_columns(data: &RunData) -> Vec<CutColumn> {
     let column = |cuts: &Vec<usize>| {
         let periods: Vec<Period> =
             cuts.iter().map(|&partition| Period::Cut { partition }).collect();
-        CutColumn {
-            label: label(data, &periods),
-            name: with_current_roles(&data.partitions[cuts[0]].name),
-        }
+        CutColumn { label: label(data, &periods), name: data.partitions[cuts[0]].name.clone() }
     };
     cuts(data).iter().map(column).collect()
 }

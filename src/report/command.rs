@@ -8,7 +8,6 @@ use splitbrain_checkers::history::Time;
 
 use super::logs::{row, table};
 use crate::analysis::{Role, RunData};
-use crate::compat::fault_names::with_current_roles;
 use crate::store::command::assertion::{self, uncoloured};
 use crate::store::command::{LOG, OutputLine, Stream};
 use crate::support::screen::Screen;
@@ -99,7 +98,7 @@ pub fn section(data: &RunData) -> String {
 fn events(data: &RunData) -> Vec<(Time, String)> {
     let edges = data.partitions.iter().flat_map(|window| {
         [(window.began, "fault"), (window.heal_commanded, "heal")]
-            .map(|(time, edge)| (time, format!("{edge}: {}", with_current_roles(&window.name))))
+            .map(|(time, edge)| (time, format!("{edge}: {}", window.name)))
     });
     edges.collect()
 }

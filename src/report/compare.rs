@@ -13,7 +13,7 @@ use crate::analysis::{RunData, Status, Summary};
 use crate::spec::expect::{FIGURES, Figure, Part, Quantity, Side};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text;
-use inputs::{Difference, PHASES, Source};
+use inputs::{CUTS, Difference, PHASES, Source};
 
 /// More inputs than this are counted in the sentence.
 const INPUTS_TOLD: usize = 3;
@@ -49,6 +49,17 @@ pub struct Comparison {
     pub rows: Vec<Row>,
 }
 
+impl Comparison {
+    /// For JSON output: with the faults under the names that the runs stored.
+    pub(crate) fn with_stored_names(&self, runs: [&RunData; 2]) -> Comparison {
+        let mut stored = self.clone();
+        if let Some(row) = stored.rows.iter_mut().find(|row| row.name == CUTS) {
+            row.values = runs.map(inputs::stored_cuts);
+        }
+        stored
+    }
+}
+
 /// One thing with its value in each run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Row {
@@ -63,7 +74,7 @@ impl Row {
     /// The name for readers. `name` itself is part of the JSON output.
     fn label(&self) -> &str {
         match (self.group, self.name.as_str()) {
-            (Group::Input, "cuts") => "faults",
+            (Group::Input, CUTS) => "faults",
             (Group::Verdict, "verdict") => "CAP",
             (Group::Ladder, _) => "strongest model",
             (_, name) => name,
@@ -213,7 +224,7 @@ fn changed_inputs(inputs: &[Difference]) -> Vec<String> {
     let has_other_target = inputs.iter().any(|it| it.source == Source::Target);
     let is_long = |row: &Row| row.values.iter().any(|value| value.len() > LONGEST_TOLD);
     let changes = inputs.iter().filter_map(|input| match (input.name.as_str(), input_row(input)) {
-        ("cuts", _) if has_other_seed => None,
+        (CUTS, _) if has_other_seed => None,
         _ if has_other_target && input.source == Source::Recipe => None,
         (name, row) if ["seed", PHASES].contains(&name) || is_long(&row) => {
             Some(row.label().to_string())

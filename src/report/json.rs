@@ -44,7 +44,7 @@ pub fn verdict(data: &RunData) -> Result<String, serde_json::Error> {
         ladder: promises.map(|promises| &promises.ladder),
         staleness: promises.and_then(Promises::measured),
         limits: &data.limits,
-        partitions: &data.partitions,
+        partitions: &data.stored_windows(),
     })
 }
 

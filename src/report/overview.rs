@@ -18,7 +18,7 @@ use crate::analysis::{
     CheckResult, Level, Role, RunData, Source, Status, TriggerNote, conditions, faults_of,
     warnings, with_circumstances,
 };
-use crate::compat::fault_names::{self, with_current_roles};
+use crate::compat::fault_names;
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
@@ -109,10 +109,10 @@ fn verdict(data: &RunData) -> Option<(&'static str, String)> {
     if let Some(choice) = data.cost.as_ref().and_then(|cost| cost.choice) {
         return Some(("PACELC", choice.meaning().into()));
     }
-    let reason = with_current_roles(&data.verdict.reason);
+    let reason = &data.verdict.reason;
     let Some(cap) = data.outcome.cap else {
         let text = undetermined(data).filter(|_| data.outcome.status != Status::Fail);
-        return text.map(|text| ("CAP", with_current_roles(&text)));
+        return text.map(|text| ("CAP", text));
     };
     let name = if cap == Kind::Neither { "neither CP nor AP" } else { cap.as_str() };
     let expected = match data.verdict.expected {
@@ -146,7 +146,7 @@ fn checks(data: &RunData) -> Vec<CheckRow> {
     let check = |finding: &CheckResult| {
         let excuse = data.outcome.excuse(&finding.check);
         let is_informational = excuse.is_some() && finding.role() == Role::Availability;
-        let summary = with_current_roles(&finding.summary);
+        let summary = finding.summary.clone();
         CheckRow {
             state: if is_informational {
                 State::NotExercised
@@ -186,7 +186,7 @@ fn notes(data: &RunData) -> Vec<String> {
         audit(data),
         regions::placement(data),
     ];
-    warnings.chain(facts.into_iter().flatten()).map(|it| with_current_roles(&it)).collect()
+    warnings.chain(facts.into_iter().flatten()).collect()
 }
 
 /// Clean partitions miss most stale reads of systems that behave CP in them.
@@ -222,8 +222,7 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
     let window_at = |time| data.partitions.iter().find(|window| time <= window.heal_commanded);
     let triggers = |window: &Partition| {
         let is_its = |note: &&TriggerNote| window_at(note.time).is_some_and(|it| it == window);
-        let triggers =
-            data.triggers.iter().filter(is_its).map(|note| with_current_roles(&note.text));
+        let triggers = data.triggers.iter().filter(is_its).map(|note| note.text.clone());
         own_times(data, window).into_iter().chain(triggers).collect()
     };
     let clues = describe::clues(data);

@@ -6,7 +6,6 @@ use splitbrain_checkers::staleness::Fresh;
 use super::labels::State;
 use crate::analysis::RunData;
 use crate::analysis::check::{Promises, undecided};
-use crate::compat::fault_names::with_current_roles;
 use crate::support::text;
 
 /// A model of the consistency hierarchy.
@@ -44,7 +43,7 @@ pub fn steps(data: &RunData) -> Vec<StepView> {
 fn step(step: &Step) -> StepView {
     let why = match (&step.follows_from, &step.finding) {
         (Some(other), _) => format!("implied by the result for {}", other.name()),
-        (None, Some(finding)) => with_current_roles(&finding.summary),
+        (None, Some(finding)) => finding.summary.clone(),
         (None, None) => String::new(),
     };
     StepView { model: step.model.name(), state: state(step.standing), why }

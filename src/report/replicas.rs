@@ -13,7 +13,6 @@ use super::tables::TOP;
 use crate::analysis::checks::convergent::discarded;
 use crate::analysis::replicas::{Conflicts, Heal, Polls, Replicas};
 use crate::analysis::{Role, RunData, Status};
-use crate::compat::fault_names::with_current_roles;
 use crate::support::text;
 
 /// The most values that are shown for one replica.
@@ -77,7 +76,7 @@ fn answers(
     let Replicas { answers, eventual, .. } = replicas;
     let is_unknown = matches!(eventual.validity, Validity::Unknown { .. });
     let agreement = match answers.agreement(finals) {
-        _ if is_unknown => format!("Unknown: {}", with_current_roles(&eventual.summary)),
+        _ if is_unknown => format!("Unknown: {}", eventual.summary),
         Some(words) if answers.agree == Some(false) => format!("No: {words}"),
         Some(words) if answers.inspected => format!("Yes: {words}"),
         Some(words) => format!("Not inspected: {words}"),
@@ -94,10 +93,10 @@ fn answers(
     let loss = match (discarded(&data.plan, finals, answers), data.result(Role::Durability)) {
         (Some(words), _) => format!("Yes: {words}"),
         (None, Some(durable)) if durable.validity.is_invalid() => {
-            format!("Yes: {}", with_current_roles(&durable.summary))
+            format!("Yes: {}", durable.summary)
         }
         (None, Some(durable)) if !durable.validity.is_valid() => {
-            format!("Unknown: {}", with_current_roles(&durable.summary))
+            format!("Unknown: {}", durable.summary)
         }
         _ if is_unknown => "Unknown".into(),
         _ if answers.agree == Some(false) => "None is known to be missing at every node".into(),

@@ -208,7 +208,7 @@ impl<'a> Schedule<'a> {
             let mut end = at(to);
             // A container's shutdown may take its whole grace period, which is no downtime.
             let ends_nodes = fault.kind().is_some_and(|kind| kind.leaves == NodeState::Ended);
-            if ends_nodes && self.session.handles.containers.is_some() {
+            if ends_nodes && self.session.handles.managed.is_some() {
                 end = end.max(Instant::now() + to.saturating_sub(turn.from));
             }
             let limit = async {
@@ -254,7 +254,7 @@ impl<'a> Schedule<'a> {
         if *self.stop.borrow() {
             return Ok(());
         }
-        let phase = self.phase + 1;
+        let (fault, phase) = (fault.display_name(self.session.topology.all()), self.phase + 1);
         let sentence = format!("\"{fault}\" was skipped in phase {phase}: {reason}");
         self.session.mark(SKIPPED, Value::Text(sentence.as_str().into()))
     }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use splitbrain_checkers::history::Name;
+
 use super::Partition;
 use crate::faults::{FaultSpec, Timing};
 
@@ -109,8 +111,8 @@ impl PhaseSpec {
     }
 
     /// `isolate n1 and isolate n2`.
-    pub fn faults_in_words(&self) -> String {
-        self.faults().iter().map(FaultSpec::to_string).collect::<Vec<_>>().join(" and ")
+    pub fn display_name(&self, cluster: &[Name]) -> String {
+        Vec::from_iter(self.faults().iter().map(|it| it.display_name(cluster))).join(" and ")
     }
 
     /// The shapes of all its partitions.

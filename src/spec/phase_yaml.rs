@@ -3,7 +3,7 @@
 use splitbrain_checkers::history::Name;
 
 use super::{Partition, PhaseSpec};
-use crate::faults::{Choice, FaultSpec, FaultTarget, Trigger, TriggerEvent, spelt};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Role, Spelling, Trigger, TriggerEvent};
 use crate::support::duration::format as time;
 
 /// The events that are one word.
@@ -13,29 +13,18 @@ pub const EVENTS: [(&str, &TriggerEvent); 3] = [
     ("others-end", &TriggerEvent::OthersEnd),
 ];
 
-/// A phase as a file has it, on one line: `partition: { isolate: leader }, for: 5s`.
-pub fn phase_line(phase: &PhaseSpec) -> String {
-    let yaml = written_phase(phase);
-    let lines = yaml.lines().map(|line| line.trim_start_matches([' ', '-']));
-    let line = Vec::from_iter(lines).join(", ").replacen("faults:, ", "faults: ", 1);
-    let line = line.strip_prefix("{ ").and_then(|it| it.strip_suffix(" }")).unwrap_or(&line);
-    let separators = [' ', ',', '[', ']'];
-    let respell = |piece: &str| {
-        let word = piece.trim_end_matches(separators);
-        spelt(word).to_string() + &piece[word.len()..]
-    };
-    line.split_inclusive(separators).map(respell).collect()
-}
-
 /// The phase as an item of `phases`.
-pub fn written_phase(phase: &PhaseSpec) -> String {
+pub fn written_phase(phase: &PhaseSpec, spelling: Spelling, cluster: &[Name]) -> String {
+    let written = |fault: &FaultSpec| {
+        written_fault(&fault.map_names(|word| vec![spelling.node(word, cluster)]), spelling)
+    };
     let rate = phase.rate().map(|rate| format!("    rate: {rate}/s\n")).unwrap_or_default();
     let faults: Vec<String> = match phase {
         PhaseSpec::Healthy { length, .. } => {
             return format!("  - healthy: {}\n{rate}", time(*length));
         }
         PhaseSpec::Settle { limit } => return format!("  - settle: {}\n", time(*limit)),
-        PhaseSpec::Faults { .. } => phase.faults().iter().map(written_fault).collect(),
+        PhaseSpec::Faults { .. } => phase.faults().iter().map(written).collect(),
     };
     let length = time(phase.length());
     let has_own_times = phase.faults().iter().any(|fault| !fault.timing.lasts.is_zero());
@@ -51,12 +40,13 @@ pub fn written_phase(phase: &PhaseSpec) -> String {
     format!("  - faults:{list}\n    for: {length}\n{roles}{rate}")
 }
 
-fn written_cut(cut: &Partition) -> String {
+fn written_cut(cut: &Partition, spelling: Spelling) -> String {
+    let isolate = |word: &str| format!("{{ isolate: {word} }}");
     match cut {
-        Partition::IsolateOne => "{ isolate: one }".into(),
-        Partition::IsolatePrimary => "{ isolate: primary }".into(),
-        Partition::IsolateReplica => "{ isolate: replica }".into(),
-        Partition::IsolateNode(node) => format!("{{ isolate: {} }}", in_yaml(node)),
+        Partition::IsolateOne => isolate("one"),
+        Partition::IsolatePrimary => isolate(Role::Leader.word(spelling)),
+        Partition::IsolateReplica => isolate(Role::Follower.word(spelling)),
+        Partition::IsolateNode(node) => isolate(&in_yaml(node)),
         Partition::Minority => "minority".into(),
         Partition::HalvesRandom => "{ halves: random }".into(),
         Partition::GroupsRandom(count) => format!("{{ groups: {count} }}"),
@@ -72,7 +62,7 @@ fn written_cut(cut: &Partition) -> String {
     }
 }
 
-fn written_fault(fault: &FaultSpec) -> String {
+fn written_fault(fault: &FaultSpec, spelling: Spelling) -> String {
     // JSON values are valid YAML.
     let options = fault.options.iter().map(|(name, value)| format!("{name}: {value}"));
     let options: Vec<String> = options.collect();
@@ -80,11 +70,14 @@ fn written_fault(fault: &FaultSpec) -> String {
         FaultTarget::Links(Partition::OneWay { from, to }) if fault.both_ways => {
             (format!("{{ between: [{}, {}] }}", list(from), list(to)), options)
         }
-        FaultTarget::Links(shape) => (written_cut(shape), options),
-        FaultTarget::Nodes(nodes) if options.is_empty() => (written_nodes(nodes), options),
-        FaultTarget::Nodes(nodes) => {
-            (format!("{{ node: {}, {} }}", written_nodes(nodes), options.join(", ")), Vec::new())
+        FaultTarget::Links(shape) => (written_cut(shape, spelling), options),
+        FaultTarget::Nodes(nodes) if options.is_empty() => {
+            (written_nodes(nodes, spelling), options)
         }
+        FaultTarget::Nodes(nodes) => (
+            format!("{{ node: {}, {} }}", written_nodes(nodes, spelling), options.join(", ")),
+            Vec::new(),
+        ),
     };
     let timing = &fault.timing;
     let times = [("from", timing.from), ("for", timing.lasts), ("rolling", timing.rolling)];
@@ -122,12 +115,12 @@ fn trigger(Trigger { event, plus }: &Trigger) -> String {
     format!("{{ {} }}", fields.join(", "))
 }
 
-fn written_nodes(choice: &Choice) -> String {
+fn written_nodes(choice: &Choice, spelling: Spelling) -> String {
     let is_keyword = |name: &str| Choice::WORDS.iter().any(|(word, _)| *word == name);
     match choice {
         Choice::Nodes(nodes) if nodes.len() == 1 && !is_keyword(&nodes[0]) => in_yaml(&nodes[0]),
         Choice::Nodes(nodes) => list(nodes),
-        choice => choice.word().into(),
+        choice => choice.keyword(spelling).into(),
     }
 }
 

@@ -10,7 +10,6 @@ use splitbrain_checkers::partition::Partition;
 
 use super::{LeaderSpan, Quoted, fold};
 use crate::analysis::describe::Description;
-use crate::compat::fault_names::with_current_roles;
 use crate::store::node_logs::{Line, LogFile, Severity, printable};
 
 const BEFORE: Duration = Duration::from_secs(5);
@@ -178,9 +177,8 @@ impl<'a> Collector<'a> {
         let mut excerpt = self.excerpt;
         excerpt.rows.iter().find(|row| matches!(row.kind, RowKind::Log(_)))?;
         let faults = faults.iter().flat_map(|fault| {
-            [(fault.began, "fault"), (fault.heal_commanded, "heal")].map(|(time, what)| {
-                (time, String::new(), format!("{what}: {}", with_current_roles(&fault.name)))
-            })
+            [(fault.began, "fault"), (fault.heal_commanded, "heal")]
+                .map(|(time, what)| (time, String::new(), format!("{what}: {}", fault.name)))
         });
         let leaders = leaders
             .iter()

@@ -39,7 +39,7 @@ pub struct LimitView {
 /// Takes the figure from the run and compares.
 pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
     let no_delays = Delays::default();
-    let measured = measure_in(limit.figure, run, &limit.part, limit.window, &no_delays);
+    let measured = measure_in(limit.figure, run, &limit.part, limit.window(), &no_delays);
     let (result, measured) = match measured {
         Err(reason) => (Held::Unknown, format!("unknown: {reason}")),
         Ok(Measured { amount, place, open }) => {
@@ -72,7 +72,7 @@ fn excuse(limit: &Limit, run: &RunData, amount: Amount) -> Option<String> {
     let cause = delays.cause()?;
     let best = match lower_bound(limit.figure, run, &delays) {
         Some(least) => least,
-        None => measure_in(limit.figure, run, &limit.part, limit.window, &delays).ok()?.amount,
+        None => measure_in(limit.figure, run, &limit.part, limit.window(), &delays).ok()?.amount,
     };
     let best = best.cmp(&limit.bound);
     let could_hold = best != amount.cmp(&limit.bound) && held(limit, best, true) != Held::Invalid;

@@ -10,7 +10,6 @@ use super::{Event, EventKind};
 use crate::analysis::Role;
 use crate::analysis::describe::{self, Description, is_read, is_write};
 use crate::analysis::violations::{Proof, Violation, ViolationKind, end};
-use crate::compat::fault_names::with_current_roles;
 use crate::support::text;
 
 /// Columns of an operation.
@@ -99,7 +98,7 @@ impl Record<'_> {
             Symptom::Failure => {
                 let text = match subject.result {
                     Some(it) if it.role() == Role::Command => {
-                        format!("the command failed: {}", with_current_roles(&it.summary))
+                        format!("the command failed: {}", it.summary)
                     }
                     _ => self.labelled(&finding.summary),
                 };

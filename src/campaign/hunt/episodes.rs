@@ -379,7 +379,7 @@ impl Episodes<'_> {
                 && self.menu.has_all(phase)
         };
         let phases = Vec::from_iter(AUDIT_PHASES.iter().filter(is_usable));
-        let describe = |phase: &&PhaseSpec| (phase.faults_in_words(), 1);
+        let describe = |phase: &&PhaseSpec| (phase.display_name(&[]), 1);
         let phase = self.novelty.choose(&phases, describe, self.random)?;
         Some(self.fitted(phase))
     }

@@ -7,6 +7,8 @@ use splitbrain_checkers::partition::Partition;
 
 use super::loading::{Planned, registry, with_registry};
 use super::refuse;
+use crate::compat::fault_names::record_name;
+use crate::faults::Spelling;
 use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
 use crate::spec::{NodeRole, NodeSpec, RatePolicy, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
@@ -114,8 +116,17 @@ fn recorded_cuts(file: &Path) -> io::Result<Vec<Partition>> {
 /// a new run.
 pub(super) fn find_nodes_again(plan: &mut RunSpec) -> Result<(), String> {
     let RunRequest { target, set, .. } = &plan.request;
-    let now = load_target_spec(target, set, &registry())
+    let mut now = load_target_spec(target, set, &registry())
         .map_err(|errors| format!("cannot find the nodes of {target}\n{errors}"))?;
+    if let Some((before, now)) = plan.target.kubernetes().zip(now.kubernetes())
+        && before.cluster != now.cluster
+    {
+        let (before, now) = (&before.cluster, &now.cluster);
+        return Err(format!(
+            "the plan is for the context {before}, but the target now has {now}. Start a new run"
+        ));
+    }
+    now.nodes.name_replacements(&plan.target.nodes);
     let (before, names) = (plan.target.nodes.all_names(), now.nodes.all_names());
     // Supporting nodes may be new: earlier releases recorded none, and a setup job may be running.
     let is_gone = |name| {
@@ -143,10 +154,8 @@ pub fn differences(before: &[String], cuts: &[Partition]) -> Vec<String> {
         .take(if before.len() == cuts.len() { usize::MAX } else { 1 })
         .map(|(number, (before, cut))| {
             let number = number + 1;
-            format!(
-                "note: partition {number} was `{}`, but `{before}` in the recorded run",
-                cut.name
-            )
+            let [before, now] = [before, &cut.name].map(|it| record_name(it, Spelling::Display));
+            format!("note: partition {number} was `{now}`, but `{before}` in the recorded run")
         })
         .collect()
 }
@@ -207,7 +216,7 @@ mod tests {
         let told = differences(&["isolate n2 (primary)".into()], std::slice::from_ref(&cut));
         assert_eq!(
             told,
-            ["note: partition 1 was `isolate n1 (primary)`, but `isolate n2 (primary)` in the \
+            ["note: partition 1 was `isolate n1 (leader)`, but `isolate n2 (leader)` in the \
                  recorded run"]
         );
         let before = vec!["isolate n2".to_string(); 3];

@@ -314,7 +314,12 @@ mod tests {
             schedules.iter().map(|schedule| schedule.name).collect()
         };
         let (of_database, of_services) = (names("db* migrate!", true), names("web db", true));
-        assert_eq!(built_in.collect::<Vec<_>>(), [&of_database[..], &of_services].concat());
+        let mut of_pods = names("db* api-server", true);
+        of_pods.retain(|name| !of_database.contains(name));
+        assert_eq!(
+            built_in.collect::<Vec<_>>(),
+            [&of_database[..], &of_services, &of_pods].concat()
+        );
         assert_eq!(names("web db*", false), of_database);
         assert_eq!(names("web db*", true).len(), of_database.len() + of_services.len());
     }
@@ -395,7 +400,7 @@ mod tests {
                 let plan = plan(name).unwrap();
                 assert!(plan.decisions.rotates_leader && plan.workload.name == name, "{name}");
                 let phases = plan.workload.phases.iter().filter(|phase| phase.is_fault());
-                let episodes: Vec<String> = phases.map(|phase| phase.faults_in_words()).collect();
+                let episodes: Vec<String> = phases.map(|phase| phase.display_name(&[])).collect();
                 assert_eq!(episodes.len(), nodes.max(written) + (kinds - 1) * nodes, "{name}");
                 assert_eq!(BTreeSet::from_iter(&episodes).len(), kinds * nodes, "{episodes:?}");
             }

@@ -22,7 +22,7 @@ pub fn compare(arguments: &CompareArguments) -> Exit {
     };
     let comparison = report::compare([(&first.0, &first.1), (&second.0, &second.1)]);
     if arguments.json {
-        match serde_json::to_string_pretty(&comparison) {
+        match serde_json::to_string_pretty(&comparison.with_stored_names([&first.0, &second.0])) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
         }

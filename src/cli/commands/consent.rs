@@ -14,7 +14,7 @@ use crate::backend::attach;
 use crate::drivers;
 use crate::faults::{FaultSpec, Timing};
 use crate::plan::stopped_containers;
-use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site};
+use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::{duration, engine};
@@ -40,10 +40,21 @@ impl Faults {
 }
 
 /// Rejects a cluster whose containers or driver are unusable, and otherwise announces the run. On a terminal,
-/// the user's first run against these nodes and every hunt have to be confirmed, unless `--yes` was given.
+/// the user's first run against these nodes, every run on pods and every hunt have to be confirmed, unless
+/// `--yes` was given.
 pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
+    }
+    let is_unattended = yes || !io::stdin().is_terminal();
+    if let Some(site) = plan.target.kubernetes().filter(|it| is_unattended && !it.is_context_named)
+    {
+        return Err(refuse(format!(
+            "with `--yes` or without a terminal, name the context: the current one may be production, even if \
+             its address looks local. It is {}. To test it, add `--context {}`",
+            site.cluster,
+            quoted(&site.cluster.context)
+        )));
     }
     let runtime = runtime()?;
     let signalled = check(plan, &runtime).map_err(refuse)?;
@@ -52,11 +63,12 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
-    let agreed = agreed().filter(|_| !faults.is_hunt());
+    // Addresses do not identify a Kubernetes cluster.
+    let agreed = agreed().filter(|_| !faults.is_hunt() && !plan.target.has_pods());
     let is_known = |file: &PathBuf| {
         fs::read_to_string(file).is_ok_and(|lines| lines.lines().any(|line| line == nodes))
     };
-    if yes || !io::stdin().is_terminal() || agreed.as_ref().is_some_and(is_known) {
+    if is_unattended || agreed.as_ref().is_some_and(is_known) {
         return Ok(());
     }
     // Without a prompt, the run itself reports this.
@@ -81,6 +93,11 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
 /// Checks the containers and the driver of an existing cluster. Returns the units and containers that faults
 /// may kill or stop.
 pub(super) fn check(plan: &RunSpec, runtime: &Runtime) -> Result<Vec<String>, String> {
+    if plan.target.has_pods() {
+        runtime.block_on(attach::admission::check(plan))?;
+        // This reads the Secrets. The driver can connect only through the agents, which require consent.
+        return drivers::driver(&plan.target).map(|_| Vec::new());
+    }
     let signalled = runtime.block_on(attach::check_supervision(plan))?;
     drivers::check(&plan.target)?;
     Ok(signalled)
@@ -105,16 +122,16 @@ fn announcement(
     let socket = container.and_then(|node| engine::socket(node.site.engine_socket()).ok());
     let stopped = stopped_containers(plan);
     let stopped = (!stopped.is_empty()).then(|| stopped.join(", "));
+    let names = target.nodes.all_names();
     let partitions = per_phase(plan, |fault| {
         fault.shape()?;
-        let is_known =
-            !fault.has_roles(&target.nodes.all_names()) && fault.timing == Timing::default();
+        let is_known = !fault.has_roles(&names) && fault.timing == Timing::default();
         let cut = outlook::likely_cut(target, fault).ok().filter(|_| is_known);
-        Some(cut.map_or_else(|| fault.to_string(), |cut| cut.name))
+        Some(cut.map_or_else(|| fault.display_name(&names), |cut| cut.name))
     });
-    let links = per_phase(plan, |fault| fault.is_link().then(|| fault.to_string()));
+    let links = per_phase(plan, |fault| fault.is_link().then(|| fault.display_name(&names)));
     let on_nodes = |fault: &FaultSpec| fault.shape().is_none() && !fault.is_link();
-    let processes = per_phase(plan, |fault| on_nodes(fault).then(|| fault.to_string()));
+    let processes = per_phase(plan, |fault| on_nodes(fault).then(|| fault.display_name(&names)));
     let signalled =
         (!signalled.is_empty()).then(|| format!("all processes of {}", signalled.join(", ")));
     let rate = match workload.rate.and(workload.peak_rate()) {
@@ -159,7 +176,7 @@ fn announcement(
     let data = faults.is_hunt().then(|| "never reset: each run gets what earlier runs left".into());
     let rows = [
         ("engine", socket.map(|socket| socket.display().to_string())),
-        ("nodes", Some(nodes.join(", "))),
+        ("nodes", (!target.has_pods()).then(|| nodes.join(", "))),
         ("not running", stopped),
         ("faults", unplanned),
         (
@@ -177,13 +194,35 @@ fn announcement(
         ("tables", tables),
         ("data", data),
     ];
-    let rows =
-        rows.into_iter().filter_map(|(label, text)| Some(format!("\n  {label:<11}  {}", text?)));
+    let rows = pod_rows(target)
+        .into_iter()
+        .chain(rows)
+        .filter_map(|(label, text)| Some(format!("\n  {label:<11}  {}", text?)));
     let subject = if faults.is_hunt() { "hunt" } else { "run" };
     format!(
         "splitbrain: this {subject} affects an existing cluster and its users:{}",
         rows.collect::<String>()
     )
+}
+
+/// Empty unless the nodes are pods.
+fn pod_rows(target: &TargetSpec) -> Vec<(&'static str, Option<String>)> {
+    let pods = Vec::from_iter(target.nodes.all().iter().filter_map(|node| node.site.pod()));
+    let Some(first) = pods.first() else { return Vec::new() };
+    let names = Vec::from_iter(pods.iter().map(|pod| format!("{}/{}", pod.namespace, pod.name)));
+    let deletable =
+        Vec::from_iter(pods.iter().filter(|pod| pod.undeletable.is_none()).map(|pod| &*pod.name));
+    let agents = format!(
+        "ephemeral containers of {}, which stay listed until a pod is replaced",
+        first.agent_image
+    );
+    vec![
+        ("context", Some(first.cluster.context.clone())),
+        ("API server", Some(first.cluster.server.clone())),
+        ("pods", Some(names.join(", "))),
+        ("may delete", (!deletable.is_empty()).then(|| deletable.join(", "))),
+        ("agents", Some(agents)),
+    ]
 }
 
 /// The faults of each phase that has any, with their longest duration.

@@ -13,7 +13,7 @@ use crate::spec::{
     Check, FAILOVER_ADVICE, FAILOVER_WAIT, Partition, PhaseSpec, RunSpec, TargetSpec, cap_phases,
     fail_fast,
 };
-use crate::support::duration;
+use crate::support::{duration, netns};
 
 /// Why a partition that leaves a path between all nodes gives no CAP verdict.
 pub const NO_SIDES: &str = "it does not split the cluster into separate sides";
@@ -85,16 +85,11 @@ fn early_heal_note(phase: &PhaseSpec) -> Option<String> {
 
 /// For a latency limit that names no window.
 fn window_note(limit: &Limit) -> Option<String> {
-    let has_window = LatencyWindow::ALL.iter().any(|(word, _)| limit.text.contains(word));
-    (limit.figure.is_latency() && !has_window).then(|| {
-        let name = limit.figure.name;
-        let whole = match limit.text.contains(')') {
-            true => limit.text.replacen(')', ",whole-run)", 1),
-            false => limit.text.replacen(name, &format!("{name}(whole-run)"), 1),
-        };
+    (limit.figure.is_latency() && limit.named_window.is_none()).then(|| {
+        let whole = limit.text_in(LatencyWindow::WholeRun);
         format!(
             "note: `{limit}` covers only the time {}. `{whole}` includes the faults",
-            limit.window
+            limit.window()
         )
     })
 }
@@ -131,7 +126,17 @@ fn failover_note(plan: &RunSpec) -> Option<String> {
 
 /// Likely mistakes in the target file, and where the run differs from its Compose file.
 pub fn target_warnings(target: &TargetSpec) -> Vec<String> {
-    target.stack.warnings.iter().map(|warning| format!("warning: {warning}")).collect()
+    let warnings = target.stack.warnings.iter().map(String::as_str).chain(pod_advice(target));
+    warnings.map(|warning| format!("warning: {warning}")).collect()
+}
+
+/// For pods that were selected by their addresses.
+pub fn pod_advice(target: &TargetSpec) -> Option<&'static str> {
+    let mut processes = target.nodes.all().iter().filter_map(|node| node.site.namespace_process());
+    processes.any(netns::is_pod).then_some(
+        "these nodes are Kubernetes pods. Without `--kube`, partitions leave the API server reachable, and the \
+         run is aborted if the kubelet restarts a paused container or a pod is replaced (docs/kubernetes.md)",
+    )
 }
 
 /// Each reason continues the sentence "no CP or AP verdict is possible".

@@ -32,7 +32,8 @@ pub struct Limit {
 
 impl From<&expect::Limit> for Limit {
     fn from(limit: &expect::Limit) -> Limit {
-        let expect::Limit { text, figure, part, comparison, bound, window: _ } = limit.clone();
+        let expect::Limit { text, figure, part, comparison, bound, named_window: _ } =
+            limit.clone();
         Limit { text, figure: Figure::of(figure), part, comparison, bound }
     }
 }
@@ -41,8 +42,8 @@ impl From<&Limit> for expect::Limit {
     fn from(limit: &Limit) -> expect::Limit {
         let Limit { text, figure, part, comparison, bound } = limit.clone();
         let words = text.split(['(', ')']).nth(1).unwrap_or_default();
-        let window = LatencyWindow::all_in(words).next().unwrap_or_default();
-        expect::Limit { text, figure: figure.internal(), part, comparison, bound, window }
+        let named_window = LatencyWindow::all_in(words).next();
+        expect::Limit { text, figure: figure.internal(), part, comparison, bound, named_window }
     }
 }
 
@@ -137,8 +138,8 @@ mod tests {
     fn the_window_of_a_limit_survives_conversion() {
         for (word, window) in LatencyWindow::ALL {
             let limit: expect::Limit = format!("p99(writes,{word})<1s").parse().unwrap();
-            assert_eq!(limit.window, window);
-            assert_eq!(expect::Limit::from(&Limit::from(&limit)).window, window);
+            assert_eq!(limit.named_window, Some(window));
+            assert_eq!(expect::Limit::from(&Limit::from(&limit)).named_window, Some(window));
         }
     }
 }

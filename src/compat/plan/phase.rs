@@ -92,7 +92,8 @@ impl Phase {
 
     /// Its faults in words: `isolate n1 and isolate n2`.
     pub fn faults_in_words(&self) -> String {
-        PhaseSpec::from(self).faults_in_words()
+        Vec::from_iter(PhaseSpec::from(self).faults().iter().map(FaultSpec::to_string))
+            .join(" and ")
     }
 }
 

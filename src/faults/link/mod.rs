@@ -16,7 +16,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
 use super::choice::ALL_NODES;
-use super::resolve::is_role;
+use super::role::is_role;
 use super::{
     Choice, Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs,
     NodeState, Ongoing, Options, RecoveredBy, Roles, Topology,

@@ -6,6 +6,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
 use super::shape::{Partition, dealt};
+use crate::faults::{Role, Spelling};
 use crate::sandbox::hosts::is_clients;
 
 /// The links to block, and the partition's name.
@@ -56,14 +57,14 @@ pub fn cut_links(
         }
         Partition::IsolatePrimary => {
             let primary = primary.ok_or(CutError::NoPrimary(kind))?;
-            isolate(known(primary, kind, nodes)?, " (primary)", nodes)
+            isolate(known(primary, kind, nodes)?, &Role::Leader.suffix(Spelling::Stored), nodes)
         }
         Partition::IsolateReplica => {
             at_least(2, kind, nodes)?;
             let primary = primary.ok_or(CutError::NoPrimary(kind))?;
             let replica = drawn.iter().find(|node| *node != primary);
             let replica = replica.ok_or(CutError::NothingDrawn(kind))?;
-            isolate(known(replica, kind, nodes)?, " (replica)", nodes)
+            isolate(known(replica, kind, nodes)?, &Role::Follower.suffix(Spelling::Stored), nodes)
         }
         Partition::IsolateNode(node) => isolate(known_end(node, kind, nodes)?, "", nodes),
         Partition::Minority => {
@@ -101,8 +102,8 @@ pub fn union(cuts: &[Cut]) -> Cut {
 fn kind(partition: &Partition) -> &'static str {
     match partition {
         Partition::IsolateOne => "isolate one",
-        Partition::IsolatePrimary => "isolate primary",
-        Partition::IsolateReplica => "isolate replica",
+        Partition::IsolatePrimary => "isolate leader",
+        Partition::IsolateReplica => "isolate follower",
         Partition::IsolateNode(_) => "isolate",
         Partition::Minority => "minority",
         Partition::HalvesRandom => "halves",
@@ -286,7 +287,7 @@ mod tests {
         assert_eq!(cut.name, "isolate n2 (primary)");
         assert_eq!(shown(&cut), "1>2 2>1 2>3 3>2");
         let none = cut_links(&Partition::IsolatePrimary, &[], &nodes(3), None);
-        assert_eq!(none, Err(CutError::NoPrimary("isolate primary")));
+        assert_eq!(none, Err(CutError::NoPrimary("isolate leader")));
     }
 
     #[test]
@@ -297,7 +298,7 @@ mod tests {
         let primary = Some(&"n2".into());
         assert_eq!(replica("n3 n2", primary).unwrap().name, "isolate n3 (replica)");
         assert_eq!(replica("n2 n1", primary).unwrap().name, "isolate n1 (replica)");
-        assert_eq!(replica("n3 n2", None), Err(CutError::NoPrimary("isolate replica")));
+        assert_eq!(replica("n3 n2", None), Err(CutError::NoPrimary("isolate follower")));
     }
 
     #[test]

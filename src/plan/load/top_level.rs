@@ -23,8 +23,7 @@ pub fn choose_isolation(
         let name = draft.workload.data_type.name;
         let message =
             format!("`isolation` is no setting of the target and no check of `type: {name}`");
-        reader.set_example(entry, "");
-        reader.refuse(&entry.key_bytes, message, "remove it");
+        reader.refuse_field(entry, message, "remove it");
     }
 }
 

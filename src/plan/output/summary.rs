@@ -119,8 +119,7 @@ fn phases(
             _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
             _ => time(phase.length()),
         };
-        let faults = phase.faults().iter().map(|it| it.respelt(topology.all()).to_string());
-        let faults = Vec::from_iter(faults).join(" and ");
+        let faults = phase.display_name(topology.all());
         let mut what = match phase {
             PhaseSpec::Healthy { .. } => "healthy".to_string(),
             PhaseSpec::Settle { .. } if workload.clients == 0 => "settle: no final reads".into(),
@@ -346,6 +345,10 @@ fn node_lines(page: &mut Page, node: &NodeSpec, deployment: Option<&Deployment>)
             format!("container {container}, process {process}")
         }
         Site::Ssh(host) => format!("on {}", ssh_host(host)),
+        Site::Pod(pod) => {
+            format!("pod {}/{}, container {}", pod.namespace, pod.name, pod.container)
+        }
+        Site::ApiServer(site) => format!("the API server of the context {}", site.cluster),
     };
     line(page, "  runs", &runs);
 }

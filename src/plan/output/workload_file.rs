@@ -3,7 +3,7 @@
 use splitbrain_checkers::history::Name;
 
 use crate::faults::partition::shape::dealt;
-use crate::faults::{Choice, FaultTarget};
+use crate::faults::{Choice, FaultTarget, Spelling};
 use crate::plan::workload::AUTO;
 use crate::plan::workload::load::UP_TO;
 use crate::plan::workload::sql;
@@ -111,7 +111,8 @@ pub fn workload_yaml(
         text += &format!("routing: {}\n", routing.word());
     }
     text += &format!("timeout: {}\n\nphases:\n", time(*timeout));
-    text.extend(phases.iter().map(written_phase));
+    // `leader` would select a service of that name.
+    text.extend(phases.iter().map(|phase| written_phase(phase, Spelling::Stored, &[])));
     let checks = workload.supported_checks().into_iter().map(|check| match check {
         check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
         _ => check.as_str().to_string(),

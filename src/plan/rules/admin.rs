@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Name;
 
 use super::{Cluster, Problem, Subject};
 use crate::faults::admin::{ADMIN, OPERATION, TO, TRANSFER_LEADER};
-use crate::faults::{Choice, FaultSpec, FaultTarget, is_role};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Role, Spelling};
 use crate::spec::admin::takes_successor;
 use crate::spec::{TargetSpec, WorkloadSpec};
 use crate::support::names::instead_of;
@@ -97,9 +97,11 @@ fn problem(
         let message = format!("{target} elects the next leader itself, so `to` is not supported");
         return Some((TO, message, "remove `to`".into()));
     }
-    if is_role(&to, nodes) {
-        let is_follower = to == "replica" || to == "primary" && fault.timing.fixed_roles;
-        let message = format!("`to: {to}` does not select one follower");
+    if let Some(role) = Role::in_plan(&to, nodes) {
+        let is_follower =
+            role == Role::Follower || role == Role::Leader && fault.timing.fixed_roles;
+        let message =
+            format!("`to: {}` does not select one follower", role.word(Spelling::Display));
         return (!is_follower).then(|| (TO, message, "`to: follower` or a node name".into()));
     }
     let is_known = nodes.iter().any(|node| node.as_str() == to);

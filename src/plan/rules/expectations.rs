@@ -57,7 +57,7 @@ pub fn problems(
         |pair: &[PhaseSpec]| pair[0].is_fault() && matches!(pair[1], PhaseSpec::Healthy { .. });
     let is_loss = limit.figure.quantity == Quantity::Lost;
     let (is_met, why, accepted) = match limit.needs() {
-        Needs::Nothing if limit.window == LatencyWindow::DuringFaults => (
+        Needs::Nothing if limit.window() == LatencyWindow::DuringFaults => (
             unclear.phases || workload.phases.iter().any(PhaseSpec::is_fault),
             "the workload has no fault",
             "add a fault, or use `whole-run`",

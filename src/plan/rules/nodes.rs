@@ -6,7 +6,9 @@ use splitbrain_checkers::history::Name;
 
 use super::faults::invalid_options;
 use super::{Problems, Subject, count, partitions};
-use crate::faults::{Choice, FaultSpec, FaultTarget, NodeRole, Roles, Topology, is_role, spelt};
+use crate::faults::{
+    Choice, FaultSpec, FaultTarget, NodeRole, Role, Roles, Spelling, Topology, is_role,
+};
 use crate::sandbox::hosts::is_clients;
 use crate::support::duration;
 use crate::support::names::instead_of;
@@ -138,7 +140,8 @@ fn selection(
     if let Choice::Nodes(names) = choice {
         let is_known = |node: &Name| {
             topology.all().contains(node)
-                || is_role(node, nodes) && (nodes.len() > 1 || node.as_str() == "primary")
+                || Role::in_plan(node, nodes)
+                    .is_some_and(|it| nodes.len() > 1 || it == Role::Leader)
                 || is_clients(node, nodes) && fault.names_clients(nodes)
         };
         for node in names.iter().filter(|node| !is_known(node)) {
@@ -147,12 +150,21 @@ fn selection(
                 problems.add(subject.clone(), message, SEVERAL);
                 continue;
             }
-            let keywords = Choice::WORDS.map(|(word, _)| spelt(word));
+            let keywords = Choice::WORDS.map(|(_, choice)| choice.keyword(Spelling::Display));
             unknown(subject.clone(), node, &keywords, topology, problems);
         }
         for job in names.iter().filter(|node| topology.role(node) == Some(NodeRole::Job)) {
             let message = format!("`{name}` cannot affect `{job}`: it is a setup job, which exits");
             problems.add(subject.clone(), message, "a service that keeps running");
+        }
+        for node in names.iter().filter(|node| topology.role(node) == Some(NodeRole::ApiServer)) {
+            let message =
+                format!("`{name}` cannot affect `{node}`: it only takes part in partitions");
+            problems.add(
+                subject.clone(),
+                message,
+                format!("use `partition: {{ isolate: {node} }}`"),
+            );
         }
         if names.iter().collect::<BTreeSet<_>>().len() < names.len() {
             let message = format!("`{name}` lists a node twice");
@@ -163,7 +175,7 @@ fn selection(
             problems.add(subject.clone(), message, accepted);
         }
     } else if choice.pick(nodes, nodes.first()).is_empty() {
-        let word = spelt(choice.word());
+        let word = choice.keyword(Spelling::Display);
         let message = format!("`{name}: {word}` selects no node in a cluster of {}", count(nodes));
         problems.add(subject.clone(), message, format!("use `{name}: one`"));
     }

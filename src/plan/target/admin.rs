@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::template::{Scope, Template};
 use crate::document::{Entry, Kind};
-use crate::faults::Choice;
 use crate::faults::admin::TRANSFER_LEADER;
+use crate::faults::{Choice, Spelling};
 use crate::plan::rules::admin::Declared;
 use crate::plan::yaml::fields::{Field, Reader, Schema};
 use crate::plan::yaml::shape::{Shape, names};
@@ -21,7 +21,7 @@ pub const FIELD: Field = (
 fn node_words() -> Vec<(&'static str, usize)> {
     let keywords = Choice::WORDS.into_iter().enumerate();
     let mut words: Vec<_> = keywords
-        .flat_map(|(at, (word, _))| [(crate::faults::spelt(word), at), (word, at)])
+        .flat_map(|(at, (word, choice))| [(choice.keyword(Spelling::Display), at), (word, at)])
         .collect();
     words.dedup();
     words

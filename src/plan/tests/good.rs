@@ -128,7 +128,7 @@ fn faults_of_the_command_line_take_the_place_of_others() {
     };
     let plan = load("register", &["kill: primary", "partition: { isolate: n1 }"]).unwrap();
     let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
-    let words: Vec<String> = faults.map(PhaseSpec::faults_in_words).collect();
+    let words: Vec<String> = faults.map(|phase| phase.display_name(&[])).collect();
     assert_eq!(words, vec![format!("isolate n1 and kill {}", Choice::Primary); 2]);
     assert_eq!(plan.workload.checks, [Check::Linearizable, Check::Convergent, Check::Durable]);
     let refused = |workload, fault| load(workload, &[fault]).unwrap_err().to_string();

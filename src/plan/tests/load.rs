@@ -114,7 +114,7 @@ fn phases_have_their_own_rates_in_every_form_and_keep_them() {
         (0..plan.workload.phases.len()).filter_map(|at| plan.workload.rate_in(at)).collect()
     };
     assert_eq!(rates(&plan), [10.0, 500.0, 1.0, 10.0, 8.0, 7.0, 8.0, 7.0, 10.0]);
-    assert!(!plan.adapts_rate() && plan.workload.phases[3].faults_in_words().contains("10Mbit/s"));
+    assert!(!plan.adapts_rate() && plan.workload.phases[3].display_name(&[]).contains("10Mbit/s"));
     let written = workload_yaml(&plan.workload, &"store".into(), &[], "");
     assert_eq!(file(&written).workload.load, plan.workload.load, "{written}");
     plan.workload.retain_phases(|at| at != 1 && at < 5);

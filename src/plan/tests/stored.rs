@@ -99,7 +99,7 @@ fn a_released_plan_with_node_faults_is_read_and_repeated() {
         include_str!("stored/mixed/partitions.jsonl"),
     ]);
     let words = "isolate a random follower and pause a random node after 500ms for 500ms";
-    assert_eq!(plan.workload.phases[1].faults_in_words(), words);
+    assert_eq!(plan.workload.phases[1].display_name(&[]), words);
     repeat_recorded(&mut plan, &recorded);
     let drawn: Vec<String> = plan.workload.faults().map(|fault| fault.drawn.join(" ")).collect();
     assert_eq!(drawn, ["n2 n1", "n3 n2 n1", "n2 n3"]);

@@ -91,7 +91,7 @@ fn a_file_trigger_is_planned_with_a_simulated_disk() {
             format!("{{ {fault}, when: {{ file: '*.snap', call: rename{more} }}, for: 8s }}");
         let workload = plan(&phase).workload;
         assert_eq!(workload.triggers().next().unwrap().event, event);
-        assert!(workload.phases[1].faults_in_words().contains(words), "{fault}");
+        assert!(workload.phases[1].display_name(&[]).contains(words), "{fault}");
         assert!(workload.needs().disk);
     }
     assert!(plan("{ stop: one, until: { file: ., call: fsync }, for: 8s }").workload.needs().disk);
@@ -230,7 +230,7 @@ fn the_command_line_takes_timing_and_bare_partitions() {
         let request =
             RunRequest { workload, target, fault: vec![fault.into()], ..RunRequest::default() };
         let workload = load_spec(&request, &registry(&[("store", TARGET)])).unwrap().workload;
-        assert_eq!(workload.phases[1].faults_in_words(), words);
+        assert_eq!(workload.phases[1].display_name(&[]), words);
         assert_eq!(workload.checks.contains(&Check::Available), is_judged);
     }
 }

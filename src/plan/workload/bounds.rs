@@ -8,11 +8,10 @@ use splitbrain_checkers::availability::Class;
 use super::{Draft, expectations};
 use crate::document::Entry;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::expect::{FIGURES, Figure, Unit};
+use crate::spec::expect::{FIGURES, Figure, SIGNS, Unit};
 use crate::spec::{PhaseSpec, WorkloadSpec};
 use crate::support::names::canonical;
 
-pub const SIGNS: [char; 5] = ['<', '>', '=', '≤', '≥'];
 /// The heading of the percentiles.
 pub const LATENCY: &str = "latency";
 

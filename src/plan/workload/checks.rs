@@ -9,7 +9,7 @@ use crate::document::{Entry, Kind};
 use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::expect::Expectation;
+use crate::spec::expect::{Expectation, SIGNS};
 use crate::spec::{Check, PhaseSpec, cap_phases};
 use crate::support::names::{canonical, instead_of, misspelt};
 use crate::workload::REGISTRY;
@@ -177,7 +177,7 @@ impl Items<'_> {
     }
 
     fn word(&mut self, word: &str, bytes: &Range<usize>) -> Option<()> {
-        let is_expectation = word.contains(bounds::SIGNS) || word.parse::<Expectation>().is_ok();
+        let is_expectation = word.contains(SIGNS) || word.parse::<Expectation>().is_ok();
         match self.find(word) {
             Some(check) if !(is_expectation && self.is_expect) => self.add(check, bytes),
             None if !is_expectation && !self.is_expect => return self.unknown(word, bytes),
@@ -241,10 +241,9 @@ impl Items<'_> {
             let name = self.draft.workload.data_type.name;
             let message =
                 format!("`isolation` requires transactions, which `type: {name}` does not have");
-            self.reader.set_example(entry, "");
             let accepted =
                 format!("use `check: {}`, or `type: list-append`", own_check(self.draft));
-            self.reader.refuse(key_bytes, message, accepted);
+            self.reader.refuse_field(entry, message, accepted);
             return None;
         }
         let levels: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();

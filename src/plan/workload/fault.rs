@@ -117,8 +117,7 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, lasts: &str) -> Opt
                 "every" => REPEAT.into(),
                 _ => format!("remove it, or use one of: `{}`", accepted.join("`, `")),
             };
-            reader.set_example(option, "");
-            reader.refuse(&option.key_bytes, message, advice);
+            reader.refuse_field(option, message, advice);
             return None;
         }
         values.set(&option.key, option)?;

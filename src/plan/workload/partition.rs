@@ -6,6 +6,7 @@ use splitbrain_checkers::history::Name;
 
 use super::{is_word, spelling};
 use crate::document::{Entry, Kind, Node};
+use crate::faults::{Role, Spelling};
 use crate::plan::rules::MOST_NODES;
 use crate::plan::yaml::fields::{Field, Reader, Schema};
 use crate::plan::yaml::shape;
@@ -46,12 +47,15 @@ pub const CUTS: [(&str, &str); 12] = [
 
 /// A word, or a list of groups.
 pub const SHORT: Shape = Shape::Either(&[
-    Shape::Word(|| [&shape::names(&WORDS)[..], &ISOLATED, &["bridge"]].concat()),
+    Shape::Word(|| [&shape::names(&WORDS)[..], &isolated(), &["bridge"]].concat()),
     Shape::List(&NODES),
 ]);
 
 /// The words for which `isolate` can be omitted.
-const ISOLATED: [&str; 5] = ["one", "leader", "follower", "primary", "replica"];
+fn isolated() -> Vec<&'static str> {
+    let roles = |spelling| Role::ALL.map(|role| role.word(spelling));
+    [&["one"][..], &roles(Spelling::Display), &roles(Spelling::Stored)].concat()
+}
 
 /// Partitions that are one word.
 const WORDS: [(&str, Partition); 4] = [
@@ -102,7 +106,7 @@ pub fn read(reader: &Reader, entry: &Entry, schema: &Schema) -> Option<Located> 
     let as_shape = |key: &str| shape(reader, &Entry { key: key.into(), ..entry.clone() });
     let mut node = match &entry.value.kind {
         Kind::List(_) => return as_shape("groups"),
-        Kind::Text(word) if ISOLATED.contains(&&**word) => return as_shape("isolate"),
+        Kind::Text(word) if isolated().contains(&&**word) => return as_shape("isolate"),
         Kind::Text(word) if word == "bridge" => {
             return Some((Partition::Bridge("one".into()), Vec::new()));
         }

@@ -162,8 +162,7 @@ fn alone(reader: &Reader, fields: &Fields, kind: &Entry) -> Option<()> {
         return Some(());
     };
     let message = format!("`{}` does not support `{}`", kind.key, other.key);
-    reader.set_example(other, "");
-    reader.refuse(&other.key_bytes, message, advice);
+    reader.refuse_field(other, message, advice);
     None
 }
 

@@ -2,8 +2,6 @@
 
 use std::ops::Range;
 
-use crate::document::Entry;
-
 struct Example {
     /// The key and the value of the field, which an alias separates.
     places: [Range<usize>; 2],
@@ -16,9 +14,9 @@ struct Example {
 pub struct Examples(Vec<Example>);
 
 impl Examples {
-    /// An empty `value` means that the entry has no example.
-    pub fn add(&mut self, entry: &Entry, name: &str, value: &str) {
-        let places = [entry.key_bytes.clone(), entry.value.bytes.clone()];
+    /// An empty `value` means that the field has no example.
+    pub fn add(&mut self, places: [&Range<usize>; 2], name: &str, value: &str) {
+        let places = places.map(Range::clone);
         self.0.push(Example { places, name: name.into(), value: value.into() });
     }
 

@@ -62,7 +62,13 @@ impl Reader {
 
     /// Replaces the schema's example of a field whose values depend on another field.
     pub fn set_example(&self, entry: &Entry, example: &str) {
-        self.examples.borrow_mut().add(entry, &entry.key, example);
+        self.examples.borrow_mut().add([&entry.key_bytes, &entry.value.bytes], &entry.key, example);
+    }
+
+    /// Sets the example for the next errors at `bytes` to that of a field in a driver's section.
+    pub fn set_section_example(&self, bytes: &Range<usize>, path: &[String]) {
+        let (name, value) = super::sections::example(path).unwrap_or_default();
+        self.examples.borrow_mut().add([bytes; 2], name, &value);
     }
 
     /// For the errors at `bytes`, if a later stage knows their cause.
@@ -97,6 +103,12 @@ impl Reader {
         }));
     }
 
+    /// Rejects a field whatever its value, so the hint has no example.
+    pub fn refuse_field(&self, entry: &Entry, message: String, accepted: impl Into<String>) {
+        self.set_example(entry, "");
+        self.refuse(&entry.key_bytes, message, accepted);
+    }
+
     /// Takes note of a placeholder that was written without quotes.
     pub fn refuse_unquoted(&self, node: &Node, name: &str) {
         let message = format!("`{{{name}}}` without quotes is a map in YAML");
@@ -129,7 +141,11 @@ impl Reader {
         for entry in entries {
             let known = schema.names().find(|name| *name == entry.key);
             let meant = known.or_else(|| nearest(&entry.key, schema.names())).unwrap_or_default();
-            self.examples.borrow_mut().add(entry, meant, schema.example(meant));
+            self.examples.borrow_mut().add(
+                [&entry.key_bytes, &entry.value.bytes],
+                meant,
+                schema.example(meant),
+            );
             if known.is_none() {
                 self.refuse(
                     &entry.key_bytes,

@@ -4,5 +4,6 @@ mod examples;
 pub mod fields;
 pub mod rate;
 pub mod replication;
+pub mod sections;
 pub mod shape;
 pub mod values;

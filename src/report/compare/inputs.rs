@@ -5,17 +5,23 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Partition;
 
 use crate::analysis::RunData;
 use crate::compat::plan::encode_types;
-use crate::spec::phase_yaml::phase_line;
-use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
+use crate::faults::Spelling;
+use crate::spec::phase_yaml::written_phase;
+use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::support::duration;
 use crate::workload::sql::Script;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
 /// The input whose value has a line for each phase.
 pub const PHASES: &str = "phases";
+
+/// The input that lists the fault windows.
+pub const CUTS: &str = "cuts";
 
 /// Where an input comes from. Names are unique only within one source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +65,22 @@ pub fn differences(runs: [&RunData; 2]) -> Vec<Difference> {
     all
 }
 
+/// The value of [`CUTS`] in JSON output.
+pub fn stored_cuts(run: &RunData) -> String {
+    words(&names(&run.stored_windows()))
+}
+
+fn names(windows: &[Partition]) -> Value {
+    windows.iter().map(|window| window.name.as_str()).collect()
+}
+
+/// An item of `phases` as `partition: { isolate: leader }, for: 5s`.
+fn on_one_line(yaml: &str) -> String {
+    let lines = yaml.lines().map(|line| line.trim_start_matches([' ', '-']));
+    let line = Vec::from_iter(lines).join(", ").replacen("faults:, ", "faults: ", 1);
+    line.strip_prefix("{ ").and_then(|it| it.strip_suffix(" }")).unwrap_or(&line).into()
+}
+
 struct Inputs(Vec<(Source, String, Value)>);
 
 impl Inputs {
@@ -71,8 +93,7 @@ impl Inputs {
         scope.settings.iter().for_each(|(name, value)| inputs.add(Source::Target, name, value));
         scope.sysctl.iter().for_each(|(name, value)| inputs.add(Source::Run, name, value));
         inputs.add_spec(&run.plan);
-        let cuts: Vec<&str> = run.partitions.iter().map(|cut| cut.name.as_str()).collect();
-        inputs.add(Source::Run, "cuts", cuts);
+        inputs.add(Source::Run, CUTS, names(&run.partitions));
         inputs.add(Source::Run, "seed", scope.seed);
         inputs.add(Source::Run, "cores", scope.machine.cores);
         inputs.add(Source::Run, "kernel", &scope.machine.kernel);
@@ -101,7 +122,7 @@ impl Inputs {
             decisions: _,
             seed: _,
         } = spec;
-        self.add_workload(workload);
+        self.add_workload(workload, &target.nodes.all_names());
         if let Some(command) = command {
             self.add(Source::Workload, "command", command.to_string());
             self.add(Source::Workload, "command-timeout", command.timeout);
@@ -111,7 +132,7 @@ impl Inputs {
         self.add_target(target);
     }
 
-    fn add_workload(&mut self, workload: &WorkloadSpec) {
+    fn add_workload(&mut self, workload: &WorkloadSpec, cluster: &[Name]) {
         // The scope has the name.
         let WorkloadSpec {
             name: _,
@@ -135,6 +156,8 @@ impl Inputs {
             sql,
             tolerance,
         } = workload;
+        let line =
+            |phase: &PhaseSpec| on_one_line(&written_phase(phase, Spelling::Display, cluster));
         let fields = json!({
             "data-type": data_type.name,
             "operations": operations,
@@ -151,7 +174,7 @@ impl Inputs {
             "phase-rates": Some(workload.phase_rates()).filter(|it| !it.is_empty()),
             "routing": load.routing.moves().then_some(load.routing),
             "timeout": duration::format(*timeout),
-            PHASES: Vec::from_iter(workload.as_written().phases.iter().map(phase_line)).join("\n"),
+            PHASES: Vec::from_iter(workload.as_written().phases.iter().map(line)).join("\n"),
             "checks": checks,
         });
         self.add_fields(Source::Workload, fields);
@@ -253,6 +276,7 @@ impl Inputs {
                 Site::Docker { container, .. } => json!({ "access": container }),
                 Site::Local { .. } => json!({ "access": "local" }),
                 Site::Namespace { .. } => json!({ "access": "namespace" }),
+                Site::Pod(_) | Site::ApiServer(_) => json!({ "access": "kubernetes" }),
                 Site::Ssh(host) => json!({ "access": host }),
             };
             for (name, value) in
@@ -325,6 +349,22 @@ mod tests {
             panic!("no server")
         };
         server.start = format!("{folder}/store {flag}");
+    }
+
+    #[test]
+    fn phases_rename_roles_but_neither_nodes_nor_commands() {
+        let (first, mut second) = (synthetic::consistent(), synthetic::consistent());
+        second.plan.target.nodes.all_mut()[0].name = "primary".into();
+        let faults = ["kill: [primary, replica]", "run: { node: primary, command: a replica b }"];
+        let phase = second.plan.workload.phases.iter_mut().find(|it| it.is_fault()).unwrap();
+        phase.set_faults(
+            faults.map(|it| crate::plan::search_space::parse_fault(it).unwrap()).to_vec(),
+        );
+        let all = differences([&first, &second]);
+        let [_, phases] = all.iter().find(|it| it.name == PHASES).unwrap().values();
+        for part in ["kill: [primary, follower]", "node: leader", "a replica b"] {
+            assert!(phases.contains(part), "{phases}");
+        }
     }
 
     #[test]

@@ -18,7 +18,6 @@ use super::html::HtmlError;
 use super::recording::Recording;
 use super::{command, counterexamples, labels, overview};
 use crate::analysis::{PhaseSpan, RunData};
-use crate::compat::fault_names::with_current_roles;
 use crate::support::text::{self, direction};
 pub(crate) use assets::{STYLE, with_cluster};
 pub(super) use cards::FaultCounts;
@@ -150,11 +149,6 @@ pub(crate) fn message(text: &str) -> String {
         _ => format!("<code>{part}</code>"),
     };
     html.split('`').enumerate().map(part).collect()
-}
-
-/// A [`message`] that names faults as the run stored them.
-pub(crate) fn stored_message(text: &str) -> String {
-    message(&with_current_roles(text))
 }
 
 #[cfg(test)]

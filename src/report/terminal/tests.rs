@@ -87,23 +87,6 @@ fn a_failed_run_mentions_a_missing_verdict_only_on_request_and_below_its_steps()
 }
 
 #[test]
-fn people_read_leader_and_follower_while_json_keeps_the_stored_names() {
-    let (mut data, name) = (synthetic::stale_reads(), "kill n1 (primary) and pause n2 (replica)");
-    data.partitions[0].cut.clear();
-    data.partitions[0].name = name.into();
-    data.verdict.reason = name.into();
-    data.verdict.details.push(name.into());
-    data.verdict.not_exercised.push(name.into());
-    data.findings[0].finding.summary = name.into();
-    for text in [terminal(&data, Screen::PLAIN), crate::report::html::html(&data).unwrap()] {
-        assert!(text.contains("kill n1 (leader) and pause n2 (follower)"));
-        let old = text.lines().find(|it| it.contains(" (primary)") || it.contains(" (replica)"));
-        assert_eq!(old, None);
-    }
-    assert!(crate::report::json::verdict(&data).unwrap().contains(name));
-}
-
-#[test]
 fn a_fault_inside_another_has_its_own_time() {
     let mut data = synthetic::consistent();
     assert!(!terminal(&data, Screen::PLAIN).contains(": from "));

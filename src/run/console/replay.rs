@@ -75,7 +75,7 @@ mod tests {
         ];
         let faults = faults.map(|(spec, from, to)| Injected { spec, from: at(from), to: at(to) });
         let words = |phase: &PhaseSpec| {
-            format!("{} {}", duration::format(phase.length()), phase.faults_in_words())
+            format!("{} {}", duration::format(phase.length()), phase.display_name(&[]))
         };
         let phases: Vec<String> =
             phases(&faults, at(1_000), at(20_000)).iter().map(words).collect();

@@ -15,7 +15,8 @@ use super::protocol::{FaultStatus, NodeCondition, NodeStatus, Request, Response,
 use super::replay::{self, Injected};
 use super::{Console, RECOVERY, Web, ports, prepared};
 use crate::backend::attach;
-use crate::faults::{FaultId, FaultSpec, NodeState, Resolved, Roles};
+use crate::drivers::relays;
+use crate::faults::{FaultId, FaultSpec, NodeState, Resolved, Roles, Spelling};
 use crate::plan::{self, Mistakes, plan_file};
 use crate::run::session::{ReadySign, Session};
 use crate::run::{recovery, stopped};
@@ -144,14 +145,23 @@ impl<'a> Service<'a> {
         let (target, faults) = (&self.plan.target, self.active());
         let topology = &self.session.topology;
         let moves = self.session.shared.addresses.moves();
-        let current =
-            |it: SocketAddr| SocketAddr::new(moves.get(it.ip()).unwrap_or(it.ip()), it.port());
+        let current = |name: &Name, address: SocketAddr| match target
+            .nodes
+            .get(name)
+            .filter(|it| it.site.pod().is_some())
+            .map(relays::for_clients)
+        {
+            Some(pod) => (pod.ip, pod.port.unwrap_or(address.port())).into(),
+            None => {
+                SocketAddr::new(moves.get(address.ip()).unwrap_or(address.ip()), address.port())
+            }
+        };
         let node = |(name, address): (&Name, &Option<SocketAddr>)| NodeStatus {
             name: name.clone(),
             service: topology.service(name).map(|service| service.name.clone()),
             title: topology.alias(name).map(|_| topology.label(name)),
             supporting: topology.is_supporting(name),
-            address: address.map(current),
+            address: address.map(|it| current(name, it)),
             state: self.condition(name),
         };
         let addresses = &self.console.addresses;
@@ -278,11 +288,12 @@ impl<'a> Service<'a> {
         let FaultId(id) = self.session.inject_on_request(&spec, &roles).await?;
         let (nodes, began) = self.session.affected(FaultId(id)).unwrap_or_default();
         let links = resolved.cut.into_iter().flat_map(|cut| cut.links);
-        let label = self.session.label(FaultId(id)).unwrap_or_default();
+        let [label, title] = [Spelling::Stored, Spelling::Display]
+            .map(|spelling| self.session.label(FaultId(id), spelling).unwrap_or_default());
         let mut status = FaultStatus {
             id,
             fault: spec.fault.clone(),
-            title: Some(self.session.topology.labelled(&label)).filter(|title| *title != label),
+            title: Some(self.session.topology.labelled(&title)).filter(|title| *title != label),
             label,
             nodes,
             links: links.map(|link| [link.from, link.to]).collect(),

@@ -24,11 +24,12 @@ use super::feed::Events;
 use super::record::Entry;
 use crate::backend::Handles;
 use crate::backend::cluster::monitor::{Injection, Monitor};
+use crate::compat::fault_names::record_name;
 use crate::faults::admin::{AdminContext, Operator};
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
     Effect, Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState,
-    Ongoing, Resolved, Roles, Topology,
+    Ongoing, Resolved, Roles, Spelling, Topology,
 };
 use crate::spec::RunSpec;
 use crate::store::RunFolder;
@@ -77,9 +78,14 @@ struct ActiveFault {
 }
 
 impl ActiveFault {
-    fn label(&self, cluster: &[Name]) -> String {
+    fn label(&self, cluster: &[Name], spelling: Spelling) -> String {
+        let name = record_name(&self.record.name, spelling);
         // The name of a partition between nodes already has its options.
-        if self.has_own_record { self.record.label(cluster) } else { self.record.name.clone() }
+        if self.has_own_record {
+            FaultRecord { name, ..self.record.clone() }.label(cluster)
+        } else {
+            name
+        }
     }
 }
 
@@ -262,14 +268,15 @@ impl Session {
         try_join_all(faults.map(|fault| self.end(fault))).await.map(drop)
     }
 
-    /// The faults that are in effect, oldest first, for people: `isolate n1 (db, primary)`.
+    /// The faults that are in effect, oldest first, for people: `isolate n1 (db, leader)`.
     pub fn labels(&self) -> Vec<String> {
-        let label = |fault: &ActiveFault| fault.label(self.topology.selectable());
+        let label =
+            |fault: &ActiveFault| fault.label(self.topology.selectable(), Spelling::Display);
         self.active.borrow().values().map(|fault| self.topology.labelled(&label(fault))).collect()
     }
 
-    pub fn label(&self, id: FaultId) -> Option<String> {
-        self.active.borrow().get(&id).map(|fault| fault.label(self.topology.selectable()))
+    pub fn label(&self, id: FaultId, spelling: Spelling) -> Option<String> {
+        self.active.borrow().get(&id).map(|fault| fault.label(self.topology.selectable(), spelling))
     }
 
     /// The state in which each fault in effect on this node leaves it.
@@ -403,5 +410,6 @@ fn mark(shared: &ClientContext, f: &str, value: Value) -> Result<(), HarnessFaul
 }
 
 fn failed(name: &str, error: io::Error) -> HarnessFault {
+    let name = record_name(name, Spelling::Display);
     error.downcast().unwrap_or_else(|error| HarnessFault::Sandbox(format!("{name}: {error}")))
 }

@@ -23,10 +23,22 @@ pub struct Limit {
     pub figure: &'static Figure,
     /// What it is about; all where nothing is named.
     pub part: Part,
-    /// When a latency is measured.
-    pub window: LatencyWindow,
+    /// When a latency is measured, if the limit names it.
+    pub named_window: Option<LatencyWindow>,
     pub comparison: Comparison,
     pub bound: Amount,
+}
+
+impl Limit {
+    /// The same bound on the same nodes and operations in another window: `p99(n1,writes,whole-run)<1s`.
+    pub(crate) fn text_in(&self, window: LatencyWindow) -> String {
+        let mut words = Vec::from_iter(self.part.nodes.iter().map(Name::to_string));
+        words.extend(self.part.classes.iter().map(Class::to_string));
+        words
+            .extend(LatencyWindow::ALL.iter().find(|it| it.1 == window).map(|it| it.0.to_string()));
+        let bound = comparison(&self.text).map_or("", |(at, _)| &self.text[at..]);
+        format!("{}({}){bound}", self.figure.name, words.join(","))
+    }
 }
 
 impl fmt::Display for Limit {
@@ -65,6 +77,9 @@ pub struct Comparison {
 }
 
 use Ordering::{Equal, Greater, Less};
+
+/// The characters that start a comparison.
+pub const SIGNS: [char; 5] = ['<', '>', '=', '≤', '≥'];
 
 /// Longer signs first.
 const COMPARISONS: [Comparison; 8] = [
@@ -107,17 +122,16 @@ impl FromStr for Limit {
         };
         let figure = figure(name)?;
         let part = parts.map_or(Ok(Part::default()), |parts| part(figure, parts))?;
-        let window =
-            parts.and_then(|parts| LatencyWindow::all_in(parts).next()).unwrap_or_default();
+        let named_window = parts.and_then(|parts| LatencyWindow::all_in(parts).next());
         let bound = figure.unit.read(bound, &text[..at + comparison.sign.len()])?;
         sensible(figure, comparison, bound, &text)?;
-        Ok(Limit { figure, part, window, comparison, bound, text })
+        Ok(Limit { figure, part, named_window, comparison, bound, text })
     }
 }
 
 /// The first sign, and where it is.
 fn comparison(text: &str) -> Option<(usize, Comparison)> {
-    let at = text.find(['<', '>', '=', '≤', '≥'])?;
+    let at = text.find(SIGNS)?;
     let sign = COMPARISONS.into_iter().find(|sign| text[at..].starts_with(sign.sign))?;
     Some((at, sign))
 }
@@ -259,6 +273,15 @@ mod tests {
         }
         let at = |limit: &Limit, ordering| limit.comparison.allows(ordering);
         assert!(at(&available, Equal) && !at(&available, Less));
+    }
+
+    #[test]
+    fn a_node_is_no_window() {
+        let written = limit("p99(write, whole-run-1) <= 1s");
+        assert_eq!(written.named_window, None);
+        let whole = limit(&written.text_in(LatencyWindow::WholeRun));
+        assert_eq!(whole.text, "p99(whole-run-1,writes,whole-run)<=1s");
+        assert_eq!((whole.named_window, whole.part), (Some(LatencyWindow::WholeRun), written.part));
     }
 
     #[test]

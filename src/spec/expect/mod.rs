@@ -18,7 +18,7 @@ use splitbrain_checkers::verdict::Kind;
 
 pub use amount::{Amount, Unit};
 pub use figures::{FIGURES, Figure, Needs, Quantity, Takes};
-pub use limit::{Comparison, Limit, Part, Side};
+pub use limit::{Comparison, Limit, Part, SIGNS, Side};
 pub use window::LatencyWindow;
 
 /// One thing that is expected.

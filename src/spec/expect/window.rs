@@ -52,9 +52,14 @@ impl Figure {
 }
 
 impl Limit {
+    /// When a latency is measured.
+    pub(crate) fn window(&self) -> LatencyWindow {
+        self.named_window.unwrap_or_default()
+    }
+
     /// What the workload must do for it to be measured.
     pub(crate) fn needs(&self) -> Needs {
-        match self.window {
+        match self.window() {
             LatencyWindow::AfterRecovery => Needs::Heal,
             LatencyWindow::DuringFaults if self.part.side.is_some() => Needs::Cut,
             _ => self.figure.needs,

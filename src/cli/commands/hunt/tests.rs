@@ -1,12 +1,11 @@
 //! What the seeds draw for built-in targets.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use serde_json::{from_value, json};
 
 use super::*;
-use crate::campaign::hunt::{Case, FAMILIES};
+use crate::campaign::hunt::{Case, Played, families};
 use crate::cli::commands::loading;
 use crate::cli::{CommandArgs, Invocation, parse};
 use crate::faults::{Call, FaultSpec, TriggerEvent};
@@ -153,7 +152,7 @@ fn a_load_spike_survives_the_clients_of_a_maelstrom_workload() {
 #[test]
 fn the_opening_has_every_kind_of_fault_and_crash_points() {
     let opening = cases("hunt", "reference", "find-by=name", 4);
-    assert_eq!(names(&opening).len(), FAMILIES.len());
+    assert_eq!(names(&opening).len(), families(false).count());
     assert!(episodes(&opening[..1]).contains("pause+partition"));
     let mut triggers = opening.iter().flat_map(|case| case.workload.triggers());
     assert!(triggers.any(|it| matches!(it.event, TriggerEvent::File { .. })));
@@ -167,20 +166,24 @@ fn without_a_leader_the_opening_pauses_every_node() {
 }
 
 #[test]
-fn the_opening_fits_the_time_left_and_repeats_what_had_no_result() {
+fn the_opening_repeats_the_episodes_that_had_no_result_or_never_began() {
     let space = space("hunt", "reference", &[]);
     let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
-    let (measured, left) = (Measurements::new(&space.plan.target), Duration::from_secs(15));
-    for (seed, is_tested) in [(0, false), (1, true)] {
-        let case = explorer.draw(seed, &measured, left).unwrap();
-        assert!(measured.expected(&case.workload) < left && names(&[case]).contains("pause"));
-        explorer.finish(seed, is_tested);
+    let measured = Measurements::new(&space.plan.target);
+    let mut headline_after = |seed, fault_phases, has_result| {
+        explorer.draw(seed, &measured).unwrap();
+        explorer.finish(seed, Played { fault_phases, has_result });
         let mut coverage = Coverage::default();
         explorer.report_opening(&measured, &mut coverage);
-        let headline = coverage.qualify("");
-        assert_eq!(headline.contains("audit/pause-leader"), !is_tested, "{headline}");
-        assert!(headline.contains("audit/kill-all") && headline.contains(" more)"), "{headline}");
-    }
+        coverage.qualify("")
+    };
+    let untried = |headline: String| {
+        ["pause-leader", "slow-election", "clock-jump", " more)"].map(|it| headline.contains(it))
+    };
+    assert_eq!(untried(headline_after(0, 1, false)), [true; 4]);
+    assert_eq!(untried(headline_after(1, 1, true)), [true, false, true, true]);
+    let later = Vec::from_iter((2..7).map(|seed| headline_after(seed, usize::MAX, true)));
+    assert_eq!(later[4], "");
 }
 
 /// The faults of each episode, by name, in the order of the phases and their offsets. Faults of one phase are
@@ -238,7 +241,7 @@ fn the_first_runs_of_any_seed_have_every_class_of_pair() {
 fn seeds_draw_different_runs_and_together_reach_everything() {
     let all = cases("hunt", "reference", "find-by=name", 200);
     assert_eq!(all[..20], cases("hunt", "reference", "find-by=name", 20));
-    assert_eq!(names(&all).len(), FAMILIES.len());
+    assert_eq!(names(&all).len(), families(false).count());
     assert!(all.windows(2).all(|pair| pair[0].workload.phases != pair[1].workload.phases));
     let triggers = all.iter().flat_map(|case| case.workload.triggers());
     assert!(triggers.filter(|it| matches!(it.event, TriggerEvent::File { .. })).count() > 20);
@@ -336,7 +339,7 @@ fn a_command_replaces_only_the_default_clients() {
 #[test]
 fn watches_get_compactions() {
     let faults = cases("watch", "etcd", "", 8).into_iter().flat_map(|case| case.workload.phases);
-    assert!(faults.filter(|phase| phase.faults_in_words().contains("compact")).count() >= 6);
+    assert!(faults.filter(|phase| phase.display_name(&[]).contains("compact")).count() >= 6);
 }
 
 #[test]
@@ -370,7 +373,7 @@ fn every_fault_that_is_not_drawn_is_skipped_with_its_reason() {
         let drawn =
             names(&(0..200).map(|seed| explorer.example(seed).unwrap()).collect::<Vec<_>>());
         let skipped = explorer.menu().skipped;
-        assert!(FAMILIES.iter().all(|it| drawn.contains(it.name) != skipped.contains_key(it.name)));
+        assert!(families(false).all(|it| drawn.contains(it.name) != skipped.contains_key(it.name)));
         skipped
     };
     let all = skipped("read=serializable");

@@ -4,12 +4,11 @@
 use serde_json::{Value, json};
 
 use crate::plan::target::login;
-
-const LOGIN: &str = "login";
+use crate::plan::yaml::sections::{DEFINITIONS, LOGIN};
 
 pub fn add(schema: &mut Value, drivers: &[&str]) {
     let mut definitions: Value =
-        serde_yaml::from_str(include_str!("sections.yaml")).expect("the definitions are valid");
+        serde_yaml::from_str(DEFINITIONS).expect("the definitions are valid");
     expand(&mut definitions);
     for branch in ["then", "else"] {
         let fields = &mut schema[branch]["properties"];

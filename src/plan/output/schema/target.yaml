@@ -1,12 +1,12 @@
 # The descriptions of the fields of a target file, which editors show on hover and in completions.
 #
 # Each group is headed by the fields that contain it. `recipe` is the top level of a target that
-# splitbrain starts, and `attached` that of an existing cluster. sections.yaml has the drivers' sections.
+# splitbrain starts, and `attached` that of an existing cluster. yaml/sections.yaml has the drivers' sections.
 
 recipe attached when:
   driver: The driver, or a built-in target whose driver and requests are reused.
   about: One-line description of the target.
-  access: "How nodes are reached: sandbox (the default), local, namespace, docker or ssh."
+  access: "How nodes are reached: sandbox (the default), local, namespace, docker, ssh or kubernetes."
   storage: The services that hold the data behind a front end, as one list per replica group. `[]` means none.
   operations: "The register operations that the target supports. Default: the driver's."
   failover-allowance: "Time after the start of a partition that does not count against availability. Default: 5s."
@@ -199,6 +199,7 @@ attached:
   clients: "Where clients run: outside the cluster, or beside each node in its namespace."
   ssh: "SSH options for all nodes, with `access: ssh`."
   docker: "Container engine options, with `access: docker`."
+  kubernetes: "The pods, with `access: kubernetes`. With `--kube`, the defaults of its options."
 
 ssh:
   host: "The host to log in to. Default: the node's address."
@@ -208,6 +209,15 @@ ssh:
   jump: A jump host, as [USER@]HOST.
   known-hosts: Path of the file with the host keys, which are always checked.
   sudo: "Whether commands run with sudo. Default: true, unless the user is root."
+
+kubernetes:
+  pods: "The database pods: `KIND/NAME` or a label selector, optionally with `:PORT`."
+  context: The context in the kubeconfig.
+  namespace: The namespace of the pods.
+  container: "The container that runs the database. Default: the only one, or the one that declares the port."
+  supporting: "Other pods that take part in faults, each as `PODS` or `PODS@NAMESPACE`."
+  agent-image: The image of the node agent.
+  allow-delete: Whether `delete-pod` is allowed.
 
 docker:
   socket: Path of the Docker or Podman socket.

@@ -146,5 +146,5 @@ fn the_schema_has_every_field_that_a_driver_reads() {
         }
     }
     assert!(checked > 100, "{checked}");
-    assert!(lacking.is_empty(), "add them to src/plan/output/schema/sections.yaml: {lacking:#?}");
+    assert!(lacking.is_empty(), "add them to src/plan/yaml/sections.yaml: {lacking:#?}");
 }

@@ -6,6 +6,7 @@
 
 mod compose;
 mod flags;
+mod kube;
 mod nodes;
 mod values;
 
@@ -17,7 +18,7 @@ use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::replication;
 use crate::plan::yaml::shape::{Shape, names as words};
-use crate::spec::{Clients, NodeSpec, Site};
+use crate::spec::{Clients, NodeSpec};
 use crate::support::names::instead_of;
 pub(crate) use compose::{project_containers, stopped_containers, with_nodes};
 pub(crate) use flags::{Flag, driver_only};
@@ -25,7 +26,7 @@ use nodes::Nodes;
 pub(crate) use values::at_home;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 26] = [
+pub const FIELDS: [Field; 27] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -33,6 +34,7 @@ pub const FIELDS: [Field; 26] = [
     ("clients", "outside", Shape::Word(|| words(&CLIENTS))),
     ("ssh", "{ user: admin, key: ~/.ssh/id_ed25519 }", Shape::Fields(&values::SSH)),
     ("docker", "{ socket: /var/run/docker.sock }", Shape::Fields(&nodes::DOCKER)),
+    kube::FIELD,
     ("operations", "[read, write, cas]", Shape::List(&Shape::Text)),
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
@@ -53,11 +55,12 @@ pub const FIELDS: [Field; 26] = [
     login::FIELDS[1],
     login::FIELDS[2],
 ];
-const ACCESS: [(&str, Access); 4] = [
+const ACCESS: [(&str, Access); 5] = [
     ("local", Access::Local),
     ("namespace", Access::Namespace),
     ("docker", Access::Docker),
     ("ssh", Access::Ssh),
+    ("kubernetes", Access::Kubernetes),
 ];
 const CLIENTS: [(&str, Clients); 2] = [("outside", Clients::Outside), ("beside", Clients::Beside)];
 
@@ -68,6 +71,20 @@ pub(crate) enum Access {
     Namespace,
     Docker,
     Ssh,
+    Kubernetes,
+}
+
+/// Why the nodes of a Compose project or a Kubernetes cluster cannot be used.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Rejection {
+    pub message: String,
+    pub advice: String,
+}
+
+impl Rejection {
+    fn new(message: impl Into<String>, advice: impl Into<String>) -> Rejection {
+        Rejection { message: message.into(), advice: advice.into() }
+    }
 }
 
 /// The nodes of a cluster that runs already.
@@ -78,8 +95,8 @@ pub struct Attached {
 }
 
 impl Attached {
-    pub fn has_containers(&self) -> bool {
-        self.nodes.iter().any(|node| matches!(node.site, Site::Docker { .. }))
+    pub fn is_containerized(&self) -> bool {
+        self.nodes.iter().any(|node| node.site.is_containerized())
     }
 }
 
@@ -103,6 +120,11 @@ pub fn read(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
     read_fields(reader, root, registry, |fields, recipe| {
         read_nodes(reader, fields, registry, recipe);
     })
+}
+
+/// Whether a target file has `access: kubernetes`.
+pub fn selects_pods(root: &Node) -> bool {
+    root.entry("access").and_then(|entry| entry.value.as_text()) == Some(kube::FIELD.0)
 }
 
 /// Reads the client side of any target file, for nodes that a [`Flag`] supplies.
@@ -134,7 +156,7 @@ fn read_fields(
     registry: &Registry,
     nodes: impl FnOnce(&Fields, &mut Recipe),
 ) -> Recipe {
-    let sections = registry.drivers.iter().map(|driver| (*driver, "{ ... }", Shape::Any));
+    let sections = registry.drivers.iter().map(|driver| (*driver, "", Shape::Any));
     let known: Vec<Field> = FIELDS.into_iter().chain(sections).collect();
     let schema = Schema { what: "an attached target", fields: &known };
     let head = root.bytes.start..root.bytes.start;
@@ -151,7 +173,7 @@ fn read_fields(
     recipe.attached = None;
     nodes(&fields, &mut recipe);
     if let (Some(entry), Some(attached)) = (fields.get("errors"), &recipe.attached)
-        && !attached.has_containers()
+        && !attached.is_containerized()
     {
         let message =
             "`errors` requires containers, because other logs of an existing cluster are not read";
@@ -161,16 +183,17 @@ fn read_fields(
 }
 
 fn read_nodes(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
-    if let Some(entry) = fields.get(storage::FIELD.0) {
-        reader.refuse(
-            &entry.key_bytes,
-            "`storage` requires services",
-            "use `--compose`, or remove it",
-        );
-    }
     let access = fields
         .require("access")
         .and_then(|entry| reader.word(&entry.value, "value of `access`", &ACCESS));
+    if let Some(entry) = fields.get(storage::FIELD.0).filter(|_| access != Some(Access::Kubernetes))
+    {
+        reader.refuse(
+            &entry.key_bytes,
+            "`storage` requires services",
+            "use `--compose` or `--kube`, or remove it",
+        );
+    }
     if let Some(access) = access {
         recipe.attached = attached(reader, fields, access, registry);
     }
@@ -215,7 +238,9 @@ fn attached(
         Some(entry) => clients(reader, entry, access)?,
         None => Clients::Outside,
     };
-    for (section, its_access) in [("ssh", Access::Ssh), ("docker", Access::Docker)] {
+    for (section, its_access) in
+        [("ssh", Access::Ssh), ("docker", Access::Docker), (kube::FIELD.0, Access::Kubernetes)]
+    {
         if let Some(entry) = fields.get(section)
             && access != its_access
         {
@@ -227,13 +252,28 @@ fn attached(
             );
         }
     }
+    if access == Access::Kubernetes {
+        if let Some(entry) = fields.get("nodes") {
+            let message = "`access: kubernetes` does not support `nodes`";
+            reader.refuse(
+                &entry.key_bytes,
+                message,
+                "select the pods with `kubernetes: { pods: ... }`",
+            );
+        }
+        // `Flag::pods_of_file` finds them, because it knows the nodes of a session.
+        fields.require(kube::FIELD.0);
+        return None;
+    }
     let nodes = Nodes { reader, access, registry, fields };
     Some(Attached { nodes: nodes.read()?, clients })
 }
 
 fn clients(reader: &Reader, entry: &Entry, access: Access) -> Option<Clients> {
     let clients = reader.word(&entry.value, "value of `clients`", &CLIENTS)?;
-    if clients == Clients::Beside && matches!(access, Access::Local | Access::Ssh) {
+    if clients == Clients::Beside
+        && matches!(access, Access::Local | Access::Ssh | Access::Kubernetes)
+    {
         reader.refuse(
             &entry.value.bytes,
             "`clients: beside` requires nodes with their own network namespace on this host",

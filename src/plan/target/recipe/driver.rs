@@ -9,6 +9,7 @@ use super::{Recipe, When, built_in};
 use crate::compat::driver_errors::unknown_field;
 use crate::compat::plan::decode_types;
 use crate::document::{Kind, Node};
+use crate::drivers::kube_secret;
 use crate::plan::registry::{Registry, SectionMistake};
 use crate::plan::target::layer::Layer;
 use crate::plan::target::template::Scope;
@@ -134,8 +135,15 @@ impl Recipe {
         errors(&[self]) != errors(&[other, self])
     }
 
-    /// The driver's own section without places; null if there is none.
+    /// The section for the driver to validate, with placeholders for the values of Kubernetes Secrets.
     pub fn section(&self) -> serde_json::Value {
+        let mut section = self.written_section();
+        kube_secret::references(&mut section).for_each(|(_, value)| *value = "secret".into());
+        section
+    }
+
+    /// The driver's own section without places; null if there is none.
+    pub fn written_section(&self) -> serde_json::Value {
         self.section.as_ref().map_or(serde_json::Value::Null, |entry| entry.value.to_json())
     }
 
@@ -243,18 +251,25 @@ impl Recipe {
                 }
             }
             Err(mistakes) => {
-                for mistake in hints::with_hints(&mistakes) {
+                for (mistake, mut subject) in hints::with_hints(&mistakes) {
                     let is_of_key = unknown_field(&mistake).is_some();
                     let SectionMistake { mut path, message, accepted } = mistake;
                     path.insert(0, self.driver.clone());
-                    if let Some(entry) = whole.entry_at(&path).filter(|_| is_of_key) {
-                        reader.refuse(&entry.key_bytes, message, accepted);
+                    // An error about no field of a map, such as one about a setting, gets no example.
+                    if !subject.is_empty() || !self.section().is_object() {
+                        subject.insert(0, self.driver.clone());
+                    }
+                    let key = whole.entry_at(&path).filter(|_| is_of_key);
+                    if let (None, Some((node, name))) = (key, whole.unquoted(&path, &message)) {
+                        reader.refuse_unquoted(node, name);
                         continue;
                     }
-                    match whole.unquoted(&path, &message) {
-                        Some((node, name)) => reader.refuse_unquoted(node, name),
-                        None => reader.refuse(&whole.find(&path), message, accepted),
+                    let bytes = key.map_or_else(|| whole.find(&path), |it| it.key_bytes.clone());
+                    // Errors in an inherited section are reported at `driver`.
+                    if bytes != self.driver_bytes {
+                        reader.set_section_example(&bytes, &subject);
                     }
+                    reader.refuse(&bytes, message, accepted);
                 }
             }
         }

@@ -123,3 +123,27 @@ fn of_a_target() {
             .err()
     });
 }
+
+#[test]
+fn of_a_drivers_section() {
+    let workload = "type: register\nadapt: true\nphases: [{ healthy: 9s }]";
+    let request = "method: GET, url: 'http://{address}/{key}'";
+    for (section, name) in [
+        ("HERE".to_string(), "port"),
+        ("HERE".into(), "cas"),
+        (format!("read: {{ {request}, HERE }}"), "missing"),
+        (format!("read: {{ {request}, missing: [404, {{ HERE }}] }}"), "absent"),
+        ("primary: { method: GET, pointer: /leader, HERE }".into(), "url"),
+    ] {
+        let load = |field: &str| {
+            let section = section.replace("HERE", field);
+            plan(workload, &format!("extends: etcd\nhttp: {{ {section} }}"), &[])
+        };
+        for wrong in [format!("{name}: true"), format!("{name}s: 1")] {
+            let errors = load(&wrong).expect_err(&wrong);
+            let mut code = errors.iter().flat_map(|it| it.accepted.split('`'));
+            let example = code.find(|it| it.starts_with(&format!("{name}: ")));
+            load(example.unwrap_or_else(|| panic!("{errors}"))).unwrap();
+        }
+    }
+}

@@ -69,6 +69,7 @@ fn faults() {
         partition: { from: all, to: leader } => partition: { one-way: { from: replicas, to: primary } }
         partition: { isolate: [leader, follower] } => partition: { groups: [[primary, replica], [replicas]] }
         partition: { isolate: followers } => partition: { groups: [[replicas], [primary]] }
+        partition: followers => partition: { isolate: followers }
         partition: bridge => partition: { bridge: random }
         faults: [{ kill: n1, after: 2s, for: 3s }] => faults: [{ kill: n1, from: 2s, for: 3s }]
         faults: [{ kill: n1, after: 2s }] !! unknown field `after`

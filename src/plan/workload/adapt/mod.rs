@@ -148,6 +148,6 @@ mod tests {
         let mut phase = PhaseSpec::of_faults(faults, Duration::from_secs(1));
         without_leader(&mut phase, &nodes[1], &nodes);
         let expected = "drop packets from n2 to n1 n3 and pause n2 and kill n1";
-        assert_eq!(phase.faults_in_words(), expected);
+        assert_eq!(phase.display_name(&[]), expected);
     }
 }

@@ -132,7 +132,10 @@ async fn a_fault_is_healed_once_and_all_heals_run_concurrently() {
     assert_eq!(session.labels(), ["pause n1", "kill n2", "stop n3"]);
     session.heal(ids[0]).await.unwrap();
     session.heal(ids[0]).await.unwrap();
-    assert_eq!((session.label(ids[0]), session.affected(ids[0])), (None, None));
+    assert_eq!(
+        (session.label(ids[0], crate::faults::Spelling::Stored), session.affected(ids[0])),
+        (None, None)
+    );
     backend.delay("start n3", 2.0);
     let (all, one) = tokio::join!(session.heal_all(), session.heal(ids[2]));
     assert!(all.is_ok() && one.is_ok());
