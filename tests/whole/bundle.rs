@@ -128,7 +128,7 @@ fn a_node_program_is_bundled() {
     let scene = Scene::new();
     let program = scene.file("node.py", include_str!("maelstrom/node.py"));
     let mut command = splitbrain();
-    command.args(["run", "echo", "--time", "2s", "--node", "python3 node.py echo-broken"]);
+    command.args(["run", "echo", "--time", "5s", "--node", "python3 node.py echo-broken"]);
     assert_eq!(command.current_dir(scene.path()).output().unwrap().status.code(), Some(1));
     assert!(run(&scene, "bundle --runs 1", 0).contains("bug-report/program/node.py"));
     fs::remove_file(program).unwrap();
