@@ -31,6 +31,12 @@ claim:
   vendor: "quorum queues keep confirmed messages while a majority survives"
 matrix:
   - { expect: kept, workload: messages, alone: true }
+  - set: { queue: classic }
+    expect: kept
+    workload: messages
+    alone: true
+    vendor-default: true
+    note: not replicated
   - { set: { queue: mirrored }, expect: broken, workload: messages, alone: true }
   - set: { queue: mirrored, partition-handling: autoheal }
     expect: broken

@@ -73,6 +73,7 @@ pub struct DueRow {
 /// A target with its rows.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct System {
+    /// The target's name, with `@VERSION` if one was selected.
     pub name: String,
     /// What textbooks say of it.
     pub claim: Option<Claim>,

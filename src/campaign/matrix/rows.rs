@@ -96,6 +96,11 @@ pub fn systems(
             rows,
             isolated,
         };
+        if let Some(build) = system.plan().and_then(|plan| plan.target.versions.builds.first()) {
+            let versioned = format!("{}@{}", system.name, build.version);
+            let name = std::mem::replace(&mut system.name, versioned);
+            system.product.get_or_insert(name);
+        }
         system.missing = system.plan().map(&missing).unwrap_or_default();
         if named || !system.is_empty() {
             systems.push(system);

@@ -7,6 +7,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::sample::{self, row, run};
 use super::{Row, Standing, System, UncutRun, collect, systems};
 use crate::analysis::{Choice, Summary};
+use crate::cli::commands::loading::with_registry;
 use crate::plan::{Able, Registry};
 use crate::spec::RunSpec;
 use crate::store::{COST, RunFolder, SUMMARY};
@@ -41,6 +42,18 @@ fn measured(target: &str, named: &[String]) -> Vec<System> {
     };
     let named: Vec<_> = named.iter().map(|name| name.as_str().into()).collect();
     systems(&named, &registry, |_| Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"))
+}
+
+#[test]
+fn a_selected_version_is_a_system_with_the_rows_that_it_supports() {
+    for (target, has_mirroring) in [("rabbitmq@3.13.7", true), ("rabbitmq@4.2.5", false)] {
+        let found = with_registry(|it| systems(&[target.into()], it, |_| Vec::new())).unwrap();
+        let System { name, product, rows, .. } = &found[0];
+        assert_eq!((name.as_str(), product.as_deref()), (target, Some("rabbitmq")));
+        let with_queue = |kind| rows.iter().find(|row| row.plan.target.settings["queue"] == kind);
+        assert_eq!(with_queue("mirrored").is_some(), has_mirroring);
+        assert!(with_queue("classic").unwrap().labels.vendor_default);
+    }
 }
 
 #[test]

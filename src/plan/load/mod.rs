@@ -217,13 +217,17 @@ pub fn load_matrix(target: &str, registry: &Registry) -> Result<Measured, Mistak
     load_labelled_matrix(&target.into(), registry).map(|(measured, _)| measured)
 }
 
+/// Omits the rows whose settings the selected version does not have.
 pub(crate) fn load_labelled_matrix(
     target: &TargetRef,
     registry: &Registry,
 ) -> Result<(Measured, Labels), Mistakes> {
     let request = RunRequest { target: target.clone(), ..RunRequest::default() };
     from_recipe(&request, registry, |_, _, _, (name, recipe)| {
-        Some((Measured { name, claim: recipe.claim, rows: recipe.matrix }, recipe.labels))
+        let rows = recipe.matrix.into_iter().zip(recipe.labels.rows);
+        let (rows, labels) = rows.filter(|(row, _)| recipe.versions.allow(&row.settings)).unzip();
+        let labels = Labels { rows: labels, ..recipe.labels };
+        Some((Measured { name, claim: recipe.claim, rows }, labels))
     })
 }
 

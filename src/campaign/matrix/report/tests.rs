@@ -219,6 +219,31 @@ fn systems_that_were_named_leave_the_others_in_the_markdown() {
 }
 
 #[test]
+fn a_selected_version_and_the_installed_one_keep_each_others_rows() {
+    let before = into_markdown(&readme(""), &systems()).unwrap();
+    let mut selected = system("redis@3.4.23", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]);
+    (selected.named, selected.product) = (true, Some("redis".into()));
+    let selected = [selected];
+    let text = into_markdown(&before, &selected).unwrap();
+    let line = "| **redis 3.4.23** (`redis@3.4.23`) | no settings | **AP** | PA/? | - | **AP** |";
+    assert_eq!(rows(&text)[0][2], line);
+    assert_eq!(rows(&text)[0][3..], rows(&before)[0][2..]);
+    assert_eq!(into_markdown(&text, &selected).unwrap(), text);
+    assert_eq!(into_markdown(&text, &systems()).unwrap(), text);
+}
+
+#[test]
+fn the_overview_finds_no_consistent_settings_only_if_all_were_measured() {
+    let markers = super::markdown::NoMarks.to_string();
+    for (runs, cell) in [(&[][..], "not measured"), (&[Kind::AP], "none found")] {
+        let mut rows = vec![row(&[], &[], &[Kind::AP]), row(&[("read", "log")], &[], runs)];
+        rows[0].labels.vendor_default = true;
+        let text = into_markdown(&markers, &[system("store", &[], rows)]).unwrap();
+        assert!(text.contains(&format!("| **AP** | {cell} |")), "{text}");
+    }
+}
+
+#[test]
 fn what_was_not_measured_now_stays_in_the_markdown() {
     let text = into_markdown(&readme(""), &systems()).unwrap();
     let mut later = systems();

@@ -6,7 +6,7 @@ mod select;
 use std::ops::Range;
 
 use super::layer::Layer;
-use super::recipe::Condition;
+use super::recipe::{Condition, range};
 use super::template::Template;
 use crate::faults::restart::Settings;
 use crate::spec::quoted;
@@ -85,6 +85,13 @@ impl VersionsSection {
         self.builds.iter().flat_map(|build| {
             let cause = Settings::from([("version".into(), build.version.to_string())]);
             self.changes_for(build).map(move |change| (cause.clone(), &change.requires))
+        })
+    }
+
+    /// Whether the selected versions support these settings.
+    pub fn allow(&self, settings: &Settings) -> bool {
+        self.requirements().flat_map(|(_, requires)| requires).all(|(name, accepted)| {
+            settings.get(name).is_none_or(|value| range::allows(accepted, value))
         })
     }
 

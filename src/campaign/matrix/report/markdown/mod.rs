@@ -84,7 +84,7 @@ pub const ROW_END: &str = " |";
 pub struct NoMarks;
 
 /// The text with its tables written anew. If the systems were asked for by name, the others that are
-/// in a table stay there.
+/// in a table stay there. So do selected versions, which are only ever measured by name.
 pub fn into_markdown(text: &str, systems: &[System]) -> Result<String, NoMarks> {
     let mut written = None;
     for table in [CUTS, UNCUT, ISOLATED, OVERVIEW] {
@@ -109,10 +109,9 @@ impl Table {
     /// `None` if the text has no place for it.
     fn written_into(&self, text: &str, systems: &[System]) -> Option<String> {
         let (before, standing, after) = self.split(text)?;
-        let mut blocks = match systems.iter().any(|system| system.named) {
-            true => standing.clone(),
-            false => Vec::new(),
-        };
+        let is_partial = systems.iter().any(|system| system.named);
+        let mut blocks = standing.clone();
+        blocks.retain(|block| is_partial || is_versioned(block));
         let source = if self.begin == OVERVIEW.begin { CUTS.split(text)?.1 } else { standing };
         for system in systems {
             let is_its = |block: &Block| matrix_tables::target(block) == Some(&*system.name);
@@ -122,6 +121,7 @@ impl Table {
                 None => blocks.push(block),
             }
         }
+        blocks.sort_by_key(|block| !is_versioned(block));
         let line =
             |cells: &Vec<String>| format!("{ROW_START}{}{ROW_END}\n", cells.join(CELL_SEPARATOR));
         let lines: String = blocks.iter().flatten().map(line).collect();
@@ -141,6 +141,11 @@ impl Table {
         rows.iter_mut().take(1).for_each(|first| first[0].clone_from(&name));
         rows
     }
+}
+
+/// Whether the block is of `NAME@VERSION`.
+fn is_versioned(block: &Block) -> bool {
+    matrix_tables::target(block).is_some_and(|target| target.contains('@'))
 }
 
 /// The product with its version in bold, followed by the target's name if that differs.

@@ -12,6 +12,7 @@ use crate::report::labels::State;
 use crate::spec::Behaviour;
 
 pub const NONE: &str = "-";
+const NOT_MEASURED: &str = "not measured";
 
 /// The cell on the runs with clean partitions.
 #[derive(Debug, Clone, PartialEq)]
@@ -126,12 +127,13 @@ pub fn overview(system: &System, table: &Block) -> Block {
         (is_violated, !is(State::Valid), verdict.kind() == Some(Kind::CHalts))
     });
     let default_cell =
-        default.map_or("not measured".to_string(), |(_, cells, verdict)| summary(cells, *verdict));
+        default.map_or(NOT_MEASURED.to_string(), |(_, cells, verdict)| summary(cells, *verdict));
     let best_cell = match best {
         Some((row, ..)) if row.labels.vendor_default => "the default".into(),
         Some((row, cells, verdict)) => {
             format!("{}: {}", escaped(&row.settings_in_words()), summary(cells, *verdict))
         }
+        None if measured.len() < system.rows.len() => NOT_MEASURED.into(),
         None => "none found".into(),
     };
     let vendor = system.vendor.as_deref().map_or(NONE.to_string(), escaped);
