@@ -83,7 +83,7 @@ fn a_file_trigger_is_planned_with_a_simulated_disk() {
             "partition: minority",
             ", at: after, nth: 3, node: primary",
             file(At::After, 3, Some("primary")),
-            "primary is just after rename #3 of",
+            "leader is just after rename #3 of",
         ),
         ("stop: one", ", plus: 1ms", file(At::Before, 1, None), "\"*.snap\", plus 1ms"),
     ] {
