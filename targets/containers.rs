@@ -50,6 +50,15 @@ impl Cluster {
         serde_json::from_str(self.setting(SETTING)).unwrap_or_default()
     }
 
+    /// The node that has this name, or whose container alone has this host name or address.
+    pub(crate) fn node_known_as(&self, host: &str) -> Option<&Node> {
+        let named = |name: &str| self.nodes.iter().find(|node| *node.name == *name);
+        named(host).or_else(|| {
+            let mut matches = self.containers().into_iter().filter(|it| it.is_known_as(host));
+            named(&matches.next().filter(|_| matches.next().is_none())?.name)
+        })
+    }
+
     /// The node that a server means by an address, which may be valid only inside the containers or only on
     /// this host. `usual` is the database's default port.
     pub(crate) fn node_advertised_as(&self, host: &str, port: u16, usual: u16) -> Option<&Node> {
@@ -98,6 +107,13 @@ pub(crate) mod tests {
         let mut cluster = Cluster::new((1..).zip(&databases).map(node).collect(), [].into());
         cluster.set_containers(&[&databases, supporting].concat());
         cluster
+    }
+
+    #[test]
+    fn a_host_means_a_node_only_if_it_is_unique() {
+        let cluster = cluster(&[]);
+        let found = ["n1", "db-2", "198.51.100.3", "db"].map(|it| Some(cluster.node_known_as(it)?.index));
+        assert_eq!(found, [Some(1), Some(2), Some(3), None]);
     }
 
     #[test]

@@ -20,7 +20,8 @@ use crate::sandbox::NodeEntry;
 use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
-use attach::Containers;
+use crate::support::secrets::Secrets;
+use attach::Managed;
 use cluster::RunningNode;
 pub(crate) use readiness::Readiness;
 pub(crate) use sandboxed::Sandboxed;
@@ -65,16 +66,21 @@ pub(crate) struct Handles {
     pub links: Option<Arc<dyn Impairer>>,
     /// Empty for an attached cluster.
     pub nodes: Vec<Arc<RunningNode>>,
-    /// `None` unless the nodes are containers of an engine.
-    pub containers: Option<Arc<Containers>>,
+    /// `None` unless the nodes are containers of an engine, or pods.
+    pub managed: Option<Managed>,
 }
 
 impl Handles {
-    /// Of each node that has a `ready` probe or is a container, in cluster order.
+    /// Of each node that has a `ready` probe or is a container or a pod, in cluster order.
     pub fn readiness(&self) -> Vec<(Name, Arc<dyn Readiness>)> {
         let probed = self.nodes.iter().filter(|node| node.ready_within().is_some());
         let probed = probed.map(|node| (node.name().clone(), Arc::clone(node) as _));
-        probed.chain(self.containers.iter().flat_map(Containers::readiness)).collect()
+        probed.chain(self.managed.iter().flat_map(Managed::readiness)).collect()
+    }
+
+    /// Those found so far in the containers or pods, if the nodes are such.
+    pub fn secrets(&self) -> Option<Arc<Secrets>> {
+        self.managed.as_ref().map(Managed::secrets)
     }
 
     pub fn node(&self, name: &Name) -> Option<&Arc<RunningNode>> {

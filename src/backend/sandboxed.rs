@@ -92,7 +92,7 @@ impl Backend for Sandboxed<'_> {
             links.injector().map_err(no_links)?;
         }
         Ok(Handles {
-            containers: None,
+            managed: None,
             capabilities: Capabilities::SANDBOX,
             nemesis: Arc::new(SandboxNemesis::new(network.clone(), prober, clock)),
             servers: self.cluster.servers(),

@@ -16,15 +16,15 @@ use nix::unistd::setsid;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
-use tokio::runtime::{Builder, Runtime};
+use tokio::runtime::Builder;
 use tokio::time::timeout;
 
 use crate::backend::access::namespace;
-use crate::backend::attach::{CUT_AT_MOST, Locator};
+use crate::backend::attach::{CUT_AT_MOST, Locator, pods};
 use crate::drivers::{self, NewTables};
 use crate::spec::{Clients, RunSpec, Site, TargetSpec};
 use crate::store::RunFolder;
-use crate::support::moves::AddressBook;
+use crate::support::moves::{AddressBook, Moves};
 use crate::workload::REGISTER;
 use crate::workload::preload::PRELOADED;
 
@@ -34,6 +34,14 @@ const SILENT: Duration = Duration::from_secs(30);
 /// The timeout for one key, and the pause before the remaining keys are retried.
 const ONE_KEY: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(200);
+/// The variables by which GitHub Actions, Azure Pipelines and Jenkins find and kill leftover processes.
+const TRACKING: [&str; 5] = [
+    "RUNNER_TRACKING_ID",
+    "VSTS_PROCESS_LOOKUP_ID",
+    "BUILD_ID",
+    "JENKINS_NODE_COOKIE",
+    "HUDSON_COOKIE",
+];
 
 /// The process that deletes the keys of this run.
 #[derive(Debug)]
@@ -53,7 +61,10 @@ impl Sweeper {
         let mut kept = vec!["PATH", "HOME", "SSL_CERT_FILE", "SSL_CERT_DIR"];
         kept.extend(["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_CONFIG", "XDG_RUNTIME_DIR"]);
         kept.extend(variables(&plan.target.driver_config));
-        let kept = kept.into_iter().filter_map(|name| Some((name, env::var_os(name)?)));
+        let has_pods = plan.target.has_pods();
+        // A credential plugin of kubectl may need any other variable.
+        let is_kept = |name: &str| kept.contains(&name) || has_pods && !TRACKING.contains(&name);
+        let kept = env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_kept));
         let mut process = Command::new("/proc/self/exe")
             .arg("sweep")
             .arg(folder.path())
@@ -183,20 +194,27 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     Ok(dropped.err().unwrap_or_else(|| "0".to_string()))
 }
 
-/// Finds containers that the run or its watchdog has restarted.
-struct Locating(Runtime, Locator);
+/// Finds the containers and pods that have been restarted or replaced.
+struct Locating(Box<dyn Fn() -> Moves + Send>);
 
 impl Locating {
-    /// Call before any container is restarted. `None` unless the nodes are containers.
+    /// Call before the first fault. `None` unless the nodes are containers or pods.
     fn new(target: &TargetSpec) -> Option<Locating> {
         let runtime = Builder::new_current_thread().enable_all().build().ok()?;
+        if target.has_pods() {
+            let target = target.clone();
+            let locate = move || runtime.block_on(pods::locate(&target));
+            // Opens this process's own relays.
+            locate();
+            return Some(Locating(Box::new(locate)));
+        }
         let locator = runtime.block_on(Locator::new(target))?;
-        Some(Locating(runtime, locator))
+        Some(Locating(Box::new(move || runtime.block_on(locator.moves()))))
     }
 
     /// Publishes their addresses now, and then every second until the process exits.
     fn publish_in(self, addresses: AddressBook) {
-        let publish = move || addresses.publish(self.0.block_on(self.1.moves()));
+        let publish = move || addresses.publish(self.0());
         publish();
         thread::spawn(move || {
             loop {

@@ -82,7 +82,7 @@ impl LeaderByCommand {
         let text = String::from_utf8_lossy(&output.stdout);
         match &probe.contains {
             Some(sign) => Ok(text.contains(&fill(sign)?).then(|| node.name.clone())),
-            None => self.named(&text, &cluster.nodes).map(Some).ok_or_else(|| {
+            None => self.named(&text, cluster).map(Some).ok_or_else(|| {
                 format!(
                     "`{script}` printed {:?}, which is not the name or address of exactly one node. \
                      Add `contains` if it prints the node's role",
@@ -93,7 +93,8 @@ impl LeaderByCommand {
     }
 
     /// The only node whose name or address is in the text.
-    fn named(&self, text: &str, nodes: &[Node]) -> Option<Name> {
+    fn named(&self, text: &str, cluster: &Cluster) -> Option<Name> {
+        let (nodes, containers) = (&cluster.nodes, cluster.containers());
         let words = |joiners: &'static str| {
             let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !joiners.contains(c));
             words.map(|word| word.trim_end_matches('.')).collect::<BTreeSet<&str>>()
@@ -106,11 +107,16 @@ impl LeaderByCommand {
         let by_host = |node: &Node| {
             hosts.contains(node.name.as_str()) || hosts.contains(node.ip.to_string().as_str())
         };
+        // A pod's own address differs from that of its relay.
+        let by_alias = |node: &Node| {
+            let own = containers.iter().filter(|it| it.name == node.name);
+            own.flat_map(|it| &it.hosts).any(|host| hosts.contains(host.as_str()))
+        };
         // For nodes that share an IP address.
         let by_port = |node: &Node| {
             self.port(node).is_some_and(|port| addresses.contains(&*format!("{}:{port}", node.ip)))
         };
-        only(&by_host).or_else(|| only(&by_port))
+        only(&by_host).or_else(|| only(&by_port)).or_else(|| only(&by_alias))
     }
 }
 

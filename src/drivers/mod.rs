@@ -1,10 +1,12 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
 mod following;
+pub(crate) mod kube_secret;
 mod leader_command;
 mod mismatches;
 mod null;
 pub mod password;
+pub(crate) mod relays;
 mod tables;
 
 use std::sync::Arc;
@@ -16,7 +18,7 @@ use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 
 pub(crate) use self::mismatches::observes_mismatches;
 pub use self::tables::{NewTables, Patience, announce_tables, create_tables, table_notice};
-use crate::spec::{NodeSpec, TargetSpec};
+use crate::spec::{NodeSpec, Nodes, TargetSpec};
 use crate::support::moves::{AddressBook, Moves};
 use following::Following;
 use leader_command::LeaderByCommand;
@@ -40,7 +42,7 @@ pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
 
 /// As [`driver`], but it connects to containers at their current addresses in `book`.
 pub fn following(target: &TargetSpec, book: &AddressBook) -> Result<Arc<dyn Driver>, String> {
-    if !target.has_containers() {
+    if !target.is_containerized() {
         return driver(target);
     }
     let target = target.clone();
@@ -110,9 +112,10 @@ pub fn cluster(target: &TargetSpec) -> Cluster {
         ip: plan.ip,
         port: plan.port,
     };
-    let nodes = (1..).zip(target.nodes.database()).map(node).collect();
+    let reached: Nodes = target.nodes.all().iter().map(relays::for_clients).collect();
+    let nodes = (1..).zip(reached.database()).map(node).collect();
     let mut cluster = Cluster::new(nodes, target.settings.clone());
-    let containers: Vec<Container> = target.nodes.all().iter().filter_map(container).collect();
+    let containers: Vec<Container> = reached.all().iter().filter_map(container).collect();
     if !containers.is_empty() {
         cluster.set_containers(&containers);
     }

@@ -9,6 +9,7 @@ use tokio::time::{sleep, timeout};
 
 use super::Run;
 use super::session::Session;
+use crate::backend::attach::pods;
 use crate::backend::cluster::RunningNode;
 use crate::sandbox::HostPath;
 use crate::spec::RunSpec;
@@ -22,7 +23,10 @@ const RETRY_AFTER: Duration = Duration::from_millis(250);
 /// The version for reports: `8.8.0`, or `7.4.7 to 8.8.0` for an upgrade.
 pub(super) async fn label(plan: &RunSpec) -> Option<String> {
     match &plan.target.versions.builds[..] {
-        [] if plan.target.is_attached() => drivers::version(&plan.target).await,
+        [] if plan.target.is_attached() => {
+            pods::connect(&plan.target).await.ok()?;
+            drivers::version(&plan.target).await
+        }
         [] => printed(plan.target.version.as_deref()?),
         [old, new] if plan.workload.upgrades() => {
             Some(format!("{} to {}", old.version, new.version))

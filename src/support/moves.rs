@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
 /// Stands for a container without an address. A connection to it fails at once, and no packet comes from it.
-const NOWHERE: Ipv4Addr = Ipv4Addr::BROADCAST;
+pub const NOWHERE: Ipv4Addr = Ipv4Addr::BROADCAST;
 /// In the discard prefix of RFC 6666.
 const NOWHERE_V6: Ipv6Addr = Ipv6Addr::new(0x100, 0, 0, 0, 0, 0, 0, 0);
 

@@ -277,7 +277,7 @@ impl HttpClient {
             Way::Named(place) => {
                 let text = place.find(answer)?;
                 let text = text.as_str().ok_or_else(|| format!("{text} is not an address"))?;
-                named(text, &self.cluster.nodes, self.described.port).await?
+                named(text, &self.cluster, self.described.port).await?
             }
             Way::All => {
                 let mut others =

@@ -98,14 +98,15 @@ impl Leader {
 ///
 /// # Errors
 /// What it names instead.
-pub async fn named(text: &str, nodes: &[Node], usual: Option<u16>) -> Result<Node, String> {
+pub async fn named(text: &str, cluster: &Cluster, usual: Option<u16>) -> Result<Node, String> {
     let rest = text.split_once("://").map_or(text, |(_, rest)| rest);
     let place = rest.split(['/', '?']).next().unwrap_or_default();
     let (host, port) = match place.rsplit_once(':') {
         Some((host, port)) => (host, port.parse::<u16>().ok()),
         None => (place, None),
     };
-    if let Some(node) = nodes.iter().find(|node| &*node.name == host) {
+    let nodes = &cluster.nodes;
+    if let Some(node) = cluster.node_known_as(host) {
         return Ok(node.clone());
     }
     let ips: Vec<Ipv4Addr> = match host.parse() {
@@ -149,6 +150,7 @@ mod tests {
     #[tokio::test]
     async fn a_leader_is_named_in_many_ways() {
         let nodes = [node(1, [10, 0, 0, 1], None), node(2, [10, 0, 0, 2], None)];
+        let cluster = Cluster::new(nodes.to_vec(), [].into());
         for text in [
             "10.0.0.2",
             "10.0.0.2:4001",
@@ -157,18 +159,19 @@ mod tests {
             "n2",
             "n2:9",
         ] {
-            assert_eq!(named(text, &nodes, Some(4001)).await, Ok(nodes[1].clone()), "{text}");
+            assert_eq!(named(text, &cluster, Some(4001)).await, Ok(nodes[1].clone()), "{text}");
         }
         for text in ["", "10.0.0.3:4001", "http://"] {
-            assert!(named(text, &nodes, Some(4001)).await.is_err(), "{text}");
+            assert!(named(text, &cluster, Some(4001)).await.is_err(), "{text}");
         }
     }
 
     #[tokio::test]
     async fn nodes_of_one_address_are_told_apart_by_the_port_of_clients() {
         let nodes = [node(1, [127, 0, 0, 1], Some(1)), node(2, [127, 0, 0, 1], Some(2))];
-        assert_eq!(named("127.0.0.1:2", &nodes, None).await, Ok(nodes[1].clone()));
-        assert!(named("127.0.0.1:12000", &nodes, None).await.is_err());
+        let cluster = Cluster::new(nodes.to_vec(), [].into());
+        assert_eq!(named("127.0.0.1:2", &cluster, None).await, Ok(nodes[1].clone()));
+        assert!(named("127.0.0.1:12000", &cluster, None).await.is_err());
     }
 
     #[test]

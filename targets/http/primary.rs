@@ -109,8 +109,11 @@ impl Primary {
             Sign::Named(pointer) => {
                 let text = place(pointer)?.as_str()?;
                 let host = text.split(':').next()?;
+                if let Some(node) = cluster.node_known_as(host) {
+                    return Some(node.name.clone());
+                }
                 let ip = host.parse::<Ipv4Addr>().ok();
-                let is_meant = |node: &&Node| &*node.name == host || Some(node.ip) == ip;
+                let is_meant = |node: &&Node| Some(node.ip) == ip;
                 let mut meant = cluster.nodes.iter().filter(is_meant);
                 // Nodes that share an IP are not told apart by the port of another service.
                 meant.next().filter(|_| meant.next().is_none()).map(|node| node.name.clone())

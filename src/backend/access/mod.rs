@@ -70,6 +70,11 @@ pub trait Machine: Send + Sync {
         None
     }
 
+    /// Whether it has been deleted with its rules, as a pod can be. Its programs then succeed without output.
+    fn is_gone(&self) -> bool {
+        false
+    }
+
     /// Runs a program to its end. The input is given to it as a whole.
     ///
     /// # Errors
@@ -129,10 +134,11 @@ pub trait Machine: Send + Sync {
 /// If it cannot be reached.
 ///
 /// # Panics
-/// For a node of the sandbox, which has no machine.
+/// For a node of the sandbox, which has no machine, and for those of Kubernetes, which `attach::pods` opens.
 pub(crate) async fn open_site(node: &str, site: &Site) -> Result<Arc<dyn Machine>, AccessError> {
     Ok(match site {
         Site::Sandbox(_) => panic!("{node} is brought up by the run"),
+        Site::Pod(_) | Site::ApiServer(_) => panic!("{node} is reached through kubectl"),
         Site::Local { .. } => Arc::new(local::LocalMachine::new()),
         Site::Namespace { process } => Arc::new(namespace::NamespaceMachine::new(
             format!("{node} (process {process})"),
@@ -149,7 +155,9 @@ pub(crate) async fn open_site(node: &str, site: &Site) -> Result<Arc<dyn Machine
 /// The words that run `command` on a node's machine, as `splitbrain plan` shows them.
 pub(crate) fn site_command(site: &Site, command: &[&str]) -> String {
     let words = match site {
-        Site::Sandbox(_) => command.iter().map(ToString::to_string).collect(),
+        Site::Sandbox(_) | Site::Pod(_) | Site::ApiServer(_) => {
+            command.iter().map(ToString::to_string).collect()
+        }
         Site::Local { .. } => rights::as_root(command),
         Site::Namespace { process } | Site::Docker { process, .. } => {
             rights::as_root(&namespace::words(*process, command))

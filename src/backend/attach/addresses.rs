@@ -5,13 +5,14 @@
 //! its traffic with the host: with `clients`, and with the published ports of other containers.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 
+use super::api_server::ApiServer;
 use super::filter::{Filter, Quarantine, Restart, chain, queues, way_to_chain, way_to_queues};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::routes::{self, Interface, Routes};
@@ -36,6 +37,7 @@ pub struct AddressFilter {
     host: Vec<IpAddr>,
     /// Whether faults may name `clients`.
     has_clients: bool,
+    api_server: ApiServer,
     /// The other fields have the addresses from the start of the run.
     moves: Moves,
     quarantine: Option<Quarantine>,
@@ -76,6 +78,7 @@ impl AddressFilter {
                 login: keeper.machine().login(),
             })
         };
+        let api_server = ApiServer::new(nodes, keepers).await?;
         let mut nodes = try_join_all(nodes.iter().zip(keepers).map(ask)).await?;
         keep_own(&mut nodes);
         if let Some((node, ip)) = nodes.iter().find_map(|node| Some((node, is_here(node, &nodes)?)))
@@ -91,7 +94,7 @@ impl AddressFilter {
                 ),
             });
         }
-        let mut filter = AddressFilter::of(nodes, has_clients);
+        let mut filter = AddressFilter { api_server, ..AddressFilter::of(nodes, has_clients) };
         if filter.nodes.iter().all(|node| matches!(node.plan.site, Site::Docker { .. })) {
             filter.host.extend(netns::addresses(std::process::id()));
             let nodes = filter.nodes.iter().map(|node| (&node.plan, &node.interfaces[..]));
@@ -106,8 +109,8 @@ impl AddressFilter {
     }
 
     fn of(nodes: Vec<Addressed>, has_clients: bool) -> AddressFilter {
-        let (strangers, routes, host, moves, quarantine) = Default::default();
-        AddressFilter { nodes, strangers, routes, host, has_clients, moves, quarantine }
+        let (strangers, routes, host, api_server, moves, quarantine) = Default::default();
+        AddressFilter { nodes, strangers, routes, host, has_clients, api_server, moves, quarantine }
     }
 
     /// Between database nodes only: their link faults would not apply to such a connection.
@@ -117,13 +120,18 @@ impl AddressFilter {
         let machines: Vec<_> = database.map(|(_, keeper)| keeper.machine()).collect();
         let known =
             self.nodes.iter().flat_map(|node| &node.addresses).filter_map(|ip| self.moves.get(*ip));
-        detours::refuse(&machines, &known.collect()).await
+        let are_pods = self.nodes.iter().any(|node| node.plan.site.pod().is_some());
+        let strangers = detours::refuse(&machines, &known.collect(), are_pods).await?;
+        // Those of pods would include their own Services.
+        Ok(if are_pods { Vec::new() } else { strangers })
     }
 
-    /// The built-in chains whose packets the rules must see. `OUTPUT` is for those to this host.
+    /// The built-in chains whose packets the rules must see. `OUTPUT` is for those to this host and to the
+    /// API server.
     fn hooks(&self, covers_published_ports: bool) -> &'static [&'static str] {
         let is_published = self.nodes.iter().any(|node| !published_ports(&node.plan).is_empty());
-        match self.has_clients || covers_published_ports && is_published {
+        let has_api_server = !self.api_server.endpoints.is_empty();
+        match self.has_clients || has_api_server || covers_published_ports && is_published {
             true => &["INPUT", "OUTPUT"],
             false => &["INPUT"],
         }
@@ -138,7 +146,9 @@ impl AddressFilter {
             families: vec![Family::Ipv4],
             login: None,
         };
-        AddressFilter::of(nodes.iter().map(addressed).collect(), false)
+        let with_rules = nodes.iter().filter(|it| !matches!(it.site, Site::ApiServer(_)));
+        let filter = AddressFilter::of(with_rules.map(addressed).collect(), false);
+        AddressFilter { api_server: ApiServer::sketch(nodes), ..filter }
     }
 }
 
@@ -202,8 +212,12 @@ impl Filter for AddressFilter {
     }
 
     fn rules(&self, blocked: &Ruleset) -> Vec<Rules> {
+        // A pod's quarantine begins with its deletion, in case a partition follows.
+        let quarantine = self.quarantine.as_ref().filter(|_| !blocked.is_empty());
         let rules = |node: &Addressed| {
-            Rules::of(&node.families, |family| chain(&self.rules_at(node, blocked, family)))
+            Rules::of(&node.families, |family| {
+                chain(&self.rules_at(node, blocked, quarantine, family))
+            })
         };
         self.nodes.iter().map(rules).collect()
     }
@@ -218,7 +232,7 @@ impl Filter for AddressFilter {
         let names = probers::ends(nodes, self.has_clients);
         let rules = |node: &Addressed| {
             Rules::of(&node.families, |family| {
-                chain(&self.rules_at(node, blocked, family))
+                chain(&self.rules_at(node, blocked, self.quarantine.as_ref(), family))
                     + &queues(&names, &self.selectors(node, family))
             })
         };
@@ -240,7 +254,11 @@ impl Filter for AddressFilter {
         let nodes = || self.nodes.iter().map(|node| &node.plan);
         let senders =
             nodes().map(|it| it.name.clone()).chain(self.has_clients.then(|| CLIENTS.into()));
-        senders.map(|from| nodes().filter_map(|to| attempt(&from, to)).collect()).collect()
+        let of = |from: Name| {
+            let to_api_server = self.api_server.attempts.iter().filter(|it| it.link.from == from);
+            nodes().filter_map(|to| attempt(&from, to)).chain(to_api_server.cloned()).collect()
+        };
+        senders.map(of).collect()
     }
 
     fn routes(&self) -> Option<&Routes> {
@@ -275,17 +293,23 @@ impl Filter for AddressFilter {
 }
 
 impl AddressFilter {
-    fn rules_at(&self, to: &Addressed, blocked: &Ruleset, family: Family) -> Vec<String> {
+    fn rules_at(
+        &self,
+        to: &Addressed,
+        blocked: &Ruleset,
+        quarantine: Option<&Quarantine>,
+        family: Family,
+    ) -> Vec<String> {
         let login = to.login.iter().filter(|(ip, _)| is_of(ip, family));
         let mut rules: Vec<String> =
             login.map(|(ip, port)| format!("-s {ip} -p tcp --dport {port} -j RETURN")).collect();
         let mut selectors = self.selectors(to, family);
-        selectors.extend(self.through_published_ports(to, family, Direction::Sent));
+        selectors.extend(self.through_endpoints(to, family, Direction::Sent));
         rules.extend(blocked.rules(&selectors, family));
-        if !blocked.is_empty() && to.plan.site.namespace_process().is_some() {
+        if !blocked.is_empty() && peers::are_recorded(&to.plan) {
             rules.push(peers::rule(family));
         }
-        if let Some(Quarantine { subnets, used }) = &self.quarantine {
+        if let Some(Quarantine { subnets, used }) = quarantine {
             let used = used.iter().filter(|ip| is_of(ip, family));
             rules.extend(used.map(|ip| format!("-s {ip} -j RETURN")));
             let subnets = subnets.iter().filter(|(ip, _)| is_of(ip, family));
@@ -303,7 +327,7 @@ impl AddressFilter {
             let sources = sources.map(|ip| Selector::source(self.moves.current(*ip)));
             selectors.extend(sources.map(|selector| (link.clone(), selector)));
         }
-        selectors.extend(self.through_published_ports(to, family, Direction::Received));
+        selectors.extend(self.through_endpoints(to, family, Direction::Received));
         let (node, clients) = (&to.plan.name, &Name::from(CLIENTS));
         for ip in self.host.iter().filter(|ip| self.has_clients && is_of(ip, family)) {
             let sent = Selector { text: format!("-d {ip}"), protocol: None };
@@ -313,31 +337,31 @@ impl AddressFilter {
         selectors
     }
 
-    /// The packets of a node's connections to the published ports of the others. Those see only the gateway.
-    fn through_published_ports(
+    /// The packets of a node's connections that the other end cannot block: those to the API server, and to
+    /// the published ports of other nodes, which see only the gateway.
+    fn through_endpoints(
         &self,
         node: &Addressed,
         family: Family,
         direction: Direction,
     ) -> Vec<(Link, Selector)> {
-        let mut selectors = Vec::new();
-        let own = &node.plan.name;
+        let (own, mut endpoints) = (&node.plan.name, self.api_server.endpoints.clone());
         for other in self.nodes.iter().map(|it| &it.plan).filter(|it| it.name != *own) {
             for port in published_ports(other) {
-                for ip in self.host.iter().filter(|ip| is_of(ip, family)) {
-                    let (link, text) = match direction {
-                        Direction::Sent => {
-                            (link(own, &other.name), format!("-d {ip} -p tcp --dport {port}"))
-                        }
-                        Direction::Received => {
-                            (link(&other.name, own), format!("-s {ip} -p tcp --sport {port}"))
-                        }
-                    };
-                    selectors.push((link, Selector { text, protocol: Some("tcp") }));
-                }
+                endpoints.extend(
+                    self.host.iter().map(|ip| (other.name.clone(), SocketAddr::new(*ip, port))),
+                );
             }
         }
-        selectors
+        let selector = |(other, address): &(Name, SocketAddr)| {
+            let (ip, port) = (address.ip(), address.port());
+            let (link, text) = match direction {
+                Direction::Sent => (link(own, other), format!("-d {ip} -p tcp --dport {port}")),
+                Direction::Received => (link(other, own), format!("-s {ip} -p tcp --sport {port}")),
+            };
+            (link, Selector { text, protocol: Some("tcp") })
+        };
+        endpoints.iter().filter(|(_, address)| is_of(&address.ip(), family)).map(selector).collect()
     }
 }
 
@@ -356,120 +380,4 @@ fn link(from: &Name, to: &Name) -> Link {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::spec::Service;
-
-    fn node(number: u8, more: &[&str]) -> Addressed {
-        let own = format!("10.0.0.{number}");
-        let addresses = more.iter().chain([&&*own]).map(|ip| ip.parse().unwrap()).collect();
-        Addressed {
-            plan: NodeSpec::database(
-                format!("n{number}").into(),
-                own.parse().unwrap(),
-                Some(2379),
-                Site::Namespace { process: 1 },
-            ),
-            addresses,
-            interfaces: Vec::new(),
-            families: vec![Family::Ipv4, Family::Ipv6],
-            login: None,
-        }
-    }
-
-    #[test]
-    fn the_receiver_drops_every_address_of_the_sender() {
-        let mut nodes =
-            vec![node(1, &["192.168.7.1", "fd00::1", "172.17.0.1"]), node(2, &["172.17.0.1"])];
-        nodes[1].login = Some(("10.0.0.1".parse().unwrap(), 22));
-        keep_own(&mut nodes);
-        let filter = AddressFilter::of(nodes, false);
-        let rules = filter.rules(&Ruleset::dropping(&[link(&"n1".into(), &"n2".into())].into()));
-        assert_eq!(
-            rules[0].ipv4,
-            chain(&[peers::rule(Family::Ipv4)]),
-            "nothing is cut at the sender"
-        );
-        let drop = "-m comment --comment \"n1 -> n2\" -j DROP";
-        let expected = [
-            "-s 10.0.0.1 -p tcp --dport 22 -j RETURN".to_string(),
-            format!("-s 10.0.0.1 {drop}"),
-            format!("-s 192.168.7.1 {drop}"),
-            peers::rule(Family::Ipv4),
-        ];
-        assert_eq!(rules[1].ipv4, chain(&expected));
-        let expected = [format!("-s fd00::1 {drop}"), peers::rule(Family::Ipv6)];
-        assert_eq!(rules[1].ipv6, chain(&expected));
-    }
-
-    #[test]
-    fn rules_follow_addresses_and_quarantine_the_free_ones() {
-        let ip = |host: u8| IpAddr::from([10, 0, 0, host]);
-        let mut filter = AddressFilter::of(vec![node(1, &[]), node(2, &[]), node(3, &[])], false);
-        filter.relocate(&[(ip(1), Some(ip(3))), (ip(3), Some(ip(1)))].into_iter().collect());
-        filter.quarantine(Some(Quarantine { subnets: vec![(ip(1), 24)], used: [ip(2)].into() }));
-        let rules = filter.rules(&Ruleset::dropping(&[link(&"n1".into(), &"n2".into())].into()));
-        let expected = [
-            "-s 10.0.0.3 -m comment --comment \"n1 -> n2\" -j DROP".into(),
-            peers::rule(Family::Ipv4),
-            "-s 10.0.0.2 -j RETURN".into(),
-            "-s 10.0.0.1/24 -j DROP".into(),
-        ];
-        assert_eq!(rules[1].ipv4, chain(&expected));
-        assert_eq!(IpAddr::from(filter.attempts()[1][0].ip), ip(3));
-    }
-
-    #[test]
-    fn the_receiver_queues_only_what_other_nodes_send() {
-        let nodes = vec![node(1, &["fd00::1"]), node(2, &[])];
-        let filter = AddressFilter::of(nodes, false);
-        let rules = filter.rules_with_queues(&Ruleset::default());
-        let queued = |text: &str| -> Vec<String> {
-            let rules = text.lines().filter(|line| line.contains("NFQUEUE"));
-            rules.map(|rule| rule.replace("-A SPLITBRAIN_QUEUES ", "")).collect()
-        };
-        assert_eq!(
-            queued(&rules[0].ipv4),
-            ["-s 10.0.0.2 -j NFQUEUE --queue-num 78 --queue-bypass"]
-        );
-        assert_eq!(
-            queued(&rules[1].ipv4),
-            ["-s 10.0.0.1 -j NFQUEUE --queue-num 77 --queue-bypass"]
-        );
-        assert_eq!(queued(&rules[1].ipv6), ["-s fd00::1 -j NFQUEUE --queue-num 77 --queue-bypass"]);
-    }
-
-    #[test]
-    fn a_container_blocks_both_directions_of_its_traffic_with_the_host() {
-        let mut nodes = vec![node(1, &[]), node(2, &[])];
-        nodes[1].plan.service =
-            Some(Service { published: vec![(7002, 2379)], ..Service::new("db", 1) });
-        let filter =
-            AddressFilter { host: vec![[10, 0, 0, 254].into()], ..AddressFilter::of(nodes, true) };
-        assert!(filter.way_in()[0].ipv4.contains("-I OUTPUT 1"));
-        let matches_at_n1 = |other: &str| -> Vec<String> {
-            let (n1, other) = (Name::from("n1"), Name::from(other));
-            let rules =
-                filter.rules(&Ruleset::dropping(&[link(&n1, &other), link(&other, &n1)].into()));
-            let dropping = rules[0].ipv4.lines().filter(|line| line.ends_with("DROP"));
-            dropping
-                .map(|line| line["-A SPLITBRAIN ".len()..line.find(" -m").unwrap()].into())
-                .collect()
-        };
-        assert_eq!(matches_at_n1(CLIENTS), ["-s 10.0.0.254", "-d 10.0.0.254"]);
-        let expected = [
-            "-s 10.0.0.2",
-            "-s 10.0.0.254 -p tcp --sport 7002",
-            "-d 10.0.0.254 -p tcp --dport 7002",
-        ];
-        assert_eq!(matches_at_n1("n2"), expected);
-    }
-
-    #[test]
-    fn addresses_are_read_as_ip_prints_them() {
-        let said = "2: eth0    inet 10.88.0.1/24 brd 10.88.0.255 scope global eth0\\       valid_lft\n\
-                    2: eth0    inet6 fd00::7/64 scope global \\       valid_lft forever\n";
-        let found: Vec<IpAddr> = parse(said).map(|it| it.ip).collect();
-        assert_eq!(found, ["10.88.0.1", "fd00::7"].map(|ip| ip.parse::<IpAddr>().unwrap()));
-    }
-}
+mod tests;

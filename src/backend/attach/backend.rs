@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 
-use super::AttachedCluster;
 use super::bypasses::Recorder;
-use super::containers::Recording;
 use super::keeper::KeeperError;
 use super::liveness::Sighting;
+use super::recording::Recording;
+use super::{AttachedCluster, Managed};
 use crate::backend::access::namespace;
 use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
@@ -68,19 +68,19 @@ impl Backend for Attached<'_> {
             ),
             links: self.cluster.links.get().map(|links| Arc::clone(links) as _),
             nodes: Vec::new(),
-            containers: self.cluster.containers.clone(),
+            managed: self.cluster.managed.clone(),
         };
-        if let Some(containers) = &handles.containers {
+        if let Some(managed) = &handles.managed {
             let (monitor, folder) = (Arc::clone(&self.monitor), self.folder.clone());
             let recording =
                 Recording { monitor, folder, clock, is_interactive: self.is_interactive };
-            containers.record(&self.plan.target, recording).await?;
+            managed.record(&self.plan.target, recording).await?;
         }
         Ok(handles)
     }
 
     async fn finish_bootstrap(&self) -> Result<(), HarnessFault> {
-        if let Some(containers) = &self.cluster.containers {
+        if let Some(Managed::Containers(containers)) = &self.cluster.managed {
             containers.await_possible_jobs().await;
         }
         Ok(())
@@ -93,8 +93,8 @@ impl Backend for Attached<'_> {
 
     async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault> {
         if is_judged {
-            if let Some(containers) = &self.cluster.containers {
-                containers.settle().await;
+            if let Some(managed) = &self.cluster.managed {
+                managed.settle().await;
             }
             self.cluster.record_exits(&self.before, &self.monitor, clock).await;
         }

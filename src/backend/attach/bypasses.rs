@@ -3,6 +3,7 @@
 //! A container is any network namespace of this host other than splitbrain's and the nodes'. That needs no
 //! engine, which `--attach` and `access: namespace` may not have. The engine supplies names and published
 //! ports. In a Compose project that leaves the containers of other projects, and those in the host's network.
+//! For pods, the containers are the other workloads of their namespaces.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -11,13 +12,17 @@ use std::net::{IpAddr, SocketAddr};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::verdict::Bypass;
 
-use super::peers::Peers;
+use super::peers::{self, Peers};
+use super::pods::Pods;
 use crate::faults::Network;
 use crate::spec::{NodeSpec, Nodes};
 use crate::store::RunFolder;
 use crate::support::engine::{self, Engine, Listed};
 use crate::support::moves::Moves;
 use crate::support::netns::{self, is_own};
+
+/// The usual ports of the Kubernetes API server and of its Service, whose address belongs to no namespace.
+const API_SERVER_PORTS: [u16; 2] = [443, 6443];
 
 pub struct Recorder {
     nodes: Nodes,
@@ -35,10 +40,10 @@ struct Container {
 }
 
 impl Recorder {
-    /// `None` unless there are several database nodes, with network namespaces on this host.
+    /// `None` unless there are several database nodes, which are pods or have network namespaces on this host.
     pub fn new(nodes: &Nodes, folder: &RunFolder) -> Option<Recorder> {
         let database = nodes.database();
-        let has_namespaces = database.iter().all(|node| node.site.namespace_process().is_some());
+        let has_namespaces = database.iter().all(peers::are_recorded);
         (has_namespaces && database.len() > 1)
             .then(|| Recorder { nodes: nodes.clone(), folder: folder.clone() })
     }
@@ -50,17 +55,40 @@ impl Recorder {
 
     /// `peers` are those of each database node at `time`.
     pub async fn record(&self, time: Time, mut peers: Vec<Peers>, moves: &Moves) -> io::Result<()> {
+        let mut processes =
+            self.nodes.database().iter().filter_map(|it| it.site.namespace_process());
+        let api_server = processes.any(netns::is_pod).then(Container::api_server);
         for peers in &mut peers {
             // The clients run on this host.
             peers.addresses.retain(|ip| !is_own(*ip) && !self.is_node(ip, moves));
-            peers.dialed.retain(|address| is_own(address.ip()));
+            peers.dialed.retain(|address| {
+                let is_api_server =
+                    api_server.is_some() && API_SERVER_PORTS.contains(&address.port());
+                is_own(address.ip()) || is_api_server && !self.is_node(&address.ip(), moves)
+            });
         }
         if peers.iter().filter(|peers| **peers != Peers::default()).count() < 2 {
             return Ok(());
         }
+        let mut containers = self.containers(moves).await;
+        containers.extend(api_server);
+        self.append(time, peers, &containers)
+    }
+
+    /// As [`Recorder::record`], for pods.
+    pub fn record_of_pods(&self, time: Time, peers: Vec<Peers>, pods: &Pods) -> io::Result<()> {
+        let container = |(name, addresses)| Container {
+            name,
+            addresses,
+            remotes: [].into(),
+            published: [].into(),
+        };
+        self.append(time, peers, &Vec::from_iter(pods.others().into_iter().map(container)))
+    }
+
+    fn append(&self, time: Time, peers: Vec<Peers>, containers: &[Container]) -> io::Result<()> {
         let nodes: Vec<_> = self.nodes.database_names().into_iter().zip(peers).collect();
-        let found = bypasses(time, &nodes, &self.containers(moves).await);
-        found.iter().try_for_each(|bypass| self.folder.append_bypass(bypass))
+        bypasses(time, &nodes, containers).iter().try_for_each(|it| self.folder.append_bypass(it))
     }
 
     fn is_node(&self, ip: &IpAddr, moves: &Moves) -> bool {
@@ -80,8 +108,10 @@ impl Recorder {
             }
             let first = addresses.first()?;
             let known = listed.iter().find(|it| it.addresses().any(|ip| addresses.contains(&ip)));
+            let kind =
+                || if netns::has_kubelet(process) { "the Kubernetes node" } else { "container" };
             Some(Container {
-                name: known.map_or_else(|| format!("container {first}"), |it| it.name().into()),
+                name: known.map_or_else(|| format!("{} {first}", kind()), |it| it.name().into()),
                 published: known.into_iter().flat_map(Listed::published_ports).collect(),
                 remotes: netns::remotes(process),
                 addresses,
@@ -115,6 +145,12 @@ impl Recorder {
 }
 
 impl Container {
+    fn api_server() -> Container {
+        let (addresses, remotes) = Default::default();
+        let (name, published) = ("the Kubernetes API server".into(), API_SERVER_PORTS.into());
+        Container { name, addresses, remotes, published }
+    }
+
     fn is_peer_of(&self, node: &Peers) -> bool {
         let is_published = |address: &SocketAddr| self.published.contains(&address.port());
         !self.addresses.is_disjoint(&node.addresses) || node.dialed.iter().any(is_published)
@@ -189,6 +225,13 @@ mod tests {
             [container(4, &[7]), container(5, &[]), container(6, &[]), container(7, &[5])];
         let nodes = [peers(&[4]), peers(&[5]), peers(&[6])];
         assert_eq!(found(nodes, &containers), ["n1 n2: c4 c5"]);
+    }
+
+    #[test]
+    fn pods_reach_the_api_server_at_its_service() {
+        let dialing = |port| Peers { dialed: [([10, 96, 0, 1], port).into()].into(), ..peers(&[]) };
+        let nodes = [dialing(443), dialing(53), dialing(443)];
+        assert_eq!(found(nodes, &[Container::api_server()]), ["n1 n3: the Kubernetes API server"]);
     }
 
     #[test]

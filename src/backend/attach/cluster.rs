@@ -18,18 +18,19 @@ use super::keeper::{Keeper, KeeperError};
 use super::links::AttachedLinks;
 use super::local::LocalFilter;
 use super::nemesis::AttachedNemesis;
+use super::pods::{Pods, Selection};
 use super::probers::{self, Probes};
 use super::relocation::{Observers, Relocation};
 use super::rounds::Rounds;
 use super::server::AttachedServer;
 use super::supervision::Supervision;
 use super::supervisor::Supervisor;
-use super::{open_machines, tell};
+use super::{Managed, open_machines, tell};
 use crate::backend::access::Machine;
 use crate::compat::backend::owner;
 use crate::faults::{Fault, NodeState, Server, Servers};
 use crate::sandbox::link_log::LinkLog;
-use crate::spec::{NodeSpec, Nodes, RunSpec};
+use crate::spec::{NodeRole, NodeSpec, Nodes, RunSpec};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::moves::AddressBook;
@@ -39,8 +40,8 @@ pub struct AttachedCluster {
     pub(super) nodes: Vec<NodeSpec>,
     /// One entry per node, unless they are containers. `None` if no fault kills or stops it.
     supervisors: Vec<Option<Supervisor>>,
-    /// `None` unless the nodes are containers.
-    pub(super) containers: Option<Arc<Containers>>,
+    /// `None` unless the nodes are containers or pods.
+    pub(super) managed: Option<Managed>,
     pub(super) keepers: Arc<Vec<Keeper>>,
     pub(super) firewall: Arc<Firewall>,
     relocation: Arc<Relocation>,
@@ -70,9 +71,12 @@ impl AttachedCluster {
             Supervision::Engine(project) => (Some(project), Vec::new()),
             Supervision::Systemd(supervisors) => (None, supervisors),
         };
+        let (selection, mut nodes) =
+            (Selection::inspect(plan).await?, plan.target.nodes.all().to_vec());
+        selection.iter().for_each(|it| it.update_addresses(&mut nodes));
         let owner = owner::line(&plan.workload.name);
         let keepers = Arc::new(claim(&plan.target.nodes, machines, &owner).await?);
-        let firewall = match set_up(plan, &keepers).await {
+        let firewall = match set_up(plan, &nodes, &keepers).await {
             Ok(firewall) => firewall,
             Err(error) => {
                 // The watchdogs release what cannot be released now.
@@ -84,10 +88,13 @@ impl AttachedCluster {
         let containers = project.map(|it| {
             Containers::new(it, &owner, &keepers, &relocation, addresses.clone(), faults)
         });
+        let pods = selection.map(|it| {
+            Pods::new(it, &plan.target, &keepers, &relocation, addresses.clone(), faults)
+        });
         Ok(AttachedCluster {
-            nodes: plan.target.nodes.all().to_vec(),
+            nodes,
             supervisors,
-            containers,
+            managed: containers.map(Managed::Containers).or(pods.map(Managed::Pods)),
             beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
             keepers,
             firewall,
@@ -96,6 +103,13 @@ impl AttachedCluster {
             looks: OnceLock::new(),
             links: OnceLock::new(),
         })
+    }
+
+    fn pods(&self) -> Option<&Arc<Pods>> {
+        match &self.managed {
+            Some(Managed::Pods(pods)) => Some(pods),
+            _ => None,
+        }
     }
 
     pub(crate) async fn partitioner(
@@ -119,14 +133,15 @@ impl AttachedCluster {
             None if has_link_faults => (Some(log), None),
             None => (None, Some(log)),
         };
+        if let Some(pods) = self.pods() {
+            pods.detect_masquerading()
+                .await
+                .map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        }
         let attempts = self.firewall.attempts().await;
-        let rounds = Arc::new(Rounds::new(
-            clock,
-            Arc::clone(&self.keepers),
-            plan.target.nodes.database_names(),
-            attempts,
-            rounds_log,
-        ));
+        let database = plan.target.nodes.database_names();
+        let rounds = Rounds::new(clock, Arc::clone(&self.keepers), database, attempts, rounds_log);
+        let rounds = Arc::new(rounds.with_pods(self.pods().cloned()));
         rounds.make().await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         if let Some(agent_log) = agent_log {
             let (keepers, firewall) = (Arc::clone(&self.keepers), Arc::clone(&self.firewall));
@@ -161,13 +176,15 @@ impl AttachedCluster {
     /// If the plan has a pause and a machine cannot pause processes.
     pub(crate) async fn find_servers(&self, plan: &RunSpec) -> Result<Servers, KeeperError> {
         let pauses = |kind: &Fault| kind.leaves == NodeState::Frozen;
-        if plan.workload.faults().any(|fault| fault.kind().is_some_and(pauses)) {
+        if let Some(pods) = self.pods() {
+            pods.start_tracers().await?;
+        } else if plan.workload.faults().any(|fault| fault.kind().is_some_and(pauses)) {
             // Tried on a process of our own.
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
         }
         let server = |(number, node): (usize, &NodeSpec)| {
-            if let Some(containers) = &self.containers {
-                return (node.name.clone(), containers.server(number));
+            if let Some(managed) = &self.managed {
+                return (node.name.clone(), managed.server(number));
             }
             let supervisor = self.supervisors[number].clone();
             let keeper = number.min(self.keepers.len() - 1);
@@ -175,7 +192,8 @@ impl AttachedCluster {
                 AttachedServer::new(node, supervisor, &self.keepers, keeper, &self.relocation);
             (node.name.clone(), Arc::new(server) as Arc<dyn Server>)
         };
-        Ok(self.nodes.iter().enumerate().map(server).collect())
+        let nodes = self.nodes.iter().filter(|node| node.role != NodeRole::ApiServer);
+        Ok(nodes.enumerate().map(server).collect())
     }
 
     /// Takes everything out on every machine.
@@ -183,8 +201,8 @@ impl AttachedCluster {
     /// # Errors
     /// What could not be taken out; the guards go on with that.
     pub async fn release(self) -> Result<(), HarnessFault> {
-        let mut result = match &self.containers {
-            Some(containers) => containers.close().await.map_err(HarnessFault::Sandbox),
+        let mut result = match &self.managed {
+            Some(managed) => managed.close().await.map_err(HarnessFault::Sandbox),
             None => Ok(()),
         };
         self.beats.abort();
@@ -233,15 +251,19 @@ async fn claim(
 }
 
 /// Creates our chain on every machine.
-async fn set_up(plan: &RunSpec, keepers: &Arc<Vec<Keeper>>) -> Result<Arc<Firewall>, KeeperError> {
+async fn set_up(
+    plan: &RunSpec,
+    nodes: &[NodeSpec],
+    keepers: &Arc<Vec<Keeper>>,
+) -> Result<Arc<Firewall>, KeeperError> {
     let target = &plan.target;
     if target.has_containers() {
         // A container may exit at any time.
         try_join_all(keepers.iter().map(Keeper::outlive_node)).await?;
     }
     let filter: Box<dyn Filter> = match (target.is_local(), keepers.as_slice()) {
-        (true, [keeper]) => Box::new(LocalFilter::new(target.nodes.all(), keeper).await?),
-        _ => Box::new(AddressFilter::new(target.nodes.all(), keepers, plan.names_clients()).await?),
+        (true, [keeper]) => Box::new(LocalFilter::new(nodes, keeper).await?),
+        _ => Box::new(AddressFilter::new(nodes, keepers, plan.names_clients()).await?),
     };
     let firewall = Firewall::new(Arc::clone(keepers), filter);
     firewall.set_up().await?;

@@ -56,10 +56,14 @@ struct Detour {
 pub async fn refuse(
     machines: &[Arc<dyn Machine>],
     known: &BTreeSet<IpAddr>,
+    are_pods: bool,
 ) -> Result<Vec<(usize, End)>, KeeperError> {
     let look = || try_join_all(machines.iter().map(|machine| look(&**machine, known)));
     let (first, last) = (look().await?, look().await?);
-    let seen: Vec<Vec<Outside>> = first.into_iter().zip(&last).map(still_there).collect();
+    let mut seen: Vec<Vec<Outside>> = first.into_iter().zip(&last).map(still_there).collect();
+    if are_pods {
+        ignore_former_peers(&mut seen);
+    }
     let Some(Detour { from, to, through, seen }) = find(&seen) else { return Ok(strangers(&seen)) };
     let ip = through.ip.map(|ip| ip.to_string()).unwrap_or_default();
     let port = through.port.unwrap_or_default();
@@ -71,6 +75,15 @@ pub async fn refuse(
         machines[to].name()
     );
     Err(rejected(&*machines[from], "locating the nodes", complaint))
+}
+
+/// A pod that is deleted during a partition leaves connections open in both directions, with the same
+/// handshakes. It would pass for a proxy. `bypasses` finds a pod that really is one.
+fn ignore_former_peers(nodes: &mut [Vec<Outside>]) {
+    let peers = BTreeSet::from_iter(strangers(nodes).into_iter().map(|(_, peer)| peer.ip));
+    nodes
+        .iter_mut()
+        .for_each(|ends| ends.retain(|it| it.is_opener || !peers.contains(&it.peer.ip)));
 }
 
 fn rejected(machine: &dyn Machine, verb: &str, complaint: String) -> KeeperError {
@@ -220,6 +233,18 @@ mod tests {
                     tcp ESTAB 0 0 10.0.0.1:2380 10.0.0.8:40000\n";
         let peer = End { ip: Some("10.0.0.4".parse().unwrap()), port: Some(2380) };
         assert_eq!(strangers(&[Vec::new(), parse(said, |_| false).unwrap()]), [(1, peer)]);
+    }
+
+    #[test]
+    fn a_deleted_pod_is_no_detour_but_a_masqueraded_service_is() {
+        for (dialed, is_detour) in [("172.30.0.1:6379", false), ("10.96.0.9:6379", true)] {
+            let look = |text: &str| parse(&format!("{LISTENER}{text}"), |_| false).unwrap();
+            let [first, last] = OPENER.map(|it| look(&it.replace("172.30.0.1:7002", dialed)));
+            let mut seen = [still_there((first, &last)), look(PROXY)];
+            assert!(find(&seen).is_some());
+            ignore_former_peers(&mut seen);
+            assert_eq!(find(&seen).is_some(), is_detour);
+        }
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use ipnet::IpNet;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::queue_rules;
@@ -80,11 +81,19 @@ pub trait Filter: Send + Sync {
     async fn follow(&mut self, keepers: &[Keeper]) -> Result<Vec<Restart>, KeeperError>;
 }
 
-/// Blocks the free addresses of some subnets, one of which a container is about to get.
+/// Blocks the free addresses of some subnets, one of which a container or a pod is about to get.
+#[derive(Clone)]
 pub struct Quarantine {
     /// An address of each, and the length of its prefix.
     pub subnets: Vec<(IpAddr, u8)>,
     pub used: BTreeSet<IpAddr>,
+}
+
+impl Quarantine {
+    pub fn blocks(&self, ip: IpAddr) -> bool {
+        let mut subnets = self.subnets.iter().flat_map(|(ip, prefix)| IpNet::new(*ip, *prefix));
+        !self.used.contains(&ip) && subnets.any(|subnet| subnet.contains(&ip))
+    }
 }
 
 /// Matches the packets that the processes of a cgroup send.

@@ -12,10 +12,12 @@ use super::filter::{Filter, Restart};
 use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::peers::{self, Peers};
 use super::routes::Routes;
+use crate::backend::access::Machine;
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::faults::partition::partitioner::Findings;
 use crate::faults::partition::ruleset::Ruleset;
 use crate::sandbox::hosts::CLIENTS;
+use crate::spec::API_SERVER;
 use crate::support::clock::Clock;
 use crate::support::moves::Moves;
 
@@ -41,13 +43,13 @@ struct State {
 pub struct Escape {
     pub node: Name,
     /// Whether a quarantine kept it from the other nodes meanwhile.
-    pub only_clients: bool,
+    pub was_quarantined: bool,
 }
 
 impl Escape {
     pub fn affects(&self, link: &Link) -> bool {
         let has = |end: &str| *link.from == *end || *link.to == *end;
-        has(&self.node) && (!self.only_clients || has(CLIENTS))
+        has(&self.node) && (!self.was_quarantined || has(CLIENTS) || has(API_SERVER))
     }
 }
 
@@ -81,12 +83,27 @@ impl Update<'_> {
         index: usize,
         machine: &Arc<NamespaceMachine>,
     ) -> Result<Option<u32>, KeeperError> {
+        let steps = self.steps(index);
+        self.firewall.keepers[index].move_to(&**machine, &Vec::from_iter(&steps)).await
+    }
+
+    /// Moves the keeper with this index to the replacement of its machine.
+    pub async fn replace(
+        &self,
+        index: usize,
+        machine: Arc<dyn Machine>,
+    ) -> Result<(), KeeperError> {
+        let steps = self.steps(index);
+        self.firewall.keepers[index].replace(machine, &Vec::from_iter(&steps)).await
+    }
+
+    /// All rules of one keeper, for a new network namespace.
+    fn steps(&self, index: usize) -> Vec<Rules> {
         let state = &self.state;
         let mut steps = vec![state.filter.way_in()];
         steps.extend(state.has_queues.then(|| state.filter.way_to_queues()));
         steps.push(state.rules());
-        let steps: Vec<&Rules> = steps.iter().map(|rules| &rules[index]).collect();
-        self.firewall.keepers[index].move_to(&**machine, &steps).await
+        steps.into_iter().map(|mut rules| rules.swap_remove(index)).collect()
     }
 
     pub fn note(&mut self, escape: Escape) {
@@ -188,7 +205,7 @@ impl Firewall {
         if restarts.is_empty() && (!state.has_queues || state.applied == state.rules()) {
             return Ok(Vec::new());
         }
-        let escape = |it: &Restart| Escape { node: it.node.clone(), only_clients: false };
+        let escape = |it: &Restart| Escape { node: it.node.clone(), was_quarantined: false };
         state.restarts.extend(restarts.iter().map(escape));
         if !state.blocked.is_empty() {
             state.count(&self.keepers).await?;

@@ -1,18 +1,23 @@
 # Pauses processes and their descendants for as long as this program runs.
 #
-#   perl THIS MACHINE FOLDER SILENCE PROCESS...
+#   perl THIS [--container] MACHINE FOLDER SILENCE PROCESS...
 #
 # It uses ptrace, so the kernel resumes them when the tracer exits for any reason. It exits when the
 # heartbeat in FOLDER is more than SILENCE seconds old.
 #
+# With `--container` it runs in the PID namespace of a container, whose init is the server. SIGUSR1 then
+# kills the paused processes, which a signal from there could not do to init.
+#
 # Prints `held NUMBER` once all threads have stopped, or an error.
 use strict;
 
+my $in_container = $ARGV[0] eq '--container' && shift;
 my ($machine, $folder, $silence, @roots) = @ARGV;
 my $calls = { x86_64 => [101, 61], aarch64 => [117, 260] }->{$machine}
     or refuse("ptrace is not supported on $machine");
 my ($ptrace, $wait) = @$calls;
 my ($CONT, $SEIZE, $INTERRUPT) = (7, 0x4206, 0x4207);
+my ($SETOPTIONS, $EXITKILL) = (0x4200, 0x100000);
 my ($NOHANG, $WALL) = (1, 0x40000000);
 my $STOPPED = 128;    # PTRACE_EVENT_STOP
 # Threads that were interrupted, and those that have stopped.
@@ -51,7 +56,8 @@ sub next_threads {
         @found = grep { exists $family{ $parent{$_} } && !exists $family{$_} } @alive;
     }
     # With socket activation, init may hold the listening socket.
-    refuse('its descendants include init or the tracer itself') if exists $family{1} || exists $family{$$};
+    refuse('its descendants include init or the tracer itself')
+        if exists $family{1} && !$in_container || exists $family{$$};
     return map { $_ + 0 } @next;
 }
 
@@ -102,6 +108,10 @@ while (my @next = next_threads()) {
 }
 alarm 0;
 refuse('its processes have exited') if !%held;
+$SIG{USR1} = sub {
+    syscall($ptrace, $SETOPTIONS, $_ + 0, 0, $EXITKILL) for keys %held;
+    exit;
+} if $in_container;
 print 'held ', scalar(keys %held), "\n";
 close STDOUT;
 close STDERR;

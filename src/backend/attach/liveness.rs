@@ -51,7 +51,7 @@ impl AttachedCluster {
                     sleep(PAUSE).await;
                     now = self.sighting(number).await?;
                 }
-                let is_explained = monitor.was_restarted(name) || self.containers.is_some();
+                let is_explained = monitor.was_restarted(name) || self.managed.is_some();
                 let (status, cause) = compare(before, &now, is_explained)?;
                 let last_sign = monitor.last_response(name).filter(|_| now.listeners.is_empty());
                 let exit =
@@ -65,7 +65,7 @@ impl AttachedCluster {
     async fn sighting(&self, number: usize) -> Option<Sighting> {
         let keeper: &Keeper = &self.keepers[number.min(self.keepers.len() - 1)];
         let mut node: NodeSpec = self.nodes[number].clone();
-        if node.role != NodeRole::Database {
+        if node.role != NodeRole::Database || node.site.pod().is_some() {
             return None;
         }
         node.ip = self.firewall.moves().await.current_v4(node.ip);

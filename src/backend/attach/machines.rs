@@ -1,4 +1,4 @@
-//! Opens the machines of a target, and identifies the programs on them. Changes nothing.
+//! Opens the machines of a target, and identifies the programs on them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,16 +6,19 @@ use std::sync::Arc;
 use futures::future::join_all;
 use splitbrain_checkers::history::Name;
 
-use super::{keeper, processes};
+use super::{keeper, pods, processes};
 use crate::backend::access::{self, AccessError, Machine};
 use crate::spec::{NodeSpec, RunSpec, Site, TargetSpec};
 use crate::support::netns;
 
 /// The machines of a target: one for all nodes that share this host, else one for each node, or
-/// why it cannot be reached.
+/// why it cannot be reached. Pods get their agents, and the API server has no machine.
 pub(crate) async fn open_machines(
     target: &TargetSpec,
 ) -> Vec<Result<Arc<dyn Machine>, AccessError>> {
+    if target.has_pods() {
+        return pods::machines(target).await;
+    }
     let nodes = &target.nodes.all()[..if target.is_local() { 1 } else { target.nodes.all().len() }];
     let claimant = |node| &target.nodes.all()[target.nodes.claimant(node)];
     join_all(nodes.iter().map(claimant).map(machine)).await
@@ -40,6 +43,9 @@ async fn machine(node: &NodeSpec) -> Result<Arc<dyn Machine>, AccessError> {
 
 /// Checks that programs can run as root on every reachable machine. The run reports the others.
 pub(crate) async fn require_root(target: &TargetSpec) -> Result<(), AccessError> {
+    if target.has_pods() {
+        return Ok(());
+    }
     let machines = open_machines(target).await;
     let results = join_all(machines.iter().flatten().map(|it| it.run(&["true"], b""))).await;
     let errors = results.into_iter().filter_map(Result::err);
@@ -53,7 +59,7 @@ pub(crate) async fn programs(plan: &RunSpec) -> BTreeMap<Name, String> {
     let target = &plan.target;
     // Other hosts are asked only if a fault may hit their processes.
     let is_wanted = !target.is_remote() || plan.workload.faults().any(|it| it.shape().is_none());
-    if !is_wanted || target.has_containers() {
+    if !is_wanted || target.is_containerized() {
         return BTreeMap::new();
     }
     let machines = open_machines(target).await;

@@ -6,20 +6,23 @@
 //!   them if the heartbeat stops.
 //! - `filter` (`local`, `addresses`): rules that identify links. `processes` and `sockets` find the
 //!   listeners, `detours` detects NAT between nodes, and `marks` clears connection marks.
-//! - `routes`: which containers share a network
+//! - `routes`: which containers share a network. `api_server`: the links of pods to the API server.
 //! - `firewall`: the current partition, reapplied to restarted servers
 //! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
 //! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
 //! - `supervision`: which nodes a plan may kill, and whether they would be restarted
 //! - `containers`: faults, exits, health checks and logs through a container engine. `relocation`: moves
 //!   rules and probes to restarted nodes.
+//! - `pods`: the same through kubectl. `managed`, `recording` and `logs` serve both.
 //! - `peers`, `bypasses`: the other containers that nodes reach during a partition
 //! - `newcomers`: containers that join a Compose project during the run
 //! - `links`: link faults, through the link agent
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
-//! - `preflight`: rejects a cluster that the driver cannot use.
+//! - `preflight`: rejects a cluster that the driver cannot use. `admission`: rejects pods that the run cannot use.
 
 mod addresses;
+pub(crate) mod admission;
+mod api_server;
 mod backend;
 mod background;
 mod bypasses;
@@ -34,14 +37,18 @@ mod leftovers;
 pub(crate) mod links;
 mod liveness;
 mod local;
+mod logs;
 mod machines;
+mod managed;
 mod marks;
 mod nemesis;
 mod newcomers;
 mod peers;
+pub(crate) mod pods;
 mod preflight;
 mod probers;
 mod processes;
+mod recording;
 mod relocation;
 mod rounds;
 mod routes;
@@ -58,13 +65,14 @@ use crate::support::screen::say;
 pub(crate) use backend::Attached;
 use background::{beat, follow};
 pub use cluster::AttachedCluster;
-pub(crate) use containers::{Containers, Locator, restore};
+pub(crate) use containers::{Locator, restore};
 pub(crate) use examine::examine_cluster;
 pub use examine::leads;
 pub use filter::CUT_AT_MOST;
 pub(crate) use leftovers::start_containers;
 pub use leftovers::{held_here, mend_host};
 pub(crate) use machines::{open_machines, programs, require_root};
+pub(crate) use managed::Managed;
 pub use marks::clear as clear_marks;
 pub(crate) use preflight::preflight;
 pub(crate) use show::{link_commands, planned_rules, root_commands};

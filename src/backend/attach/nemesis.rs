@@ -14,11 +14,11 @@ use tokio::task::JoinHandle;
 
 use super::bypasses::Recorder;
 use super::firewall::Firewall;
-use super::follow;
 use super::keeper::KeeperError;
 use super::probers::Probes;
 use super::rounds::Rounds;
 use super::verify::{Observation, doubts, healed, unimpaired};
+use super::{follow, newcomers};
 use crate::faults::partition::partitioner::{Findings, Switch};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::faults::partition::{Active, Cut, Partitioner, verify};
@@ -112,14 +112,17 @@ impl AttachedNemesis {
         if let Some(old) = old {
             let (doubts, healed) = self.verify(&old, commanded, &switch.findings).await?;
             switch.findings.doubts.extend(doubts);
-            switch.findings.doubts.extend(super::newcomers::doubt(&self.nodes).await);
+            switch.findings.doubts.extend(newcomers::doubt(&self.nodes).await);
             if installed.is_none() {
                 switch.healed = healed;
             }
         }
         if let Some((recorder, time, peers)) = peers {
-            let moves = self.firewall.moves().await;
-            recorder.record(time, peers, &moves).await.context("cannot write bypasses.jsonl")?;
+            let recorded = match &self.rounds.pods {
+                Some(pods) => recorder.record_of_pods(time, peers, pods),
+                None => recorder.record(time, peers, &self.firewall.moves().await).await,
+            };
+            recorded.context("cannot write bypasses.jsonl")?;
         }
         Ok(switch)
     }
@@ -163,7 +166,12 @@ impl AttachedNemesis {
         }
         // A server may have been restarted since the last look.
         follow(&self.firewall, &self.rounds, self.clock).await?;
-        Ok(self.firewall.findings().await?)
+        // First, because a pod that gets its rules meanwhile is no newcomer any more.
+        let new_pods =
+            self.rounds.pods.as_ref().and_then(|it| newcomers::unaffected(&it.newcomers()));
+        let mut findings = self.firewall.findings().await?;
+        findings.doubts.extend(new_pods);
+        Ok(findings)
     }
 
     async fn is_tested(&self, applied: Time) -> io::Result<bool> {

@@ -1,12 +1,14 @@
 //! Containers that joined a Compose project during the run. They are no nodes, so no network fault
 //! applies to them.
 
+use std::borrow::Borrow;
+
 use crate::spec::NodeSpec;
 use crate::support::engine::{self, Engine, Listed};
 
 /// Why a network fault that ends now may have been bypassed. `None` unless the nodes are a project.
 pub async fn doubt(nodes: &[NodeSpec]) -> Option<String> {
-    let node = nodes.iter().find(|node| node.service.is_some())?;
+    let node = nodes.iter().find(|node| node.service.is_some() && node.site.pod().is_none())?;
     let listed =
         async { Engine::new(&engine::socket(node.site.engine_socket())?)?.list(false).await };
     let running = match listed.await {
@@ -14,7 +16,11 @@ pub async fn doubt(nodes: &[NodeSpec]) -> Option<String> {
         Err(why) => return Some(format!("cannot list the project's containers: {why}")),
     };
     let is_node = |name: &str| nodes.iter().any(|node| node.site.is_container(name));
-    let names = newcomers(&running, &is_node);
+    unaffected(&newcomers(&running, &is_node))
+}
+
+/// The doubt about a network fault that these containers or pods have escaped.
+pub fn unaffected(names: &[impl Borrow<str>]) -> Option<String> {
     (!names.is_empty())
         .then(|| format!("it did not apply to {}, which started during the run", names.join(", ")))
 }

@@ -9,12 +9,18 @@ use std::net::{IpAddr, SocketAddr};
 use super::keeper::{Keeper, KeeperError};
 use super::sockets::Socket;
 use crate::sandbox::Family;
+use crate::spec::NodeSpec;
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Peers {
     pub addresses: BTreeSet<IpAddr>,
     /// The other ends of the connections that the node opened, open or recently closed.
     pub dialed: BTreeSet<SocketAddr>,
+}
+
+/// Whether the node's peers could be identified as containers or pods.
+pub fn are_recorded(node: &NodeSpec) -> bool {
+    node.site.namespace_process().is_some() || node.site.pod().is_some()
 }
 
 /// The `xt_recent` table. It exists, and keeps its entries, only while [`rule`] does.

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::examine::{PATIENCE, answers, connects, leads, request};
 use super::keeper::{self, KeeperError};
-use super::{detours, open_machines, processes, supervision};
+use super::{detours, open_machines, pods, processes, supervision};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
@@ -33,9 +33,14 @@ pub(crate) fn preflight(plan: &RunSpec) -> Result<(), String> {
             false => Ok(()),
         };
     }
-    let (driver, cluster) = (drivers::driver(&plan.target)?, drivers::cluster(&plan.target));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| format!("cannot start a runtime: {error}"))?;
+    if plan.target.has_pods() {
+        // The driver can reach pods only now that the user has agreed to their agents.
+        runtime.block_on(pods::connect(&plan.target)).map_err(|error| error.to_string())?;
+        drivers::check(&plan.target)?;
+    }
+    let (driver, cluster) = (drivers::driver(&plan.target)?, drivers::cluster(&plan.target));
     let result = runtime.block_on(Preflight { plan, driver: &*driver, cluster: &cluster }.run());
     runtime.shutdown_background();
     result.map_err(|why| {
@@ -97,7 +102,7 @@ impl Preflight<'_> {
         }
         let machines = open_machines(&self.plan.target).await.into_iter();
         let machines: Vec<_> = machines.take(nodes.database().len()).flatten().collect();
-        match detours::refuse(&machines, &known).await {
+        match detours::refuse(&machines, &known, false).await {
             Err(error @ KeeperError::Refused { .. }) => Err(format!("\n  {error}")),
             _ => Ok(()),
         }

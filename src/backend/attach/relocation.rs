@@ -13,6 +13,7 @@ use super::links::AttachedLinks;
 use super::links::protocol::Host;
 use super::probers::Probes;
 use super::rounds::Rounds;
+use crate::backend::access::Machine;
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::spec::NodeSpec;
 use crate::support::moves::Moves;
@@ -78,11 +79,33 @@ impl Relocating<'_> {
         self.update.has_partition() || self.observers.is_some_and(|it| it.rounds.has_link_fault())
     }
 
-    /// Lasts until [`Relocating::follow`].
-    pub async fn quarantine(&mut self, quarantine: Quarantine) -> Result<(), KeeperError> {
+    /// Saves the counters too. A quarantine lasts until the next arrival.
+    pub async fn quarantine(&mut self, quarantine: Option<Quarantine>) -> Result<(), KeeperError> {
         self.update.count().await?;
-        self.update.filter().quarantine(Some(quarantine));
+        self.update.filter().quarantine(quarantine);
         self.update.apply().await
+    }
+
+    /// As [`Relocating::follow`], for the replacement of a pod. It has neither packet queues nor probers.
+    pub async fn replace(
+        &mut self,
+        keeper: usize,
+        machine: Arc<dyn Machine>,
+        moves: &Moves,
+        escape: Escape,
+    ) -> Result<(), KeeperError> {
+        let update = &mut self.update;
+        update.count().await?;
+        update.filter().relocate(moves);
+        update.filter().quarantine(None);
+        update.replace(keeper, machine).await?;
+        update.apply().await?;
+        if let Some(Observers { rounds, .. }) = self.observers {
+            rounds.attempt(update.filter().attempts());
+            rounds.end_outage(&escape.node);
+        }
+        update.note(escape);
+        Ok(())
     }
 
     /// `moves` has every address that has changed since the start of the run. A node that has exited again is
@@ -96,7 +119,7 @@ impl Relocating<'_> {
         for (Arrival { node, is_protected, .. }, watchdog) in arrivals.iter().zip(watchdogs) {
             let Some(process) = watchdog else { continue };
             hosts.push(Host { node: node.name.clone(), process, ip: node.ip });
-            update.note(Escape { node: node.name.clone(), only_clients: *is_protected });
+            update.note(Escape { node: node.name.clone(), was_quarantined: *is_protected });
         }
         if let Some(links) = self.observers.and_then(|it| it.links.as_ref()) {
             links.move_queues(&hosts).await.map_err(|error| error.to_string())?;

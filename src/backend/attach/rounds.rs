@@ -19,6 +19,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::keeper::{Attempt, Keeper, KeeperError, Response};
+use super::pods::Pods;
 use crate::faults::partition::ruleset::{Ruleset, reversed};
 use crate::sandbox::link_log::LinkLog;
 use crate::sandbox::{LinkEvent, LinkState};
@@ -39,6 +40,8 @@ pub struct Round {
     pub reached: BTreeMap<Link, bool>,
     /// The attempts that a reject rule refused.
     pub rejected: BTreeSet<Link>,
+    /// The connections through Kubernetes Services that should have been blocked, as sentences.
+    pub leaks: Vec<String>,
 }
 
 impl Round {
@@ -54,6 +57,8 @@ pub struct Rounds {
     keepers: Arc<Vec<Keeper>>,
     /// The links between these nodes are always tested.
     database: Vec<Name>,
+    /// Their Services are tried too.
+    pub pods: Option<Arc<Pods>>,
     kept: Mutex<Kept>,
 }
 
@@ -84,7 +89,11 @@ impl Rounds {
         let (blocked, focus, rounds, impairments, outages) = Default::default();
         let kept =
             Mutex::new(Kept { attempts, blocked, focus, rounds, links, impairments, outages });
-        Rounds { clock, keepers, database, kept }
+        Rounds { clock, keepers, database, pods: None, kept }
+    }
+
+    pub fn with_pods(self, pods: Option<Arc<Pods>>) -> Rounds {
+        Rounds { pods, ..self }
     }
 
     /// Makes these attempts from now on.
@@ -183,12 +192,14 @@ impl Rounds {
             .for_each(|all| all.retain(|it| self.tests(&it.link) && !excused.contains(&it.link)));
         let ports = self.ports();
         let tries = self.keepers.iter().zip(&attempts);
-        let (tried, from_here) = tokio::join!(
+        let (tried, from_here, leaks) = tokio::join!(
             try_join_all(tries.map(|(keeper, attempts)| keeper.handshakes(attempts))),
             join_all(attempts.iter().skip(self.keepers.len()).flatten().map(connect_from_here)),
+            try_join_all(self.pods.iter().map(|pods| pods.probe_services(&blocked))),
         );
         let (reached, rejected) = Default::default();
-        let mut round = Round { began, ended: self.clock.now(), reached, rejected };
+        let mut round =
+            Round { began, ended: self.clock.now(), reached, rejected, leaks: leaks?.concat() };
         for (link, response) in tried?.into_iter().flatten().chain(from_here) {
             let is_rejected =
                 response == Response::Refused && blocked.refuses(&link, ports.get(&link).copied());

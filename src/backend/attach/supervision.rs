@@ -8,7 +8,7 @@ use super::containers::{Project, await_healthy};
 use super::keeper::KeeperError;
 use super::supervisor::{self, Supervisor};
 use super::{leftovers, open_machines};
-use crate::faults::{Choice, FaultSpec, FaultTarget, RecoveredBy};
+use crate::faults::{FaultSpec, RecoveredBy};
 use crate::spec::{NodeSpec, RunSpec, Topology};
 
 /// How the nodes are restarted.
@@ -52,11 +52,12 @@ impl Supervision {
     }
 }
 
-/// The systemd unit of each node, as in [`Supervision::Systemd`]. Containers need none.
+/// The systemd unit of each node, as in [`Supervision::Systemd`]. Containers and pods need none.
 pub(super) async fn units(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
     let (target, nodes) = (&plan.target, plan.target.nodes.all());
     let none = Ok(vec![None; nodes.len()]);
-    if target.has_containers() || !nodes.iter().any(|node| is_signalled(plan, node)) {
+    let is_managed = target.is_containerized();
+    if is_managed || !nodes.iter().any(|node| is_signalled(plan, node)) {
         return none;
     }
     let machines: Result<Vec<_>, _> = open_machines(target).await.into_iter().collect();
@@ -115,22 +116,13 @@ fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
 /// The signal by which a fault may end the processes of that node.
 fn ends(fault: &FaultSpec, node: &Name, topology: &Topology) -> Option<Signal> {
     let RecoveredBy::Supervisor(signal) = fault.kind()?.recovered_by() else { return None };
-    let FaultTarget::Nodes(nodes) = &fault.target else { return None };
-    let is_random = !matches!(nodes, Choice::Nodes(_));
-    // A trigger may steer a random choice to the node that fired it.
-    let is_steered = is_random && fault.timing.when.is_some();
-    // A hunt asks about its faults before it draws their nodes.
-    let may_be_drawn = is_random && fault.drawn.is_empty() && topology.is_selectable(node);
-    let may_hit = fault.has_roles(topology.all())
-        || is_steered
-        || may_be_drawn
-        || nodes.pick(&fault.drawn, None).contains(node);
-    may_hit.then_some(signal)
+    fault.may_select(node, topology).then_some(signal)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::faults::Choice;
 
     #[test]
     fn a_random_kill_may_hit_every_database_node_until_it_is_drawn() {

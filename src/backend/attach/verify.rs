@@ -4,7 +4,8 @@
 //! It is verified if
 //! 1. every link has its rules, and those that block all traffic counted packets;
 //! 2. every pair of nodes could connect before the first ruleset, in both directions;
-//! 3. in at least one whole round, no blocked pair could connect, and rejected attempts were refused;
+//! 3. in at least one whole round, no blocked pair could connect, directly or through a Service, and
+//!    rejected attempts were refused;
 //! 4. every other pair could connect;
 //! 5. where there are probers, their probes agree, as in the sandbox.
 //!
@@ -68,6 +69,7 @@ pub fn doubts(seen: &Observation) -> Vec<String> {
     for link in during.first().into_iter().flat_map(|round| round.reached.keys()) {
         doubts.extend(link_doubt(seen, link, &during));
     }
+    doubts.extend(BTreeSet::from_iter(during.iter().flat_map(|round| round.leaks.clone())));
     if let Some(probes) = seen.probes {
         let closed_before = seen.closed_before.cloned().unwrap_or_default();
         let circumstances = Circumstances { closed_before, impaired: seen.impaired.clone() };
@@ -185,6 +187,7 @@ mod tests {
                     ended,
                     reached: reached.collect(),
                     rejected: BTreeSet::new(),
+                    leaks: Vec::new(),
                 }
             };
             Scene {

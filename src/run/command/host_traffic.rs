@@ -20,6 +20,7 @@ use nix::sys::socket::{
 use nix::unistd::Pid;
 
 use crate::backend::cluster::family;
+use crate::drivers::relays;
 use crate::sandbox::PROBE_PORT;
 use crate::spec::{RunSpec, Site, TargetSource};
 use crate::support::moves::AddressBook;
@@ -165,7 +166,7 @@ impl Endpoints {
             has_driver: plan.target.driver.is_some(),
             ..Endpoints::default()
         };
-        for node in plan.target.nodes.all() {
+        for node in plan.target.nodes.all().iter().map(relays::for_clients) {
             all.addresses.insert(node.ip.into());
             if let Site::Docker { process, .. } = node.site {
                 all.addresses.extend(netns::addresses(process));

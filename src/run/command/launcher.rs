@@ -7,6 +7,8 @@ use tokio::sync::watch;
 
 use super::host_traffic::HostTraffic;
 use super::{Observer, RunningCommand, environment, failed};
+use crate::backend::attach::Managed;
+use crate::drivers::relays;
 use crate::run::console::protocol::SOCKET_VARIABLE;
 use crate::run::console::{Console, ControlSocket};
 use crate::run::session::Session;
@@ -49,10 +51,8 @@ impl<'a> Launcher<'a> {
         socket: Option<&'a ControlSocket>,
     ) -> Option<Launcher<'a>> {
         let (command, milestones) = (run.plan.command.as_ref()?, Milestones::default());
-        let secrets = match &session.handles.containers {
-            Some(containers) => Arc::new(containers.secrets().clone()),
-            None => Arc::clone(&run.expanded.secrets),
-        };
+        let secrets =
+            session.handles.secrets().unwrap_or_else(|| Arc::clone(&run.expanded.secrets));
         Some(Launcher { run, session, command, entry, secrets, socket, milestones })
     }
 
@@ -74,7 +74,10 @@ impl<'a> Launcher<'a> {
         };
         // An earlier fault may have given a container another address.
         let (mut plan, moves) = (run.plan.clone(), run.addresses.moves());
-        plan.target.nodes.all_mut().iter_mut().for_each(|it| it.ip = moves.current_v4(it.ip));
+        for node in plan.target.nodes.all_mut() {
+            *node = relays::for_clients(node);
+            node.ip = moves.current_v4(node.ip);
+        }
         let mut variables =
             environment::variables(&plan, run.driver.client_port(), leader, run.folder);
         variables.push((SOCKET_VARIABLE.into(), self.socket.map_or("", |it| &it.name).into()));
@@ -82,8 +85,8 @@ impl<'a> Launcher<'a> {
             File::create(run.folder.schedule_done()).map_err(failed)?;
         }
         let observer = Observer::spawn(self, variables, earlier).map_err(failed)?;
-        if let Some(containers) =
-            session.handles.containers.as_ref().filter(|_| !command.after_recovery)
+        if let Some(Managed::Containers(containers)) =
+            session.handles.managed.as_ref().filter(|_| !command.after_recovery)
         {
             containers.follow_for_command(observer.supervisor.id());
         }

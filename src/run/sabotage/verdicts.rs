@@ -42,14 +42,14 @@ async fn run(plan: &RunSpec, design: Design) -> RunData {
     let play = async {
         let (shared, clients) =
             harness::clients(plan, &folder, cluster.clone(), &REGISTER, clock).await;
-        let (servers, links, nodes, containers) = Default::default();
+        let (servers, links, nodes, managed) = Default::default();
         let handles = Handles {
             capabilities: Capabilities::SANDBOX,
             nemesis: cluster,
             servers,
             links,
             nodes,
-            containers,
+            managed,
         };
         let monitor = Arc::new(Monitor::default());
         monitor.set_clock(clock);

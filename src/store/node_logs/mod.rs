@@ -50,7 +50,7 @@ impl LogFile {
     pub fn all(target: &TargetSpec) -> Vec<LogFile> {
         let mut logs = Vec::new();
         for node in target.nodes.all() {
-            if let Site::Docker { .. } = node.site {
+            if node.site.is_containerized() {
                 logs.push(LogFile::of(&node.name, target.errors.of(node).to_vec()));
             }
             let Site::Sandbox(server) = &node.site else { continue };

@@ -4,17 +4,13 @@ use std::fs;
 use std::sync::Arc;
 
 use splitbrain_checkers::history::Time;
-use splitbrain_checkers::partition::Pulse;
 
 use super::events::{DIE, KILL, OOM, RESTART};
 use super::server::KILLED;
-use super::{Containers, Instance, Recording};
+use super::{Containers, Instance};
 use crate::backend::cluster::monitor::{ExitKind, Observed, Reaction};
-use crate::faults::restart::RESTART as RESTART_FAULT;
-use crate::faults::{FaultRecord, Options};
 use crate::store::exits::{Cause, Exit};
 use crate::support::engine::{Event, Inspected, Timestamp};
-use crate::support::error::HarnessFault;
 use crate::support::screen::say;
 
 /// SIGHUP, SIGUSR1 and SIGUSR2, with which `docker kill` reloads a server.
@@ -114,31 +110,15 @@ impl Containers {
 
     /// Records the user's restart as a fault once the container runs again. Until then it is an unclear exit.
     async fn record_restart(self: Arc<Self>, index: usize, serial: u64, began: Time) {
-        let Some(Recording { monitor, folder, clock, .. }) = self.recording.get() else { return };
+        let Some(recording) = self.recording.get() else { return };
         let container = &self.all[index];
         // The sender lives as long as `self`.
         drop(container.serial.subscribe().wait_for(|latest| *latest > serial).await);
-        let (node, healed) = (&container.node.name, clock.now());
-        monitor.restarted_by_user(node);
         say(format!("splitbrain: container {} was restarted from outside", container.name));
-        let record = FaultRecord {
-            fault: RESTART_FAULT.name.into(),
-            name: format!("{} {node}", RESTART_FAULT.name),
-            options: Options::default(),
-            nodes: vec![node.clone()],
-            commanded: began,
-            began,
-            heal_commanded: healed,
-            healed,
-            seen: "restarted through the engine, not by splitbrain".into(),
-            one_way: None,
-            one_way_at_most: None,
-            leader: None,
-            pulse: Pulse { wanted: 0, kept: 0, idle_percent: None },
-        };
-        if let Err(error) = folder.append_fault(&record) {
+        let how = "restarted through the engine";
+        if let Err(error) = recording.restart_from_outside(&container.node.name, began, how) {
             // A closed channel means that the run is over already.
-            let _ = self.faults.send(HarnessFault::unwritten(error));
+            let _ = self.faults.send(error);
         }
     }
 }

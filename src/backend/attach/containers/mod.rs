@@ -19,17 +19,14 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
 
 use futures::future::{join_all, try_join_all};
 use tokio::sync::{mpsc, watch};
-use tokio::task::JoinHandle;
 
 use super::keeper::Keeper;
+use super::logs::Log;
+use super::recording::{Recording, Tasks};
 use super::relocation::Relocation;
 use super::supervisor::CLIENTS_WOULD_STAY;
 use crate::backend::access::namespace::NamespaceMachine;
-use crate::backend::cluster::monitor::Monitor;
 use crate::spec::{Clients, NodeSpec, Site, TargetSpec};
-use crate::store::RunFolder;
-use crate::store::node_logs::Timestamper;
-use crate::support::clock::Clock;
 use crate::support::engine::{self, Endpoint, Engine, Inspected, Timestamp};
 use crate::support::error::HarnessFault;
 use crate::support::moves::AddressBook;
@@ -37,7 +34,6 @@ use crate::support::netns;
 use crate::support::secrets::Secrets;
 use events::Events;
 pub(super) use health::await_healthy;
-use logs::Log;
 use redirect::Redirect;
 pub(crate) use restore::{Locator, restore};
 use tracking::Places;
@@ -57,24 +53,6 @@ pub(crate) struct Containers {
     faults: mpsc::UnboundedSender<HarnessFault>,
     recording: OnceLock<Recording>,
     tasks: Mutex<Tasks>,
-}
-
-/// Where a run records what happens to its containers.
-pub(super) struct Recording {
-    pub monitor: Arc<Monitor>,
-    pub folder: RunFolder,
-    pub clock: Clock,
-    /// Under `up`, the user may restart containers.
-    pub is_interactive: bool,
-}
-
-#[derive(Default)]
-struct Tasks {
-    /// They run until the end.
-    background: Vec<JoinHandle<()>>,
-    /// Each records an exit.
-    exits: Vec<JoinHandle<()>>,
-    timestamper: Option<Timestamper>,
 }
 
 struct Container {
@@ -279,10 +257,10 @@ impl Containers {
     pub(super) async fn close(&self) -> Result<(), String> {
         let mut places = self.places.lock().await;
         places.is_closed = true;
-        let Tasks { background, exits, timestamper } = std::mem::take(&mut *self.tasks());
-        background.iter().chain(&exits).for_each(JoinHandle::abort);
-        drop(timestamper);
-        self.remove_unread_logs();
+        self.tasks().abort();
+        if let Some(Recording { folder, .. }) = self.recording.get() {
+            self.all.iter().for_each(|it| it.log.remove_if_unread(&it.node.name, folder));
+        }
         self.redirect.release().await.map_err(|error| error.to_string())
     }
 

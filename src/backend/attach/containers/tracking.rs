@@ -163,7 +163,7 @@ impl Containers {
             let quarantine = self.quarantine(&places.all[index].endpoints).await?;
             is_protected = quarantine.subnets.iter().all(|(_, prefix)| *prefix > 0);
             if is_protected {
-                relocating.quarantine(quarantine).await.map_err(|error| error.to_string())?;
+                relocating.quarantine(Some(quarantine)).await.map_err(|error| error.to_string())?;
             }
         }
         let id = container.state().instance.id.clone();

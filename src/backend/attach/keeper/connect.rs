@@ -49,6 +49,7 @@ impl Keeper {
             format!("{} {} {ip} {port} {group}\n", link.from, link.to)
         };
         let input: String = attempts.iter().map(line).collect();
+        let machine = self.machine();
         let said = self.call(Verb::Connect, &[], input.as_bytes()).await?;
         let read = |line: &str| {
             let mut words = line.split(' ');
@@ -63,6 +64,11 @@ impl Keeper {
         let found: BTreeMap<Link, Response> = said.lines().filter_map(read).collect();
         match attempts.iter().find(|attempt| !found.contains_key(&attempt.link)) {
             None => Ok(found),
+            Some(_) if machine.is_gone() => Ok(attempts
+                .iter()
+                .map(|it| (it.link.clone(), Response::Timeout))
+                .chain(found)
+                .collect()),
             Some(attempt) => {
                 let missing = format!("no result for {}", attempt.link);
                 Err(self.unreadable(Verb::Connect, &missing))

@@ -3,7 +3,7 @@
 use std::sync::{Arc, PoisonError};
 
 use super::agent::{Verb, call, take};
-use super::{Keeper, KeeperError, Role, Rules};
+use super::{Keeper, KeeperError, Role, Rules, heal, look};
 use crate::backend::access::Machine;
 use crate::backend::access::namespace::NamespaceMachine;
 
@@ -58,11 +58,7 @@ impl Keeper {
         let watchdog = output.lines().find_map(|line| line.strip_prefix("watchdog ")?.parse().ok());
         let watchdog = watchdog.ok_or_else(|| self.unreadable(Verb::Claim, &output))?;
         let new = Arc::new(NamespaceMachine::new(old.name().into(), watchdog));
-        for rules in rules {
-            let (arguments, input) = rules.encoded();
-            call(&*new, Verb::Apply, owner, arguments, input.as_bytes()).await?;
-        }
-        call(&*new, Verb::Beat, owner, &[], b"").await?;
+        self.install(&*new, rules).await?;
         for (key, words) in stopped.iter() {
             call(&*new, Verb::Stopped, owner, &[key], lines(words).as_bytes()).await?;
             call(&*old, Verb::Started, owner, &[key], b"").await?;
@@ -70,6 +66,40 @@ impl Keeper {
         self.stay(new);
         call(&*old, Verb::Release, owner, &[], b"").await?;
         Ok(Some(watchdog))
+    }
+
+    /// Claims the replacement of a machine that [is gone](Machine::is_gone), and applies these rules there.
+    pub(in crate::backend::attach) async fn replace(
+        &self,
+        machine: Arc<dyn Machine>,
+        rules: &[&Rules],
+    ) -> Result<(), KeeperError> {
+        take(&*machine, &self.owner).await?;
+        self.install(&*machine, rules).await?;
+        self.stay(machine);
+        Ok(())
+    }
+
+    /// Continues through a new connection to the same network namespace. If the journal was lost, it removes
+    /// the rules and claims the machine again.
+    pub(in crate::backend::attach) async fn rejoin(
+        &self,
+        machine: Arc<dyn Machine>,
+    ) -> Result<(), KeeperError> {
+        if look(&*machine).await?.0.is_none() {
+            heal(&*machine).await?;
+            take(&*machine, &self.owner).await?;
+        }
+        self.stay(machine);
+        Ok(())
+    }
+
+    async fn install(&self, machine: &dyn Machine, rules: &[&Rules]) -> Result<(), KeeperError> {
+        for rules in rules {
+            let (arguments, input) = rules.encoded();
+            call(machine, Verb::Apply, &self.owner, arguments, input.as_bytes()).await?;
+        }
+        call(machine, Verb::Beat, &self.owner, &[], b"").await.map(drop)
     }
 
     /// Records a container that is about to be stopped, so that the cleanup starts it. `words` are those of

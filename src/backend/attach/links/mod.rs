@@ -203,7 +203,7 @@ mod tests {
         };
         let measured =
             Measured { links: vec![ObservedLink { seen, tally, is_masked }], doubt: None };
-        let escape = |node: &&str| Escape { node: (*node).into(), only_clients: false };
+        let escape = |node: &&str| Escape { node: (*node).into(), was_quarantined: false };
         let restarted: Vec<Escape> = restarted.iter().map(escape).collect();
         observed(measured, &[link].into(), &restarted).doubt.map(|doubt| doubt.to_string())
     }

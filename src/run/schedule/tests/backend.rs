@@ -57,7 +57,7 @@ impl FakeBackend {
             (node.clone(), Arc::new(FakeServer { backend: self.clone(), node: node.clone() }))
         };
         Handles {
-            containers: None,
+            managed: None,
             capabilities: Capabilities::SANDBOX,
             nemesis: Arc::new(self.clone()),
             servers: self.nodes.iter().map(server).collect(),
@@ -135,7 +135,12 @@ impl Driver for FakeBackend {
     }
 
     async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
-        Ok(self.state().leader.clone())
+        let leader = self.state().leader.clone();
+        let delay = self.state().delays.get("failed lookup").copied();
+        if let Some(delay) = delay.filter(|_| leader.is_none()) {
+            sleep(delay).await;
+        }
+        Ok(leader)
     }
 }
 

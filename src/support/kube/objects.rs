@@ -1,0 +1,386 @@
+//! The fields of Kubernetes API objects that splitbrain reads. See
+//! <https://kubernetes.io/docs/reference/kubernetes-api/>.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr};
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+pub type Labels = BTreeMap<String, String>;
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Metadata {
+    pub name: String,
+    pub namespace: String,
+    pub uid: String,
+    pub labels: Labels,
+    pub annotations: Labels,
+    pub owner_references: Vec<Owner>,
+    pub deletion_timestamp: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Owner {
+    pub kind: String,
+    pub name: String,
+    pub controller: bool,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Pod {
+    pub metadata: Metadata,
+    pub spec: PodSpec,
+    pub status: PodStatus,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PodSpec {
+    pub containers: Vec<Container>,
+    pub ephemeral_containers: Vec<EphemeralContainer>,
+    pub termination_grace_period_seconds: u64,
+    pub volumes: Vec<Volume>,
+    pub host_network: bool,
+    #[serde(rename = "hostPID")]
+    pub host_pid: bool,
+    pub hostname: Option<String>,
+    pub subdomain: Option<String>,
+    pub restart_policy: RestartPolicy,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+pub enum RestartPolicy {
+    #[default]
+    Always,
+    OnFailure,
+    Never,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Container {
+    pub name: String,
+    pub image: String,
+    pub command: Vec<String>,
+    pub args: Vec<String>,
+    pub ports: Vec<ContainerPort>,
+    pub volume_mounts: Vec<VolumeMount>,
+    pub env: Vec<Variable>,
+    pub startup_probe: Option<Probe>,
+    pub liveness_probe: Option<Probe>,
+    pub readiness_probe: Option<Probe>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Variable {
+    pub name: String,
+    pub value: String,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Probe {
+    pub initial_delay_seconds: u64,
+    pub period_seconds: u64,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct EphemeralContainer {
+    pub name: String,
+    pub target_container_name: Option<String>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ContainerPort {
+    pub name: Option<String>,
+    pub container_port: u16,
+    #[serde(default)]
+    pub protocol: Protocol,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub enum Protocol {
+    #[default]
+    Tcp,
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct VolumeMount {
+    pub name: String,
+    pub read_only: bool,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Volume {
+    pub name: String,
+    pub persistent_volume_claim: Option<IgnoredAny>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct PodStatus {
+    pub phase: Phase,
+    #[serde(rename = "podIPs")]
+    pub pod_ips: Vec<PodIp>,
+    container_statuses: Vec<ContainerStatus>,
+    ephemeral_container_statuses: Vec<ContainerStatus>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ContainerStatus {
+    name: String,
+    /// It changes with each restart.
+    #[serde(rename = "containerID")]
+    pub id: String,
+    pub ready: bool,
+    pub state: ContainerState,
+    last_state: ContainerState,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ContainerState {
+    running: Option<IgnoredAny>,
+    pub waiting: Option<Waiting>,
+    pub terminated: Option<Terminated>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Waiting {
+    pub reason: String,
+    pub message: String,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Terminated {
+    #[serde(rename = "containerID")]
+    pub id: String,
+    pub exit_code: i32,
+    pub reason: String,
+    pub message: String,
+    pub started_at: Option<String>,
+}
+
+impl ContainerStatus {
+    pub fn is_running(&self) -> bool {
+        self.state.running.is_some()
+    }
+
+    /// The kubelet keeps only the last two.
+    pub fn exit_of(&self, id: &str) -> Option<&Terminated> {
+        self.state.terminated.iter().chain(&self.last_state.terminated).find(|it| it.id == id)
+    }
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Event {
+    pub message: String,
+    pub last_timestamp: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub struct List<T> {
+    pub items: Vec<T>,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+pub enum Phase {
+    #[default]
+    Pending,
+    Running,
+    Succeeded,
+    Failed,
+    #[serde(other)]
+    Unknown,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct PodIp {
+    pub ip: IpAddr,
+}
+
+impl Pod {
+    pub fn addresses(&self) -> impl Iterator<Item = IpAddr> {
+        self.status.pod_ips.iter().map(|it| it.ip)
+    }
+
+    /// Of a regular or an ephemeral container.
+    pub fn container_status(&self, name: &str) -> Option<&ContainerStatus> {
+        let regular = self.status.container_statuses.iter();
+        regular.chain(&self.status.ephemeral_container_statuses).find(|it| it.name == name)
+    }
+
+    /// Whether its containers have exited for good.
+    pub fn has_ended(&self) -> bool {
+        matches!(self.status.phase, Phase::Succeeded | Phase::Failed)
+    }
+
+    pub fn is_leaving(&self) -> bool {
+        self.metadata.deletion_timestamp.is_some() || self.has_ended()
+    }
+
+    pub fn ipv4(&self) -> Option<Ipv4Addr> {
+        self.addresses().find_map(ipv4)
+    }
+
+    /// The field by which it shares a namespace with its machine. An agent there would act on the machine.
+    pub fn shared_host_namespace(&self) -> Option<&'static str> {
+        let network = self.spec.host_network.then_some("hostNetwork");
+        network.or(self.spec.host_pid.then_some("hostPID"))
+    }
+
+    pub fn controller(&self) -> Option<&Owner> {
+        self.metadata.owner_references.iter().find(|owner| owner.controller)
+    }
+
+    /// The name of its Deployment, or else of its controller, or else its own.
+    pub fn workload(&self) -> &str {
+        let Some(Owner { name, .. }) = self.controller() else { return &self.metadata.name };
+        let hash = self.metadata.labels.get("pod-template-hash");
+        hash.and_then(|hash| name.strip_suffix(hash)?.strip_suffix('-')).unwrap_or(name)
+    }
+}
+
+pub fn ipv4(ip: IpAddr) -> Option<Ipv4Addr> {
+    match ip {
+        IpAddr::V4(ip) => Some(ip),
+        IpAddr::V6(_) => None,
+    }
+}
+
+/// A StatefulSet, Deployment, ReplicaSet or DaemonSet.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Workload {
+    pub metadata: Metadata,
+    pub spec: WorkloadSpec,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct WorkloadSpec {
+    pub selector: LabelSelector,
+    pub replicas: Option<usize>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct LabelSelector {
+    match_labels: Labels,
+    match_expressions: Vec<Requirement>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(tag = "operator")]
+enum Requirement {
+    In { key: String, values: Vec<String> },
+    NotIn { key: String, values: Vec<String> },
+    Exists { key: String },
+    DoesNotExist { key: String },
+}
+
+impl LabelSelector {
+    /// In the syntax of `kubectl --selector`.
+    pub fn text(&self) -> String {
+        let labels = self.match_labels.iter().map(|(key, value)| format!("{key}={value}"));
+        let expressions = self.match_expressions.iter().map(|requirement| match requirement {
+            Requirement::In { key, values } => format!("{key} in ({})", values.join(",")),
+            Requirement::NotIn { key, values } => format!("{key} notin ({})", values.join(",")),
+            Requirement::Exists { key } => key.clone(),
+            Requirement::DoesNotExist { key } => format!("!{key}"),
+        });
+        Vec::from_iter(labels.chain(expressions)).join(",")
+    }
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Service {
+    pub metadata: Metadata,
+    pub spec: ServiceSpec,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct ServiceSpec {
+    pub selector: Labels,
+    /// `["None"]` for a headless Service.
+    #[serde(rename = "clusterIPs")]
+    pub cluster_ips: Vec<String>,
+    pub ports: Vec<Port>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Port {
+    pub port: u16,
+    #[serde(default)]
+    pub protocol: Protocol,
+    target_port: Option<TargetPort>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(untagged)]
+enum TargetPort {
+    Number(u16),
+    Name(String),
+}
+
+impl Port {
+    /// The port of a pod to which a Service forwards this one.
+    pub fn target_in(&self, pod: &Pod) -> Option<u16> {
+        let mut ports = pod.spec.containers.iter().flat_map(|it| &it.ports);
+        match self.target_port.as_ref()? {
+            TargetPort::Number(number) => Some(*number),
+            TargetPort::Name(name) => {
+                Some(ports.find(|it| it.name.as_ref() == Some(name))?.container_port)
+            }
+        }
+    }
+}
+
+impl Service {
+    pub fn selects(&self, pod: &Pod) -> bool {
+        let selector = &self.spec.selector;
+        self.metadata.namespace == pod.metadata.namespace
+            && !selector.is_empty()
+            && selector.iter().all(|(key, value)| pod.metadata.labels.get(key) == Some(value))
+    }
+
+    pub fn addresses(&self) -> impl Iterator<Item = IpAddr> {
+        self.spec.cluster_ips.iter().filter_map(|ip| ip.parse().ok())
+    }
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+pub struct EndpointSlice {
+    pub endpoints: Option<Vec<Endpoint>>,
+    pub ports: Option<Vec<Port>>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct Endpoint {
+    pub addresses: Vec<IpAddr>,
+}
+
+/// It has no `Debug`, so that it cannot be logged.
+#[derive(Deserialize)]
+pub struct Secret {
+    /// The values are in base64.
+    #[serde(default)]
+    pub data: BTreeMap<String, String>,
+}
