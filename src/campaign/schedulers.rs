@@ -6,6 +6,7 @@ use std::path::{Component, Path};
 use std::time::Duration;
 
 use clap::ValueEnum;
+use sha2::{Digest, Sha256};
 
 use crate::campaign::child_runs::REPEATS;
 use crate::plan::{command, in_yaml};
@@ -111,6 +112,9 @@ fn job(lines: &[String], image: &str) -> String {
     let commands: String =
         lines.iter().map(|line| format!("            - {}\n", text(line))).collect();
     let (count, image) = (lines.len(), in_yaml(image));
+    // A Job's template is immutable, so another plan needs another name.
+    let digest = Sha256::digest(format!("{image}\n{commands}"));
+    let id = u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]);
     format!(
         "\
 # Submit with `kubectl apply -f -` (Kubernetes 1.29 or later). The pods need a ReadWriteMany
@@ -119,7 +123,8 @@ fn job(lines: &[String], image: &str) -> String {
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: splitbrain
+  name: splitbrain-{id:08x}
+  labels: {{ app: splitbrain }}
 spec:
   completionMode: Indexed
   completions: {count}
@@ -214,6 +219,17 @@ mod tests {
         assert!(spec["backoffLimit"].is_null());
         let requests = &spec["template"]["spec"]["containers"][0]["resources"]["requests"];
         assert!(requests["cpu"].is_string() && requests["memory"].is_string(), "{job}");
+    }
+
+    #[test]
+    fn only_the_same_plan_has_the_same_job_name() {
+        let name = |count, image| {
+            let job = planned(Some(Scheduler::Kubernetes), &commands()[..count], image).unwrap();
+            serde_yaml::from_str::<Value>(&job).unwrap()["metadata"]["name"].clone()
+        };
+        assert_eq!(name(2, "a"), name(2, "a"));
+        assert_ne!(name(2, "a"), name(1, "a"));
+        assert_ne!(name(2, "a"), name(2, "b"));
     }
 
     #[test]

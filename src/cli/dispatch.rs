@@ -51,6 +51,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         }
         CommandArgs::List(arguments) => commands::list::execute(&arguments),
         CommandArgs::Show(arguments) => commands::show::execute(&arguments),
+        CommandArgs::AgentImage => commands::agent_image::execute(),
         CommandArgs::Schema { kind } => commands::schema::schema(kind),
         CommandArgs::Targets { command: TargetsArgs::Install(install) } => {
             commands::targets::execute(&install.target, &install.arguments)

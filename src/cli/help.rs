@@ -18,9 +18,13 @@ const COMMAND_HEADINGS: [(&str, &str); 5] = [
 
 /// Each heading with its flags. They are not set at the declarations, because released structs
 /// declare most of these flags.
-const FLAG_HEADINGS: [(&str, &[&str]); 8] = [
+const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     ("Target", &["target", "set", "without", "control", "node", "node-count", "latency"]),
     ("Existing cluster", &["attach", "compose", "yes"]),
+    (
+        "Kubernetes",
+        &["kube", "context", "namespace", "container", "supporting", "agent-image", "allow-delete"],
+    ),
     ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),
     ("Search", &["for", "keep-going", "no-shrink"]),
     ("Clients", &["rate", "concurrency", "routing", "command-timeout", "after-recovery"]),

@@ -104,6 +104,8 @@ pub(crate) enum CommandArgs {
     List(ListArgs),
     /// Print a built-in workload or target file
     Show(ShowArgs),
+    /// Print the Dockerfile of the node agent for Kubernetes pods
+    AgentImage,
     /// Print the JSON schema of workload or target files
     Schema {
         /// Kind of file

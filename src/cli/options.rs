@@ -8,7 +8,7 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 
 use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource, UpArguments};
-use crate::campaign::hunt::FAMILIES;
+use crate::campaign::hunt::families;
 use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
 use crate::spec::{Assumed, Diverges, Overrides, Tolerance};
@@ -202,7 +202,7 @@ pub struct HuntOptions {
         long,
         value_name = "FAULT",
         value_delimiter = ',',
-        value_parser = PossibleValuesParser::new(FAMILIES.iter().map(|family| family.name))
+        value_parser = PossibleValuesParser::new(families(true).map(|family| family.name))
     )]
     pub exclude: Vec<String>,
     /// Skip the confirmation on an existing cluster

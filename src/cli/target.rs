@@ -6,7 +6,11 @@ use clap::builder::Resettable;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use splitbrain_targets::maelstrom;
 
-use crate::spec::{TargetRef, TargetSource as Source, quoted};
+use crate::spec::{PodSelection, TargetRef, TargetSource as Source, quoted};
+
+/// Why a command without a confirmation rejects pods.
+pub(super) const PODS_NEED_CONFIRMATION: &str =
+    "this command would add agents to the pods without a confirmation. Use `run` or `audit`";
 
 // Not a doc comment: clap would make it the description of the command.
 #[derive(Debug, Clone, Default, Args)]
@@ -48,6 +52,8 @@ pub struct ExistingCluster {
     /// that listen on the driver's port, or those of PROJECT/SERVICE[:PORT],...
     #[arg(long, value_name = "PROJECT", group = "source")]
     pub compose: Option<String>,
+    #[command(flatten)]
+    pub(crate) kube: PodSelection,
 }
 
 /// What a command does with its target. It decides which flags the command supports.
@@ -69,18 +75,21 @@ enum Flag {
     Set,
     Attach,
     Compose,
+    Kube,
     Node,
     Without,
 }
 
 impl Flag {
-    const ALL: [Flag; 5] = [Flag::Set, Flag::Attach, Flag::Compose, Flag::Node, Flag::Without];
+    const ALL: [Flag; 6] =
+        [Flag::Set, Flag::Attach, Flag::Compose, Flag::Kube, Flag::Node, Flag::Without];
 
     fn name(self) -> &'static str {
         match self {
             Flag::Set => "set",
             Flag::Attach => "attach",
             Flag::Compose => "compose",
+            Flag::Kube => "kube",
             Flag::Node => "node",
             Flag::Without => "without",
         }
@@ -90,13 +99,13 @@ impl Flag {
 impl TargetUse {
     /// Why the command cannot use the flag, and what works instead.
     fn rejection(self, flag: Flag) -> Option<&'static str> {
-        use Flag::{Attach, Compose, Node, Set, Without};
+        use Flag::{Attach, Compose, Kube, Node, Set, Without};
         Some(match (self, flag) {
-            (Self::Cost, Attach | Compose) => {
+            (Self::Cost, Attach | Compose | Kube) => {
                 "`cost` is not supported on an existing cluster, because it measures in the \
                  sandbox. Use a target with `start:` or `--node`"
             }
-            (Self::Install, Attach | Compose) => {
+            (Self::Install, Attach | Compose | Kube) => {
                 "`targets install` has nothing to install for an existing cluster. Remove the flag \
                  to install the servers on this host, or check the cluster with `doctor`"
             }
@@ -112,6 +121,7 @@ impl TargetUse {
                 "it applies to a Compose file in the sandbox. Remove the target to work on this \
                  host, or use `--compose` for a running project"
             }
+            (Self::Matrix | Self::DriverTest, Kube) => PODS_NEED_CONFIRMATION,
             (Self::Matrix, Set) => {
                 "each row of the target's `matrix:` has its own settings. Add a row to a copy of \
                  the target file, or use `run` or `audit`"
@@ -121,7 +131,7 @@ impl TargetUse {
             }
             (Self::Run | Self::DriverTest, _)
             | (Self::Cost, Set | Node | Without)
-            | (Self::Doctor | Self::Heal, Set | Attach | Compose)
+            | (Self::Doctor | Self::Heal, Set | Attach | Compose | Kube)
             | (Self::Matrix, Attach | Compose | Node | Without)
             | (Self::Install, Node | Without) => return None,
         })
@@ -134,7 +144,11 @@ impl TargetUse {
     /// Fits a flag to the command. An unsupported flag is left out of the help but still parsed, so
     /// that its error can give the reason.
     pub(super) fn adapt(self, arg: Arg) -> Arg {
-        let Some(flag) = Flag::ALL.into_iter().find(|flag| arg.get_id() == flag.name()) else {
+        let of_pods = PodSelection::augment_args(Command::new(""));
+        let kube =
+            of_pods.get_arguments().any(|it| it.get_id() == arg.get_id()).then_some(Flag::Kube);
+        let Some(flag) = kube.or(Flag::ALL.into_iter().find(|flag| arg.get_id() == flag.name()))
+        else {
             return arg;
         };
         let is_rejected = self.rejection(flag).is_some();
@@ -173,6 +187,11 @@ impl TargetArgs {
         usage: TargetUse,
     ) -> Result<Vec<TargetRef>, String> {
         let given = self.source.given();
+        if let (None, [option, ..]) = (given.flag(), &given.options()[..]) {
+            return Err(format!(
+                "`{option}` requires `--kube`. In a target file, it is a field of the section `kubernetes`"
+            ));
+        }
         // A name may contain a source flag too, as in `-t 'maelstrom --node ./p'`.
         let names = positional.iter().chain(&self.target);
         let mut targets: Vec<TargetRef> = names.map(|name| name.as_str().into()).collect();
@@ -181,6 +200,7 @@ impl TargetArgs {
             Source::Recipe => None,
             Source::Attach(_) => Some(Flag::Attach),
             Source::Compose(_) => Some(Flag::Compose),
+            Source::Kube(_) => Some(Flag::Kube),
             Source::Node(_) => Some(Flag::Node),
             Source::Without(_) => Some(Flag::Without),
         });
@@ -218,7 +238,10 @@ impl TargetArgs {
 impl TargetSource {
     /// The source that the flags select. clap accepts at most one.
     fn given(&self) -> Source {
-        let ExistingCluster { attach, compose } = &self.existing;
+        let ExistingCluster { attach, compose, kube } = &self.existing;
+        if *kube != PodSelection::default() {
+            return Source::Kube(Box::new(kube.clone()));
+        }
         let node = self.node.as_deref().map(|program| Source::Node(absolute(program)));
         let attach = (!attach.is_empty()).then(|| Source::Attach(attach.join(",")));
         let compose = compose.as_deref().map(|value| match Source::is_compose_path(value) {
@@ -259,10 +282,8 @@ pub(crate) struct WithTarget<A> {
 
 impl<A: FromArgMatches> FromArgMatches for WithTarget<A> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        // `TargetArgs` goes first and removes its values.
-        let matches = &mut matches.clone();
-        let target = TargetArgs::from_arg_matches_mut(matches)?;
-        Ok(WithTarget { target, arguments: A::from_arg_matches_mut(matches)? })
+        let target = TargetArgs::from_arg_matches(matches)?;
+        Ok(WithTarget { target, arguments: A::from_arg_matches(matches)? })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {

@@ -38,12 +38,13 @@ pub(crate) fn of(target: &TargetSpec) -> Option<String> {
     Some(Login::alone(driver, &section, &mut Vec::new()).password?.reveal().into())
 }
 
-/// The section with its password, read again where it is written.
+/// The section with its password, read again where it is written, and with the values of its Secrets.
 ///
 /// # Errors
 /// If it is not there any more.
 pub fn recall(driver: &str, section: &Json) -> Result<Json, String> {
-    let Some(path) = written_in(section) else { return Ok(section.clone()) };
+    let mut section = super::kube_secret::resolve(section.clone())?;
+    let Some(path) = written_in(&section) else { return Ok(section) };
     let gone = |why: String| {
         format!(
             "cannot read the password from {path}: {why}. Use `password: {{ env: NAME }}` to be \
@@ -63,7 +64,6 @@ pub fn recall(driver: &str, section: &Json) -> Result<Json, String> {
         }
         _ => return Err(gone("it has no `password: TEXT`".to_string())),
     };
-    let mut section = section.clone();
     section[PASSWORD] = Json::from(password);
     Ok(section)
 }

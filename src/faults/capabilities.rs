@@ -16,6 +16,8 @@ pub(crate) enum Capability {
     ClientHosts,
     /// The nodes use this host's kernel, whose packet queues splitbrain can serve.
     Queues,
+    /// The nodes are Kubernetes pods.
+    Pods,
 }
 
 /// The capabilities that a backend declares. The planner and the session both check them.
@@ -30,11 +32,12 @@ impl Capabilities {
         Capability::Queues,
     ]);
 
-    /// Those of an attached cluster. `is_remote`: it is reached by ssh. One with services is a Compose
-    /// project, whose containers see this host as the clients.
+    /// Those of an attached cluster. `is_remote`: it is reached by ssh. One with services but no pods is a
+    /// Compose project, whose containers see this host as the clients.
     pub fn attached(nodes: Option<&Topology>, is_remote: bool) -> Capabilities {
         let has_services = nodes.is_some_and(|nodes| !nodes.services().is_empty());
         Capabilities(match (has_services, is_remote) {
+            _ if nodes.is_some_and(Topology::has_pods) => &[Capability::Pods],
             (true, _) => &[Capability::ClientHosts, Capability::Queues],
             (false, false) => &[Capability::Queues],
             (false, true) => &[],
@@ -51,7 +54,21 @@ impl Capabilities {
         }
         let missing =
             required(spec, cluster).into_iter().find(|required| !self.0.contains(required))?;
+        let has_pods = self.0.contains(&Capability::Pods);
         Some(match missing {
+            Capability::Pods => {
+                format!("`{}` requires Kubernetes pods, which `--kube` selects", spec.fault)
+            }
+            Capability::Queues if has_pods => {
+                format!(
+                    "`{}` is not supported on pods: their agent can only block links",
+                    spec.fault
+                )
+            }
+            Capability::ClientHosts if has_pods => {
+                "`clients` is not supported on pods: the clients connect from inside each pod"
+                    .into()
+            }
             Capability::Recipe => format!(
                 "`{}` is not supported on an existing cluster: it requires a recipe",
                 recipe_option(spec).unwrap_or_default()
@@ -96,5 +113,6 @@ fn required(spec: &FaultSpec, cluster: &[Name]) -> Vec<Capability> {
     let is_one_off = spec.is_brief() && spec.kind().is_some_and(|kind| kind.is_command());
     let teardown = (is_unrecovered && !is_one_off).then_some(Capability::Teardown);
     let queues = spec.is_link().then_some(Capability::Queues);
-    teardown.into_iter().chain(queues).chain(client_hosts).chain(recipe).collect()
+    let pods = spec.kind().is_some_and(|kind| kind.replaces_pod()).then_some(Capability::Pods);
+    teardown.into_iter().chain(pods).chain(queues).chain(client_hosts).chain(recipe).collect()
 }

@@ -58,6 +58,12 @@ pub trait Server: Send + Sync {
     /// [`start`]: Server::start
     async fn stop(&self) -> io::Result<bool>;
 
+    /// Deletes the node's Kubernetes pod, and returns once it is gone. [`start`](Server::start) then waits for
+    /// its replacement.
+    async fn delete_pod(&self) -> io::Result<()> {
+        unsupported()
+    }
+
     /// Never called. Kept for implementations that were written against earlier releases.
     #[doc(hidden)]
     async fn hurt(&self) -> io::Result<()> {

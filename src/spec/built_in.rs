@@ -165,6 +165,8 @@ const AUDIT: &[(&str, &str)] = &[
     ("audit/skew-services", include_str!("../../workloads/audit/skew-services.yaml")),
     ("audit/power-cut-services", include_str!("../../workloads/audit/power-cut-services.yaml")),
     ("audit/restart-services", include_str!("../../workloads/audit/restart-services.yaml")),
+    ("audit/api-server-partition", include_str!("../../workloads/audit/api-server-partition.yaml")),
+    ("audit/delete-leader", include_str!("../../workloads/audit/delete-leader.yaml")),
 ];
 
 /// The general workloads: neither findings, which name their target, nor audit schedules.

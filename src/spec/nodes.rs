@@ -104,6 +104,23 @@ impl Nodes {
         self.0.iter().position(is_claimant).unwrap_or_default()
     }
 
+    /// Gives each new pod the node name of a pod of its workload that is gone since `before`, as a run does.
+    pub fn name_replacements(&mut self, before: &Nodes) {
+        let workload = |node: &NodeSpec| {
+            Some((node.site.pod()?.selector.clone()?, node.service.clone()?.name))
+        };
+        for old in before.all().iter().filter(|old| workload(old).is_some()) {
+            let replaces = |new: &&mut NodeSpec| {
+                before.get(&new.name).is_none() && workload(new) == workload(old)
+            };
+            if self.get(&old.name).is_none()
+                && let Some(new) = self.0.iter_mut().find(replaces)
+            {
+                new.name = old.name.clone();
+            }
+        }
+    }
+
     pub fn topology(&self) -> Topology {
         Topology::new(
             self.0.iter().map(|node| (node.name.clone(), node.role, node.service.clone())),

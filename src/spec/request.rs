@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use super::{Overrides, Tolerance};
+use super::{Overrides, PodSelection, PodSite, Tolerance};
 
 use crate::variables::words;
 
@@ -74,6 +74,8 @@ pub(crate) enum TargetSource {
     Attach(String),
     /// `--compose PROJECT`
     Compose(String),
+    /// `--kube PODS`, with its options
+    Kube(Box<PodSelection>),
     /// `--node 'PROGRAM ARGUMENTS'`
     Node(String),
     /// `--without SERVICE,...`: the target's Compose project describes them, except for these services.
@@ -106,8 +108,23 @@ impl TargetSource {
             TargetSource::Recipe => None,
             TargetSource::Attach(addresses) => Some(("--attach", addresses)),
             TargetSource::Compose(project) => Some(("--compose", project)),
+            TargetSource::Kube(selection) => Some(("--kube", selection.pods.as_deref()?)),
             TargetSource::Node(program) => Some(("--node", program)),
             TargetSource::Without(services) => Some(("--without", services)),
+        }
+    }
+
+    /// The arguments that follow its [flag](Self::flag).
+    pub fn options(&self) -> Vec<String> {
+        if let TargetSource::Kube(selection) = self { selection.options() } else { Vec::new() }
+    }
+
+    /// Names the context and the namespace of this database pod, so that the later runs of a campaign, replays
+    /// and printed commands do not depend on the current context.
+    pub fn pin_context(&mut self, pod: &PodSite) {
+        if let TargetSource::Kube(selection) = self {
+            selection.context = Some(pod.cluster.context.clone());
+            selection.namespace = Some(pod.namespace.clone());
         }
     }
 
@@ -144,7 +161,10 @@ impl TargetRef {
 
     /// Whether a flag names an existing cluster.
     pub fn attaches(&self) -> bool {
-        matches!(self.source, TargetSource::Attach(_) | TargetSource::Compose(_))
+        matches!(
+            self.source,
+            TargetSource::Attach(_) | TargetSource::Compose(_) | TargetSource::Kube(_)
+        )
     }
 
     /// Whether it is `--compose` without `--target`.
@@ -162,7 +182,7 @@ impl TargetRef {
         let named = self.named();
         let flag = self.source.flag().into_iter().flat_map(|(flag, value)| [flag, value]);
         let base = ["--target", &named].into_iter().filter(|_| !self.has_no_driver());
-        base.chain(flag).map(str::to_string).collect()
+        base.chain(flag).map(str::to_string).chain(self.source.options()).collect()
     }
 
     /// [`words`](Self::words), quoted for a shell.
@@ -175,6 +195,10 @@ impl TargetRef {
 impl fmt::Display for TargetRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.source.flag() {
+            Some((flag, pods)) if matches!(self.source, TargetSource::Kube(_)) => {
+                write!(f, "{} {flag} {}", self.named(), quoted(pods))?;
+                self.source.options().iter().try_for_each(|word| write!(f, " {}", quoted(word)))
+            }
             Some((flag, value)) if self.has_no_driver() => write!(f, "{flag} {value}"),
             Some((flag, value)) => write!(f, "{} {flag} {value}", self.named()),
             None => f.write_str(&self.named()),

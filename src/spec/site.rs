@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::{ContainerSpec, ServerSpec};
+use super::{ApiServerSite, ContainerSpec, PodSite, ServerSpec};
 
 /// Where a node's server is.
 #[derive(Debug, Clone, PartialEq)]
@@ -28,6 +28,10 @@ pub(crate) enum Site {
     },
     /// On a host of its own.
     Ssh(SshHost),
+    /// In a Kubernetes pod.
+    Pod(PodSite),
+    /// The API server of the pods. It has no agent, so its partitions are enforced in the pods.
+    ApiServer(ApiServerSite),
 }
 
 impl Site {
@@ -49,6 +53,19 @@ impl Site {
         matches!(self, Site::Docker { container, .. } if container == name)
     }
 
+    /// Whether it is a container of an engine or a pod. Both have logs, restart without systemd, and may change
+    /// their address.
+    pub fn is_containerized(&self) -> bool {
+        matches!(self, Site::Docker { .. } | Site::Pod(_))
+    }
+
+    pub fn pod(&self) -> Option<&PodSite> {
+        match self {
+            Site::Pod(pod) => Some(pod),
+            _ => None,
+        }
+    }
+
     /// Whether the node is reached by ssh.
     pub fn is_remote(&self) -> bool {
         matches!(self, Site::Ssh(_))
@@ -66,7 +83,11 @@ impl Site {
     pub fn namespace_process(&self) -> Option<u32> {
         match self {
             Site::Namespace { process } | Site::Docker { process, .. } => Some(*process),
-            Site::Sandbox(_) | Site::Local { .. } | Site::Ssh(_) => None,
+            Site::Sandbox(_)
+            | Site::Local { .. }
+            | Site::Ssh(_)
+            | Site::Pod(_)
+            | Site::ApiServer(_) => None,
         }
     }
 }

@@ -11,7 +11,8 @@ use splitbrain_targets::maelstrom;
 use super::hooks::Hooks;
 use super::versions::Versions;
 use super::{
-    Clients, ContainerSpec, NativeTypes, Need, NodeRole, NodeSpec, Nodes, Site, Stack, admin,
+    ApiServerSite, Clients, ContainerSpec, NativeTypes, Need, NodeRole, NodeSpec, Nodes, Site,
+    Stack, admin,
 };
 
 /// Stands for a missing driver in `plan.yaml` and in output.
@@ -90,6 +91,23 @@ impl TargetSpec {
     /// Whether the nodes are containers of an engine.
     pub fn has_containers(&self) -> bool {
         self.nodes.all().iter().any(|node| matches!(node.site, Site::Docker { .. }))
+    }
+
+    pub fn has_pods(&self) -> bool {
+        self.kubernetes().is_some()
+    }
+
+    /// Whether the nodes are [containerized](Site::is_containerized).
+    pub fn is_containerized(&self) -> bool {
+        self.nodes.all().iter().any(|node| node.site.is_containerized())
+    }
+
+    /// The API server, if the nodes are pods.
+    pub fn kubernetes(&self) -> Option<&ApiServerSite> {
+        match &self.nodes.all().last()?.site {
+            Site::ApiServer(site) => Some(site),
+            _ => None,
+        }
     }
 
     /// The driver's name, or [`NO_DRIVER`].

@@ -121,12 +121,33 @@ pub fn namespace_of(address: SocketAddrV4) -> io::Result<Option<u32>> {
     Ok(namespaces().find(|id| rows(*id).iter().any(|row| (row.local, row.remote) == ends)))
 }
 
+/// Whether the namespace of a process is that of a Kubernetes pod. The kubelet mounts a termination log into
+/// each of its containers, but not into its oldest process.
+pub fn is_pod(process: u32) -> bool {
+    let mounts = |id| fs::read_to_string(format!("/proc/{id}/mountinfo")).unwrap_or_default();
+    !is_ours(process) && members(process).any(|id| mounts(id).contains(" /dev/termination-log "))
+}
+
+/// Whether a kubelet runs in the namespace of a process.
+pub fn has_kubelet(process: u32) -> bool {
+    let mut names = members(process).flat_map(|id| fs::read_to_string(format!("/proc/{id}/comm")));
+    names.any(|name| name.trim_end() == "kubelet" || name.starts_with("k3s"))
+}
+
+fn members(process: u32) -> impl Iterator<Item = u32> {
+    let own = namespace(process);
+    processes().filter(move |id| own.is_some() && namespace(*id) == own)
+}
+
+fn processes() -> impl Iterator<Item = u32> {
+    let names = fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.file_name());
+    names.filter_map(|name| name.to_str()?.parse().ok())
+}
+
 /// The oldest process of each network namespace.
 pub fn namespaces() -> impl Iterator<Item = u32> {
-    let names = fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.file_name());
-    let processes = names.filter_map(|name| name.to_str()?.parse::<u32>().ok());
     let mut by_age: Vec<(u64, u32)> =
-        processes.filter_map(|id| Some((start_time(id)?, id))).collect();
+        processes().filter_map(|id| Some((start_time(id)?, id))).collect();
     by_age.sort_unstable();
     let mut seen = BTreeSet::new();
     (by_age.into_iter().map(|(_, id)| id))

@@ -236,18 +236,33 @@ fn database_nodes_that_meet_at_published_ports_are_rejected() {
 
 #[test]
 #[ignore = "long: make test-all"]
-fn the_guide_reaches_pods_in_nested_namespaces() {
+fn a_route_reaches_pods_in_nested_namespaces() {
     need("etcd", "etcd-server");
     need("etcdctl", "etcd-client");
     let docker = Docker::start();
     let shell = docker.shell();
     shell.succeed(include_str!("pods.sh"));
-    shell.follow(section("## Pods of kind or k3d"));
-    shell.succeed(
-        "grep -q '\"proof\":\"confirmed\"' results/pods-etcd/latest/partitions.jsonl
-         ip route add 10.244.0.0/24 via 172.18.0.2",
+    shell.write(
+        "pods.yaml",
+        "type: register
+clients: 2
+rate: 10/s
+phases:
+  - healthy: 2s
+  - { partition: { isolate: n3 }, for: 4s }
+  - { pause: n1, for: 1s }
+  - { link: { delay: 20ms }, for: 3s }
+  - healthy: 5s
+check: [linearizable]
+",
     );
     let pods = "--target etcd --attach 10.244.0.5:2379,10.244.0.6:2379,10.244.0.7:2379";
+    shell.rejects(&format!("run pods.yaml {pods}"), "--kube");
+    shell.succeed(&format!(
+        "ip route add 10.244.0.0/24 via 172.18.0.2
+         splitbrain run pods.yaml {pods}
+         grep -q '\"proof\":\"confirmed\"' results/pods-etcd/latest/partitions.jsonl",
+    ));
     shell.rejects(&format!("run kill {pods}"), "supervisor");
 }
 

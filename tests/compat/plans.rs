@@ -64,6 +64,10 @@ fn lacks_driver(target: &str) -> bool {
 fn built_in(&(name, yaml): &(&str, &str)) -> Option<String> {
     let (target, flags) = match field(yaml, "target") {
         Some(target) => (target, ""),
+        // These require a cluster. `compat::plan::tests` plans them for fixed pods.
+        None if ["audit/api-server-partition", "audit/delete-leader"].contains(&name) => {
+            return None;
+        }
         None if name == "sql" => ("postgres", "|--target|postgres"),
         None if name.starts_with("upgrade") => ("etcd", "|--target|etcd@3.6.4,3.6.5"),
         None if name == "echo" => ("maelstrom", "|--node|/bin/cat"),

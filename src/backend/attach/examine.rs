@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::keeper::{self, KeeperError};
 use super::leftovers::held_by;
-use super::open_machines;
+use super::{admission, open_machines, pods};
 use crate::backend::access::{AccessError, Machine};
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
@@ -32,8 +32,9 @@ const CGROUP2: &str = "mount it: mkdir -p /sys/fs/cgroup/unified && \
 /// # Errors
 /// If there is no such driver.
 pub(crate) async fn examine_cluster(target: &TargetSpec) -> Result<Vec<Check>, String> {
-    let driver = drivers::driver(target)?;
-    let cluster = drivers::cluster(target);
+    if target.has_pods() {
+        return examine_pods(target).await;
+    }
     let local = target.is_local();
     let mut checks = Vec::new();
     for (machine, node) in open_machines(target).await.into_iter().zip(target.nodes.all()) {
@@ -45,9 +46,48 @@ pub(crate) async fn examine_cluster(target: &TargetSpec) -> Result<Vec<Check>, S
             Err(error) => checks.push(unreached(&node.name, &error)),
         }
     }
-    if target.driver.is_none() {
-        return Ok(checks);
+    if target.driver.is_some() {
+        checks.extend(of_the_driver(target).await?);
     }
+    Ok(checks)
+}
+
+/// Uses only the agents that earlier runs have added, because a pod lists them for good.
+async fn examine_pods(target: &TargetSpec) -> Result<Vec<Check>, String> {
+    let mut checks = admission::examine(target, &[]).await;
+    if let Err(error) = drivers::driver(target) {
+        checks.push(Check::not(Status::Fail, "login", error, "correct the target file"));
+    }
+    let mut without_agent = Vec::new();
+    for node in target.nodes.all().iter().filter(|node| node.site.pod().is_some()) {
+        match pods::running_agent(node).await {
+            Ok(Some(agent)) => checks.extend(of_a_machine(&agent, &node.name, false).await),
+            Ok(None) => without_agent.push(&*node.name),
+            Err(error) => checks.push(unreached(&node.name, &error)),
+        }
+    }
+    if !without_agent.is_empty() {
+        let found = format!(
+            "none runs in {}, so the image and the driver were not tested",
+            without_agent.join(", ")
+        );
+        checks.push(Check::not(
+            Status::Warn,
+            "agents",
+            found,
+            "a run adds them, and tests both before any fault",
+        ));
+    } else if checks.iter().all(|check| check.status != Status::Fail) {
+        pods::connect(target).await.map_err(|error| error.to_string())?;
+        checks.extend(of_the_driver(target).await?);
+    }
+    Ok(checks)
+}
+
+async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
+    let driver = drivers::driver(target)?;
+    let cluster = drivers::cluster(target);
+    let mut checks = Vec::new();
     let probes = async {
         for node in &cluster.nodes {
             checks.push(connects(node).await);

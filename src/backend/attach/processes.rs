@@ -137,10 +137,15 @@ pub fn roots(node: &NodeSpec, sockets: &[Socket]) -> Result<Vec<u32>, String> {
     }
     let holders = holders(node, sockets);
     if let Some((program, _)) = holders.iter().find(|(program, _)| is_forwarder(program)) {
+        let advice = match program.starts_with("kube") {
+            true => "Select the pods with `--kube` (docs/kubernetes.md)",
+            false => {
+                "Use `--compose PROJECT`, `--kube PODS`, `--attach` with the containers' own addresses, \
+                 or a target file with `access: docker`, `namespace` or `ssh`"
+            }
+        };
         return Err(format!(
-            "{name}: {ip}:{port} belongs to `{program}`, which only forwards connections. \
-             Use `--compose PROJECT`, `--attach` with the containers' own addresses, or a target \
-             file with `access: docker`, `namespace` or `ssh`"
+            "{name}: {ip}:{port} belongs to `{program}`, which only forwards connections. {advice}"
         ));
     }
     match holders.is_empty() {

@@ -12,6 +12,7 @@ use super::{keeper, processes};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::access::{AccessError, Machine};
 use crate::spec::{Clients, NodeSpec, TargetSpec};
+use crate::support::netns;
 
 /// Why a node with `clients: beside` cannot be restarted.
 pub const CLIENTS_WOULD_STAY: &str =
@@ -69,6 +70,8 @@ pub async fn find_all(
         let sharing: Vec<&str> = sharing.map(|(other, _)| &*other.name).collect();
         let found = if target.clients == Clients::Beside {
             Err(CLIENTS_WOULD_STAY.into())
+        } else if node.site.namespace_process().is_some_and(netns::is_pod) {
+            Err("it is a Kubernetes pod. Select it with `--kube` (docs/kubernetes.md)".into())
         } else {
             listener.supervisor(&signals, &sharing).await
         };

@@ -89,18 +89,25 @@ const SERVICES: &[Schedule] = {
     ]
 };
 
+/// The schedules for Kubernetes pods.
+const PODS: &[Schedule] = &[
+    schedule("api-server-partition", FaultClass::Network, "without the API server"),
+    schedule("delete-leader", FaultClass::Operations, "after a pod deletion"),
+];
+
 /// The schedules for a cluster, by class. Only a command can test its supporting services.
 pub fn battery(topology: &Topology, has_command: bool) -> Vec<&'static Schedule> {
     let has_services = has_command && !topology.supporting_services().is_empty();
     let of_database = BATTERY.iter().filter(|_| !topology.database().is_empty());
     let mut all: Vec<_> = of_database.chain(SERVICES.iter().filter(|_| has_services)).collect();
+    all.extend(PODS.iter().filter(|_| topology.has_pods()));
     all.sort_by_key(|schedule| schedule.class);
     all
 }
 
 impl Schedule {
     pub fn named(name: &str) -> Option<&'static Schedule> {
-        BATTERY.iter().chain(SERVICES).find(|schedule| schedule.name == name)
+        BATTERY.iter().chain(SERVICES).chain(PODS).find(|schedule| schedule.name == name)
     }
 
     /// The name of its built-in workload.

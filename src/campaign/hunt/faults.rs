@@ -40,7 +40,7 @@ const fn family(name: &'static str, variants: &'static [Row]) -> Family {
     Family { name, variants }
 }
 
-pub const FAMILIES: &[Family] = &[
+const FAMILIES: &[Family] = &[
     family(
         "partition",
         &[
@@ -134,6 +134,20 @@ pub const FAMILIES: &[Family] = &[
     family("name", &[(Pressure, 1, "{ of: $NODE, answers: nothing }")]),
 ];
 
+/// Further families for Kubernetes pods.
+const POD_FAMILIES: &[Family] =
+    &[family("delete-pod", &[(Crash, 3, "$NODE"), (Crash, 1, "majority")])];
+
+/// Further variants for Kubernetes pods, each with the name of its family.
+const POD_VARIANTS: &[(&str, Row)] = &[
+    ("partition", (Isolation, 4, "{ between: [[$NODE], [api-server]] }")),
+    ("partition", (Isolation, 1, "{ isolate: api-server }")),
+];
+
+pub fn families(has_pods: bool) -> impl Iterator<Item = &'static Family> {
+    FAMILIES.iter().chain(POD_FAMILIES.iter().filter(move |_| has_pods))
+}
+
 const PARAMETERS: [(&str, &[&str]); 5] = [
     ("$DELAY", &["40ms", "60ms", "80ms"]),
     ("$LATE", &["150ms", "200ms", "250ms"]),
@@ -160,8 +174,12 @@ impl Family {
     ) -> Vec<Variant> {
         let (name, count) = (self.name, topology.supporting_services().len());
         let mut variants = Vec::new();
-        for &(effect, weight, value) in
-            self.variants.iter().filter(|_| !topology.database().is_empty())
+        let of_pods = POD_VARIANTS.iter().filter(|it| it.0 == name && topology.has_pods());
+        for &(effect, weight, value) in self
+            .variants
+            .iter()
+            .chain(of_pods.map(|it| &it.1))
+            .filter(|_| !topology.database().is_empty())
         {
             let values = match effect {
                 Maintenance => {
@@ -258,10 +276,10 @@ mod tests {
     #[test]
     fn every_variant_is_a_valid_fault() {
         let (random, scale) = (&mut Random::seed_from_u64(0), Scale::new(Duration::ZERO));
-        let topology = Topology::of_services("db* db* worker worker");
+        let topology = Topology::of_services("db* db* worker worker api-server");
         let files = ["*.wal".to_string()];
         let variants =
-            FAMILIES.iter().flat_map(|it| it.variants_for(&topology, &["compact"], &files));
+            families(true).flat_map(|it| it.variants_for(&topology, &["compact"], &files));
         let variants = Vec::from_iter(variants);
         let of_services = variants.iter().filter(|variant| variant.service.is_some());
         assert_eq!(of_services.count(), services::VARIANTS.len());

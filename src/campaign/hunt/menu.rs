@@ -6,7 +6,7 @@ use std::time::Duration;
 use rand::SeedableRng;
 
 use super::effects::Effect;
-use super::faults::{FAMILIES, Family, Random, Variant, Victim, kind_name};
+use super::faults::{Family, Random, Variant, Victim, families, kind_name};
 use super::scale::Scale;
 use crate::plan::search_space::SearchSpace;
 use crate::spec::{PhaseSpec, RunSpec};
@@ -27,7 +27,7 @@ impl Menu {
     pub fn new(space: &SearchSpace, excluded: &[String], host: HostCheck<'_>) -> Menu {
         let mut menu =
             Menu { variants: Vec::new(), examples: Vec::new(), skipped: BTreeMap::new() };
-        for family in FAMILIES {
+        for family in families(space.plan.target.has_pods()) {
             let name = family.name.to_string();
             if excluded.contains(&name) {
                 menu.skipped.insert(name, "excluded on the command line".into());
@@ -109,7 +109,7 @@ impl Menu {
             "admin" => space.admin_operations().iter().map(|it| format!("admin {it}")).collect(),
             name => vec![name.to_string()],
         };
-        FAMILIES.iter().filter(|family| self.has(family.name)).flat_map(names).collect()
+        families(true).filter(|family| self.has(family.name)).flat_map(names).collect()
     }
 
     pub fn variants(&self, effect: Effect) -> Vec<&Variant> {

@@ -43,6 +43,8 @@ fn of_this_host() -> Result<Vec<Check>, Exit> {
 fn of_a_cluster(target: &TargetSpec) -> Result<Vec<Check>, Exit> {
     let runtime = runtime()?;
     let mut checks = runtime.block_on(attach::examine_cluster(target)).map_err(fault)?;
-    checks.extend(runtime.block_on(attach::links::support::examine(target)));
+    if !target.has_pods() {
+        checks.extend(runtime.block_on(attach::links::support::examine(target)));
+    }
     Ok(checks)
 }

@@ -38,6 +38,9 @@ pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
     {
         return exit;
     }
+    if target.has_pods() {
+        return refuse(crate::cli::target::PODS_NEED_CONFIRMATION);
+    }
     if target.is_attached() {
         return test(None, &target, arguments.json);
     }

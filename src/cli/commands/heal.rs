@@ -11,6 +11,7 @@ use tokio::runtime::Runtime;
 
 use super::loading::{existing_cluster, with_registry};
 use super::{fault, runtime};
+use crate::backend::attach::pods::agent_to_heal;
 use crate::backend::attach::{
     clear_marks, keeper, mend_host, open_machines, restore, start_containers,
 };
@@ -112,7 +113,17 @@ async fn heal_cluster(
     target: &TargetSpec,
 ) -> Vec<Result<(String, Vec<String>), keeper::KeeperError>> {
     let mut healed = Vec::new();
-    for machine in open_machines(target).await {
+    let mut machines = Vec::new();
+    if !target.has_pods() {
+        machines = open_machines(target).await;
+    }
+    for node in target.nodes.all().iter().filter(|node| node.site.pod().is_some()) {
+        match agent_to_heal(node).await.transpose() {
+            Some(agent) => machines.push(agent),
+            None => healed.push(Ok((node.name.to_string(), Vec::new()))),
+        }
+    }
+    for machine in machines {
         healed.push(match machine {
             Ok(machine) => {
                 let lines = keeper::heal(&*machine).await;

@@ -107,7 +107,7 @@ pub fn existing_cluster(flags: &TargetArgs, usage: TargetUse) -> Result<Option<T
         return Ok(Some(target));
     }
     Err(refuse(format!(
-        "{file} does not describe an existing cluster: add `--attach` or `--compose`, or use \
+        "{file} does not describe an existing cluster: add `--attach`, `--compose` or `--kube`, or use \
          a target file with `access:` and a map of `nodes:`"
     )))
 }

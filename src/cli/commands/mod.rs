@@ -1,6 +1,7 @@
 //! One file per command of the command line.
 
 mod again;
+pub(super) mod agent_image;
 pub mod audit;
 pub(super) mod bundle;
 pub mod check;

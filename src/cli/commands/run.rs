@@ -102,7 +102,7 @@ pub(super) fn play(
         None => Faults::Planned,
     };
     consent::ask(&prepared, faults, settings.yes)?;
-    if plan.request.target.attaches() {
+    if plan.request.target.attaches() || plan.target.has_pods() {
         attach::preflight(&prepared).map_err(refuse)?;
     }
     let folder = RunFolder::for_run(settings.results, &plan)
@@ -110,9 +110,12 @@ pub(super) fn play(
     if purpose != Purpose::Test {
         folder.write_json(PURPOSE, &purpose).map_err(fault)?;
     }
+    // A replaced pod cannot be recognised afterwards.
+    let advice = super::outlook::pod_advice(&plan.target);
     let conclusion =
         record(plan, resources, &folder, settings, console).map_err(|(exit, why)| {
             screen::say(format!("splitbrain: {why}"));
+            advice.iter().for_each(|advice| screen::say(format!("splitbrain: note: {advice}")));
             without_verdict(settings, &folder, exit, &why)
         })?;
     // The rows as recorded: the analysis merges them with overlapping faults.
@@ -193,7 +196,9 @@ pub(super) fn record(
     Running::remove(folder.path());
     drop(memory);
     // The run has rewritten the plan with the faults that were injected, or with the rate that it used.
-    let is_rewritten = console.as_ref().is_some_and(Console::is_interactive) || plan.adapts_rate();
+    let is_rewritten = console.as_ref().is_some_and(Console::is_interactive)
+        || plan.decisions.time_limit.is_some()
+        || plan.adapts_rate();
     let plan = if is_rewritten { folder.spec().map_err(|error| failed(&error))? } else { plan };
     match nothing_to_conclude(exit_code, folder) {
         Some(ending) => Err(ending),

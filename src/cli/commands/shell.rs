@@ -50,7 +50,16 @@ fn alternative(site: &Site, command: &[String]) -> String {
         }
         Site::Namespace { process } => format!("nsenter --target {process} --net "),
         Site::Ssh(ssh) => format!("ssh {} ", quoted(&ssh.host)),
-        Site::Local { .. } | Site::Sandbox(_) => String::new(),
+        Site::Pod(pod) => {
+            let terminal = if command.is_empty() { "-it " } else { "" };
+            let [context, namespace, name, container] =
+                [&pod.cluster.context, &pod.namespace, &pod.name, &pod.container]
+                    .map(|it| quoted(it));
+            format!(
+                "kubectl --context {context} -n {namespace} exec {terminal}{name} -c {container} -- "
+            )
+        }
+        Site::Local { .. } | Site::Sandbox(_) | Site::ApiServer(_) => String::new(),
     };
     let words: Vec<String> = command.iter().map(|word| quoted(word)).collect();
     launcher + &if words.is_empty() { "sh".into() } else { words.join(" ") }

@@ -227,7 +227,11 @@ impl From<&Target> for TargetSpec {
         } = Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
-                Some(NodeExtras { role, service }) => NodeSpec { role, service, ..stored.into() },
+                Some(NodeExtras { role, service, pod, api_server }) => {
+                    let site = pod.map(Site::Pod).or(api_server.map(Site::ApiServer));
+                    let site = site.unwrap_or_else(|| (&stored.site).into());
+                    NodeSpec { role, service, site, ..stored.into() }
+                }
                 None => stored.into(),
             };
             if let Site::Sandbox(server) = &mut node.site {
@@ -359,9 +363,14 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
     }
 }
 
-fn node_extras(NodeSpec { name, role, service, .. }: &NodeSpec) -> Option<(Name, NodeExtras)> {
+fn node_extras(
+    NodeSpec { name, role, service, site, .. }: &NodeSpec,
+) -> Option<(Name, NodeExtras)> {
     let is_plain = *role == NodeRole::Database && service.is_none();
-    (!is_plain).then(|| (name.clone(), NodeExtras { role: *role, service: service.clone() }))
+    let api_server = if let Site::ApiServer(site) = site { Some(site.clone()) } else { None };
+    let extras =
+        NodeExtras { role: *role, service: service.clone(), pod: site.pod().cloned(), api_server };
+    (!is_plain).then(|| (name.clone(), extras))
 }
 
 impl From<&NodePlan> for NodeSpec {

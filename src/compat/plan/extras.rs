@@ -17,8 +17,8 @@ use crate::spec::data::Data;
 use crate::spec::hooks::Hooks;
 use crate::spec::versions::Versions;
 use crate::spec::{
-    ContainerSpec, Decisions, LogErrors, NodeRole, Overrides, Replication, Service, Stack,
-    Tolerance, Traits,
+    ApiServerSite, ContainerSpec, Decisions, LogErrors, NodeRole, Overrides, PodSite, Replication,
+    Service, Stack, Tolerance, Traits,
 };
 use crate::workload::sql::Script;
 
@@ -80,13 +80,17 @@ pub(super) struct Extras {
     pub tolerance_flags: Tolerance,
 }
 
-/// The role and service of a node.
+/// The role and service of a node, and its site if that is in Kubernetes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NodeExtras {
     pub role: NodeRole,
     #[serde(default, skip_serializing_if = "is_default")]
     pub service: Option<Service>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub pod: Option<PodSite>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub api_server: Option<ApiServerSite>,
 }
 
 impl Extras {

@@ -2,10 +2,12 @@
 
 use std::path::Path;
 
+use clap::{Args, Command, FromArgMatches};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::model::is_default;
-use crate::spec::{RunRequest, TargetRef, TargetSource};
+use crate::spec::{PodSelection, RunRequest, TargetRef, TargetSource};
+use crate::variables::words;
 
 /// What the user asked for on the command line.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,7 +16,7 @@ pub struct Request {
     /// A built-in name or the path of a YAML file.
     pub workload: String,
     /// A built-in name or the path of a YAML file; empty: the workload's own. A plan has that one here.
-    /// It may be followed by `--attach`, `--compose`, `--node` or `--without` and a value, separated by
+    /// It may be followed by `--attach`, `--compose`, `--kube`, `--node` or `--without` and a value, separated by
     /// spaces.
     pub target: String,
     /// `NAME=VALUE` of each `--set`; those of the workload are added in a plan.
@@ -99,13 +101,27 @@ impl From<&str> for TargetRef {
             TargetSource::Node,
             TargetSource::Without,
         ];
-        let first = sources.into_iter().filter_map(split).min_by_key(|it| it.named().len());
+        let first = sources
+            .into_iter()
+            .filter_map(split)
+            .chain(with_pods(text))
+            .min_by_key(|it| it.named().len());
         let alone =
             text.strip_prefix("--compose ").map(|value| TargetSource::Compose(value.into()));
         (alone.map(|source| TargetRef::new("", source)).or(first))
             .filter(|_| !Path::new(text).is_file())
             .unwrap_or_else(|| TargetRef::new(text, TargetSource::Recipe))
     }
+}
+
+/// Reads `etcd --kube app=etcd --namespace test`, whose values are quoted as for a shell.
+fn with_pods(text: &str) -> Option<TargetRef> {
+    let (base, flags) = text.split_at(text.find(" --kube ")?);
+    let (flags, None) = words::split(flags).ok()? else { return None };
+    let parser = PodSelection::augment_args(Command::new("").no_binary_name(true));
+    let selection =
+        PodSelection::from_arg_matches(&parser.try_get_matches_from(flags).ok()?).ok()?;
+    Some(TargetRef::new(base, TargetSource::Kube(Box::new(selection))))
 }
 
 impl From<String> for TargetRef {
@@ -145,6 +161,21 @@ mod tests {
             assert_eq!(TargetRef::from(target.to_string()), target);
             assert_eq!(target.arguments(), arguments);
         }
+    }
+
+    #[test]
+    fn a_selection_of_pods_survives_printing_and_parsing() {
+        let selection = PodSelection {
+            pods: Some("app in (a, b):80".into()),
+            context: Some("it's --attach x".into()),
+            namespace: Some("test".into()),
+            container: Some("db".into()),
+            supporting: vec!["a=b,c!=d".into(), "deploy/operator@other".into()],
+            agent_image: Some("agent:2".into()),
+            allow_delete: true,
+        };
+        let target = TargetRef::new("my db.yaml", TargetSource::Kube(Box::new(selection)));
+        assert_eq!(TargetRef::from(target.to_string()), target);
     }
 
     #[test]

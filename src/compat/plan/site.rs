@@ -114,6 +114,8 @@ impl From<&spec::Site> for Site {
                 Site::Docker { container, process, socket }
             }
             spec::Site::Ssh(host) => Site::Ssh(host),
+            // The plan's extras have the site. No process has this ID, so nothing can be reached through it.
+            spec::Site::Pod(_) | spec::Site::ApiServer(_) => Site::Namespace { process: 0 },
         }
     }
 }

@@ -192,6 +192,16 @@ impl Server for Hold {
         Ok(is_graceful && claims.kills() == kills)
     }
 
+    async fn delete_pod(&self) -> io::Result<()> {
+        let node = self.node();
+        let _signalling = node.signalling.lock().await;
+        let frozen = node.claims().stop(self.fault, &self.processes);
+        node.thaw(&frozen).await?;
+        node.server.delete_pod().await?;
+        node.claims().exited(self.fault, &self.processes);
+        Ok(())
+    }
+
     // `recover` keeps its empty default: only a restart can tell whether all nodes are down, because
     // several faults may have taken them down.
 

@@ -1,4 +1,4 @@
-//! Opens the workload or target that a request names, and applies `--attach`, `--compose` or `--node`.
+//! Opens the workload or target that a request names, and applies `--attach`, `--compose`, `--kube` or `--node`.
 
 use std::ops::Range;
 
@@ -78,7 +78,9 @@ pub fn open_target(
 fn as_line(target: &TargetRef) -> (String, Range<usize>, Range<usize>) {
     let text = target.words().join(" ");
     let base = if target.base.is_empty() { 0 } else { "--target ".len() };
-    let value = text.len() - target.source.flag().map_or(0, |(_, value)| value.len())..text.len();
+    let options: usize = target.source.options().iter().map(|word| word.len() + 1).sum();
+    let value =
+        text.len() - options - target.source.flag().map_or(0, |(_, value)| value.len())..text.len();
     (text, base..base + target.named().len(), value)
 }
 
@@ -154,7 +156,14 @@ pub fn read_recipe(
         login::settle(&mut recipe, &reader.source);
         let flag = attached::Flag { line: &line, bytes, file: root, registry, pinned };
         let mut name = name.to_string();
+        let has_pods = match &target.source {
+            TargetSource::Recipe => attached::selects_pods(root),
+            source => matches!(source, TargetSource::Kube(_)),
+        };
+        login::check_secrets(reader, &recipe, has_pods);
         match &target.source {
+            TargetSource::Kube(selection) => flag.kube(reader, selection, &mut recipe),
+            TargetSource::Recipe if has_pods => flag.pods_of_file(reader, &mut recipe),
             TargetSource::Attach(addresses) => flag.attach(addresses, &mut recipe),
             TargetSource::Compose(selection) => {
                 let project = flag.compose(selection, &mut recipe);

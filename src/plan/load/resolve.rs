@@ -11,7 +11,7 @@ use crate::spec::command::UserCommand;
 use crate::spec::{Adaptation, Decisions, RunSpec};
 
 pub fn resolve(
-    Context { line, request, seed, .. }: Context,
+    Context { line, mut request, seed, .. }: Context,
     Inputs { workload, recipe, written, features, mut mistakes, .. }: Inputs,
     Configured { cluster, target, .. }: Configured,
     command: Option<UserCommand>,
@@ -25,6 +25,9 @@ pub fn resolve(
     else {
         return Err(Mistakes::new(mistakes));
     };
+    if let Some(pod) = target.nodes.all().first().and_then(|node| node.site.pod()) {
+        request.target.source.pin_context(pod);
+    }
     target.admin = recipe.admin_commands(&target, &admin::used(&workload));
     // A hunt may draw membership changes later.
     if !workload.needs().members && written.is_none() {

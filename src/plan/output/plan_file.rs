@@ -72,7 +72,8 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         admin: admin::declared_in(target),
         names: true,
         attached: target.is_attached(),
-        has_containers: target.has_containers(),
+        is_containerized: target.is_containerized(),
+        pods: target.nodes.all().iter().filter_map(|it| it.site.pod().cloned()).collect(),
         remote: target.is_remote(),
         // A session of `up` may have had neither clients nor a command.
         has_command: plan.command.is_some() || plan.workload.clients == 0,

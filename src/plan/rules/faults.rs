@@ -78,6 +78,15 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
     if let Some(topology) = &cluster.nodes {
         nodes::check(place, fault, topology, cluster.no_primary, problems);
         networks::check(&subject, fault, topology, problems);
+        let pods = topology.all().iter().zip(&cluster.pods);
+        let mut selected = pods.filter(|(node, _)| fault.may_select(node, topology));
+        if let Some(message) = selected.find_map(|(_, pod)| pod.rejection(known)) {
+            problems.add(
+                subject,
+                message,
+                "check the requirements in docs/kubernetes.md, or use another fault",
+            );
+        }
     }
 }
 

@@ -126,10 +126,12 @@ pub struct Cluster {
     pub names: bool,
     /// It runs already: its processes are somebody else's.
     pub attached: bool,
-    /// Whether it is attached and its nodes are containers.
-    pub has_containers: bool,
+    /// Whether it is attached and its nodes are containers or pods.
+    pub is_containerized: bool,
     /// Its nodes are reached by ssh.
     pub remote: bool,
+    /// The sites of the first nodes, if those are pods.
+    pub pods: Vec<crate::spec::PodSite>,
     /// The user's command runs against it, or the user of `up` does.
     pub has_command: bool,
 }

@@ -96,7 +96,7 @@ fn unobservable(
     let only_reads = operations.clone().next().is_some()
         && operations.all(|(function, _)| Class::of(function) == Some(Class::Read));
     Some(match event {
-        TriggerEvent::Log { .. } if cluster.attached && !cluster.has_containers => (
+        TriggerEvent::Log { .. } if cluster.attached && !cluster.is_containerized => (
             "`log` triggers are not supported on an existing cluster outside containers: its logs are not read".into(),
             "use `new-leader`, `write-elsewhere`, or `from` and `for`",
         ),

@@ -3,10 +3,13 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use serde::Deserialize;
+
 use super::attached::at_home;
 use super::recipe::Recipe;
 use crate::document::source::Source;
 use crate::document::{Entry, Kind, Node};
+use crate::drivers::kube_secret::{self, Reference};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
@@ -55,7 +58,7 @@ pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
     for entry in entries.iter_mut().filter(|entry| FIELDS.iter().any(|f| f.0 == entry.key)) {
         match &mut entry.value.kind {
             Kind::Map(places) => {
-                for place in places.iter_mut().filter(|place| is_path(&place.key)) {
+                for place in places.iter_mut().filter(|place| is_path(&entry.key, &place.key)) {
                     if let Kind::Text(path) = &mut place.value.kind {
                         *path = folder.join(at_home(path)).to_string_lossy().into_owned();
                     }
@@ -72,6 +75,25 @@ pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
     recipe.file = (!is_inherited).then_some(file);
 }
 
-fn is_path(field: &str) -> bool {
-    ["file", "ca", "cert", "key"].contains(&field)
+/// Validates the references to Kubernetes Secrets.
+pub fn check_secrets(reader: &Reader, recipe: &Recipe, has_pods: bool) {
+    let Some(section) = &recipe.section else { return };
+    for (field, value) in kube_secret::references(&mut recipe.written_section()) {
+        let bytes = section.value.find(std::slice::from_ref(field));
+        if Reference::deserialize(&*value).is_err() {
+            let message = format!("`{field}`: invalid reference to a Secret");
+            reader.refuse(&bytes, message, "`{ secret: NAME, key: KEY }`");
+        } else if !has_pods {
+            let message = format!("`{field}`: a Secret requires Kubernetes pods");
+            reader.refuse(
+                &bytes,
+                message,
+                "add `--kube`, or use `{ env: NAME }` or `{ file: PATH }`",
+            );
+        }
+    }
+}
+
+fn is_path(parent: &str, field: &str) -> bool {
+    field == "file" || parent == "tls" && ["ca", "cert", "key"].contains(&field)
 }

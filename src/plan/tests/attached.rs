@@ -256,7 +256,10 @@ fn only_what_others_undo_is_done_to_somebodys_nodes() {
             load_texts(&with(&workload, "partition: { isolate: one }", &phase), target, &[], None);
         let Err(mistakes) = loaded else { return true };
         let said = mistakes.to_string();
-        let refusal = format!("`{}` is not supported on an existing cluster", fault.name);
+        let refusal = match fault.replaces_pod() {
+            true => format!("`{}` requires Kubernetes pods", fault.name),
+            false => format!("`{}` is not supported on an existing cluster", fault.name),
+        };
         assert!(said.split_whitespace().collect::<Vec<_>>().join(" ").contains(&refusal), "{said}");
         false
     });

@@ -56,7 +56,10 @@ fn every_fault_plans_as_its_example_has_it() {
     for fault in KINDS {
         let written = format!("{}: {}", fault.name, fault.example);
         let workload = with(&workload, "partition: { isolate: one }", &written);
-        let plan = super::versions::plan_files(&workload, &target, "@1.0,1.1").unwrap();
+        let plan = match fault.replaces_pod() {
+            true => crate::plan::plan_on_pods("kill", &[&written]).unwrap(),
+            false => super::versions::plan_files(&workload, &target, "@1.0,1.1").unwrap(),
+        };
         let [planned] = plan.workload.phases[1].faults() else { panic!("{written}") };
         assert_eq!(planned.fault, fault.name);
     }

@@ -28,7 +28,7 @@ pub fn rejection(
     let is_supervised =
         spec.kind().is_some_and(|kind| matches!(kind.recovered_by(), RecoveredBy::Supervisor(_)));
     let needs_consent =
-        running.command.is_some() || is_supervised && !running.target.has_containers();
+        running.command.is_some() || is_supervised && !running.target.is_containerized();
     let is_unannounced = running.target.is_attached()
         && needs_consent
         && !running.workload.faults().any(|allowed| allowed.fault == spec.fault);

@@ -333,7 +333,11 @@ impl Session {
             self.undoing.finished(&record.nodes).await;
         }
         self.shared.objects.seal();
-        self.update_canaries()?;
+        // Kubernetes decides when a pod is back, so most of its downtime may follow the start of the heal.
+        let outlasts_heal = kind.leaves == NodeState::Ended && self.topology.has_pods();
+        if !outlasts_heal {
+            self.update_canaries()?;
+        }
         let name = Value::Text(record.name.as_str().into());
         if has_own_record {
             self.mark("heal", name.clone())?;
@@ -343,6 +347,10 @@ impl Session {
         let (evidence, mut effect) =
             ongoing.heal().await.map_err(|error| self.not_healed(kind, &record, error))?;
         self.monitor.healed(injection);
+        if outlasts_heal {
+            self.shared.objects.seal();
+            self.update_canaries()?;
+        }
         self.shared.tally.seen.services.faults_changed(self.shared.clock.now());
         if !has_own_record {
             return Ok(());

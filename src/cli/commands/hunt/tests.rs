@@ -159,9 +159,10 @@ fn the_opening_has_every_kind_of_fault_and_crash_points() {
 }
 
 #[test]
-fn without_a_leader_the_opening_pauses_every_node() {
-    let first = cases("hunt", "reference", "mode=abd", 1).remove(0).workload;
-    let paused = first.faults().filter(|it| it.fault == "pause").map(ToString::to_string);
+fn without_a_leader_the_opening_pauses_every_node_and_does_not_delay_the_crashes() {
+    let [first, second] = &cases("hunt", "reference", "mode=abd", 2)[..] else { panic!() };
+    assert!(first.steps() <= 8 && second.workload.ends_nodes());
+    let paused = first.workload.faults().filter(|it| it.fault == "pause").map(ToString::to_string);
     assert_eq!(BTreeSet::from_iter(paused).len(), 3);
 }
 

@@ -131,3 +131,5 @@ schedules of `splitbrain audit` (each also runs alone, with `--target NAME`):
   audit/skew-services: sets the clock of each service forward
   audit/power-cut-services: cuts the power to each service
   audit/restart-services: stops and restarts each service
+  audit/api-server-partition: partitions the leader's pod from the API server
+  audit/delete-leader: deletes the leader's pod

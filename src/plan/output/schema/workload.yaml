@@ -117,7 +117,7 @@ phase fault:
     End the fault at an event: new-leader, write-elsewhere, others-end, `{ log: TEXT }` or `{ file: PATTERN, call:
     rename }`.
 
-phase fault admin clock disk kill link load member name pause pause-clients power-cut restart run stop stutter upgrade:
+phase fault admin clock delete-pod disk kill link load member name pause pause-clients power-cut restart run stop stutter upgrade:
   node: "The nodes that a fault hits: names, or one, leader, follower, followers, minority, majority or all."
 
 random:

@@ -10,24 +10,13 @@ mod select;
 
 use std::path::{Path, PathBuf};
 
+use super::Rejection;
 use crate::plan::registry::Registry;
 use crate::plan::target::storage::{Candidate, Storage};
 use crate::spec::{NodeSpec, RunSpec, TargetSource};
 use crate::support::engine::{self, Engine, Listed};
 use container::Container;
 pub use select::DriverPort;
-
-#[derive(Debug, PartialEq, Eq)]
-pub struct Rejection {
-    pub message: String,
-    pub advice: String,
-}
-
-impl Rejection {
-    fn new(message: impl Into<String>, advice: impl Into<String>) -> Rejection {
-        Rejection { message: message.into(), advice: advice.into() }
-    }
-}
 
 /// Loads with a registry that finds the containers of these nodes even while a fault has stopped them.
 pub fn with_nodes<T>(

@@ -1,4 +1,4 @@
-//! `--attach` and `--compose`, which replace the `access` and `nodes` of a target file.
+//! `--attach`, `--compose` and `--kube`, which replace the `access` and `nodes` of a target file.
 
 use std::net::SocketAddrV4;
 use std::ops::Range;
@@ -7,14 +7,14 @@ use std::path::Path;
 use super::compose::{self, DriverPort};
 use super::nodes::DOCKER;
 use super::values::address_of;
-use super::{Access, Attached, FIELDS, clients, read_nodes};
+use super::{Access, Attached, FIELDS, Rejection, clients, kube, read_nodes};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::target::storage::{self, Candidate};
 use crate::plan::yaml::fields::{Reader, Schema};
-use crate::spec::{Clients, NodeSpec};
+use crate::spec::{Clients, NodeSpec, PodSelection};
 use crate::support::netns;
 
 /// A flag that supplies the nodes of an existing cluster.
@@ -26,7 +26,7 @@ pub struct Flag<'a> {
     /// The file that `--target` names.
     pub file: &'a Node,
     pub registry: &'a Registry<'a>,
-    /// The nodes of a session in progress, which replace the discovery of a Compose project.
+    /// The nodes of a session in progress, which replace the discovery of containers and pods.
     pub(crate) pinned: Option<&'a [NodeSpec]>,
 }
 
@@ -99,11 +99,39 @@ impl Flag<'_> {
                 Some(project)
             }
             Err(errors) => {
-                for compose::Rejection { message, advice } in errors {
+                for Rejection { message, advice } in errors {
                     self.line.refuse(&self.bytes, message, advice);
                 }
                 None
             }
+        }
+    }
+
+    /// The flags override the section `kubernetes` of the target file, whose errors go to `file`.
+    pub(crate) fn kube(&self, file: &Reader, flags: &PodSelection, recipe: &mut Recipe) {
+        let section = match self.file.entry(kube::FIELD.0) {
+            Some(entry) => kube::read_section(file, entry, &[]),
+            None => Some(PodSelection::default()),
+        };
+        let Some(selection) = section.map(|it| flags.clone().or(it)) else { return };
+        if self
+            .kept("clients")
+            .is_none_or(|it| clients(self.line, &it, Access::Kubernetes).is_some())
+        {
+            let storage = self.kept(storage::FIELD.0);
+            kube::attach(self.line, &self.bytes, &selection, storage.as_ref(), self.pinned, recipe);
+        }
+    }
+
+    /// For a file with `access: kubernetes`. It is read again for each run of a campaign, so it must not depend
+    /// on the current context.
+    pub fn pods_of_file(&self, file: &Reader, recipe: &mut Recipe) {
+        if let Some(entry) = self.file.entry(kube::FIELD.0)
+            && let Some(selection) =
+                kube::read_section(file, entry, &["pods", "context", "namespace"])
+        {
+            let storage = self.file.entry(storage::FIELD.0);
+            kube::attach(file, &entry.key_bytes, &selection, storage, self.pinned, recipe);
         }
     }
 
@@ -141,6 +169,9 @@ impl Flag<'_> {
                  `access: ssh` (docs/attach.md)",
             ),
         };
+        let advice = format!(
+            "{advice}. For Kubernetes pods and Services, use `--kube` (docs/kubernetes.md)"
+        );
         self.line.refuse(&bytes, message, advice);
         None
     }

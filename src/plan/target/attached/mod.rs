@@ -6,7 +6,7 @@
 
 mod compose;
 mod flags;
-mod kube;
+pub(crate) mod kube;
 mod nodes;
 mod values;
 

@@ -13,7 +13,7 @@ use super::layer::Layer;
 use super::recipe::{Recipe, When};
 use super::services::Launch;
 use super::template::{SECOND_IP, TARGET_DIR, Template};
-use crate::drivers::password;
+use crate::drivers::{kube_secret, password};
 use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
 use crate::sandbox::HostPath;
@@ -112,7 +112,13 @@ impl Recipe {
                 .collect(),
             names: layer.names == Some(true),
             attached: self.attached.is_some(),
-            has_containers: self.attached.as_ref().is_some_and(|it| it.has_containers()),
+            is_containerized: self.attached.as_ref().is_some_and(|it| it.is_containerized()),
+            pods: self
+                .attached
+                .iter()
+                .flat_map(|it| &it.nodes)
+                .filter_map(|it| it.site.pod().cloned())
+                .collect(),
             remote: self.attached.iter().flat_map(|it| &it.nodes).any(|it| it.site.is_remote()),
         }
     }
@@ -155,7 +161,7 @@ impl Recipe {
                 hooks::attached_probes(command, &target.settings, target.nodes.database());
         }
         if let Some(patterns) = layer.container_errors.clone().or(layer.errors.clone())
-            && attached.has_containers()
+            && attached.is_containerized()
         {
             target.errors = LogErrors { patterns, is_inherited: layer.container_errors.is_none() };
         }
@@ -223,7 +229,10 @@ impl Recipe {
 
     /// The driver's section as the plan stores it.
     fn driver_config(&self) -> serde_json::Value {
-        let mut config = password::without_password(self.section(), self.file.as_ref());
+        let mut config = password::without_password(self.written_section(), self.file.as_ref());
+        if let Some(pod) = self.attached.as_ref().and_then(|it| it.nodes.first()?.site.pod()) {
+            kube_secret::locate(&mut config, pod);
+        }
         if let ("external", Some(folder)) = (&*self.driver, &self.folder)
             && let Some(serde_json::Value::String(command)) = config.get_mut("command")
         {

@@ -6,10 +6,10 @@ use crate::faults::{Choice, FaultSpec, FaultTarget};
 use crate::spec::{NodeRole, Partition, PhaseSpec, Topology, WorkloadSpec};
 
 impl Topology {
-    /// All nodes but setup jobs.
+    /// All nodes but setup jobs and the API server.
     pub(crate) fn long_running(&self) -> &[Name] {
         let all = self.all();
-        &all[..all.partition_point(|node| self.role(node) != Some(NodeRole::Job))]
+        &all[..all.partition_point(|node| self.role(node) <= Some(NodeRole::Supporting))]
     }
 
     /// The nodes of each supporting service. A supporting node without a service counts as one.

@@ -1,0 +1,165 @@
+//! Reads the selected pods and the addresses of the API server. Changes nothing.
+
+use std::net::SocketAddr;
+
+use futures::future::join_all;
+
+use super::Rejection;
+use super::selector::{self, Pods, Selector};
+use crate::spec::PodSelection;
+use crate::support::kube::objects::{EndpointSlice, Phase, Pod, Service, Workload};
+use crate::support::kube::{self, Cluster, KubeError, Kubectl};
+use crate::support::names::instead_of;
+
+pub struct Discovery {
+    pub cluster: Cluster,
+    /// The database's, and then the supporting ones.
+    pub groups: Vec<Group>,
+    pub api_server: Vec<SocketAddr>,
+}
+
+/// The pods of one selector.
+pub struct Group {
+    pub selector: Selector,
+    pub pods: Vec<Pod>,
+    /// The label selector that found them.
+    pub labels: Option<String>,
+    /// How many pods the workload should have.
+    pub replicas: Option<usize>,
+    /// All Services of their namespace.
+    pub services: Vec<Service>,
+}
+
+impl From<KubeError> for Rejection {
+    fn from(error: KubeError) -> Rejection {
+        let advice = match &error {
+            KubeError::Spawn(_) => "add kubectl to PATH",
+            KubeError::Failed(why) if why.contains("(Forbidden)") => {
+                "check the namespace, or grant the permissions in docs/kubernetes.md"
+            }
+            KubeError::Failed(why) if why.contains("(BadRequest)") => "check the label selector",
+            _ => {
+                "check `kubectl config get-contexts`, and that `kubectl get pods` works in that context"
+            }
+        };
+        Rejection::new(error.to_string(), advice)
+    }
+}
+
+pub(super) fn discover(
+    selection: &PodSelection,
+    driver_port: Option<u16>,
+) -> Result<Discovery, Vec<Rejection>> {
+    let selectors = selectors(selection, driver_port)?;
+    let single = |error: KubeError| vec![Rejection::from(error)];
+    let requests = async || {
+        let (kubectl, default) =
+            Kubectl::of_context(selection.context.as_deref()).await.map_err(single)?;
+        let namespace =
+            selectors[0].namespace.as_ref().or(selection.namespace.as_ref()).unwrap_or(&default);
+        let groups = join_all(selectors.iter().map(|it| group(&kubectl, it, namespace)));
+        let (groups, api_server) = tokio::join!(groups, api_server(&kubectl));
+        let mut errors = Vec::new();
+        let groups =
+            groups.into_iter().filter_map(|it| it.map_err(|it| errors.push(it)).ok()).collect();
+        let api_server = api_server.map_err(|it| errors.push(it.into())).unwrap_or_default();
+        errors.dedup();
+        let cluster = kubectl.cluster().clone();
+        if errors.is_empty() { Ok(Discovery { cluster, groups, api_server }) } else { Err(errors) }
+    };
+    kube::blocking(requests).map_err(single)?
+}
+
+/// Validates the selection. The first selector is the database's, and has a port.
+pub(super) fn selectors(
+    selection: &PodSelection,
+    driver_port: Option<u16>,
+) -> Result<Vec<Selector>, Vec<Rejection>> {
+    let PodSelection { pods, context, namespace, supporting, agent_image, .. } = selection;
+    let mut errors =
+        Vec::from_iter(namespace.iter().filter_map(|it| selector::name("namespace", it).err()));
+    // kubectl takes an empty context, as from an unset variable, for the current one.
+    for (flag, value) in [("--context", context), ("--agent-image", agent_image)] {
+        if value.as_ref().is_some_and(|it| it.trim().is_empty()) {
+            errors.push(Rejection::new(
+                format!("`{flag}` is empty"),
+                "add a value, or remove the flag",
+            ));
+        }
+    }
+    let database = Selector::parse(pods.as_deref().unwrap_or_default()).and_then(|it| {
+        let advice = format!("add the client port: `{}:PORT`", it.pods);
+        let port = it
+            .port
+            .or(driver_port)
+            .ok_or(Rejection::new("the driver has no default port", advice))?;
+        Ok(Selector { port: Some(port), ..it })
+    });
+    let all = [database].into_iter().chain(supporting.iter().map(|it| Selector::parse(it)));
+    let selectors = all.filter_map(|it| it.map_err(|it| errors.push(it)).ok()).collect();
+    if errors.is_empty() { Ok(selectors) } else { Err(errors) }
+}
+
+async fn group(
+    kubectl: &Kubectl,
+    selector: &Selector,
+    default_namespace: &str,
+) -> Result<Group, Rejection> {
+    let namespace = selector.namespace.as_deref().unwrap_or(default_namespace);
+    let place =
+        format!("in the namespace {namespace} of the context {}", kubectl.cluster().context);
+    let (labels, replicas) = match &selector.pods {
+        Pods::Named(_) => (None, None),
+        Pods::Labelled(labels) => (Some(labels.clone()), None),
+        Pods::OfWorkload { kind, name } => {
+            let Some(Workload { spec, .. }) = kubectl.get(namespace, kind, name).await? else {
+                let others: Vec<Workload> =
+                    kubectl.list(namespace, kind, None).await.unwrap_or_default();
+                let advice = match others.is_empty() {
+                    true => "check `--namespace` and `--context`".into(),
+                    false => instead_of(name, others.iter().map(|it| it.metadata.name.as_str())),
+                };
+                return Err(Rejection::new(format!("there is no {kind} `{name}` {place}"), advice));
+            };
+            (Some(spec.selector.text()), spec.replicas)
+        }
+    };
+    let pods = kubectl.list::<Pod>(namespace, "pods", labels.as_deref());
+    let (pods, services) = tokio::join!(pods, kubectl.list(namespace, "services", None));
+    let pods = Vec::from_iter(pods?.into_iter().filter(|pod| is_selected(&selector.pods, pod)));
+    if pods.is_empty() {
+        let advice =
+            "check `--namespace` and `--context`. `kubectl get pods --show-labels` lists the pods";
+        return Err(Rejection::new(format!("`{}` selects no pod {place}", selector.pods), advice));
+    }
+    Ok(Group { selector: selector.clone(), pods, labels, replicas, services: services? })
+}
+
+/// The labels of a workload may also match the pods of others, and those of finished jobs.
+pub fn is_selected(pods: &Pods, pod: &Pod) -> bool {
+    let matches = match pods {
+        Pods::Named(name) => pod.metadata.name == *name,
+        Pods::OfWorkload { kind, name } => pod.controller().is_some_and(|owner| match *kind {
+            "deployment" => owner.kind == "ReplicaSet" && pod.workload() == name,
+            _ => owner.kind.eq_ignore_ascii_case(kind) && owner.name == *name,
+        }),
+        Pods::Labelled(_) => true,
+    };
+    matches && !matches!(pod.status.phase, Phase::Succeeded | Phase::Failed)
+}
+
+async fn api_server(kubectl: &Kubectl) -> Result<Vec<SocketAddr>, KubeError> {
+    let (service, slice) = tokio::join!(
+        kubectl.get::<Service>("default", "service", "kubernetes"),
+        kubectl.get::<EndpointSlice>("default", "endpointslice", "kubernetes"),
+    );
+    let (service, slice) = (service?.unwrap_or_default(), slice?.unwrap_or_default());
+    let mut addresses = Vec::new();
+    for ip in service.addresses() {
+        addresses.extend(service.spec.ports.iter().map(|it| SocketAddr::new(ip, it.port)));
+    }
+    for ip in slice.endpoints.iter().flatten().flat_map(|it| &it.addresses) {
+        addresses.extend(slice.ports.iter().flatten().map(|it| SocketAddr::new(*ip, it.port)));
+    }
+    Ok(addresses)
+}

@@ -1,0 +1,104 @@
+//! The nodes of a Kubernetes cluster. `selector` parses a selection, `discover` asks the API server for its
+//! pods, and `nodes` makes a node of each.
+
+mod discover;
+mod nodes;
+mod selector;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::ops::Range;
+
+use super::{Attached, Rejection};
+use crate::document::Entry;
+use crate::plan::target::layer::NodeCount;
+use crate::plan::target::recipe::Recipe;
+use crate::plan::target::storage;
+use crate::plan::yaml::fields::{Field, Reader, Schema};
+use crate::plan::yaml::shape::Shape;
+use crate::plan::yaml::values::boolean;
+use crate::spec::{AGENT_IMAGE, Clients, NodeSpec, PodSelection};
+
+pub const FIELD: Field = (
+    "kubernetes",
+    "{ context: kind-kind, namespace: test, pods: statefulset/etcd }",
+    Shape::Fields(&SECTION),
+);
+
+const SECTION: Schema = Schema {
+    what: "`kubernetes`",
+    fields: &[
+        ("pods", "statefulset/etcd", Shape::Text),
+        ("context", "kind-kind", Shape::Text),
+        ("namespace", "test", Shape::Text),
+        ("container", "etcd", Shape::Text),
+        ("supporting", "[deployment/operator@operators]", Shape::List(&Shape::Text)),
+        ("agent-image", AGENT_IMAGE, Shape::Text),
+        ("allow-delete", "true", Shape::Boolean),
+    ],
+};
+
+/// Reads the section of a target file. `None` if it has an error, so that no default takes a field's place.
+pub(super) fn read_section(
+    reader: &Reader,
+    entry: &Entry,
+    required: &[&str],
+) -> Option<PodSelection> {
+    let own = Reader::new(&reader.source);
+    let selection = own.fields(&entry.value, &entry.key_bytes, &SECTION).map(|fields| {
+        let entry = |name: &str| {
+            if required.contains(&name) { fields.require(name) } else { fields.get(name) }
+        };
+        let text = |name: &str| own.text(&entry(name)?.value, name, fields.example(name));
+        let (name, example) = ("supporting", "deployment/operator");
+        let supporting = entry(name).and_then(|it| own.list(&it.value, name, example));
+        PodSelection {
+            pods: text("pods"),
+            context: text("context"),
+            namespace: text("namespace"),
+            container: text("container"),
+            supporting: supporting
+                .into_iter()
+                .flatten()
+                .filter_map(|it| own.text(it, name, example))
+                .collect(),
+            agent_image: text("agent-image"),
+            allow_delete: boolean(&own, &fields, "allow-delete") == Some(true),
+        }
+    });
+    let errors = own.into_mistakes();
+    let selection = selection.filter(|_| errors.is_empty());
+    errors.into_iter().for_each(|error| reader.note(error));
+    selection
+}
+
+/// Finds the selected pods, unless `pinned` has the nodes of a session. Errors are reported at `bytes`.
+pub(super) fn attach(
+    reader: &Reader,
+    bytes: &Range<usize>,
+    selection: &PodSelection,
+    storage: Option<&Entry>,
+    pinned: Option<&[NodeSpec]>,
+    recipe: &mut Recipe,
+) {
+    // An unknown driver has been reported.
+    if recipe.driver.is_empty() {
+        return;
+    }
+    let discover = || -> Result<Vec<NodeSpec>, Vec<Rejection>> {
+        let found = discover::discover(selection, recipe.driver_port())?;
+        nodes::build(selection, &found, |candidates| match storage {
+            Some(entry) => storage::read(reader, entry, candidates),
+            None => storage::recognise(&recipe.driver, candidates),
+        })
+    };
+    match pinned.map_or_else(discover, |nodes| Ok(nodes.to_vec())) {
+        Ok(nodes) => {
+            recipe.base.nodes = Some(NodeCount::Fixed(nodes.len()));
+            recipe.attached = Some(Attached { nodes, clients: Clients::Outside });
+        }
+        Err(errors) => {
+            errors.into_iter().for_each(|it| reader.refuse(bytes, it.message, it.advice))
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! Makes a node of each pod, and one of the API server. Pure.
+
+use std::net::Ipv4Addr;
+
+use super::Rejection;
+use super::discover::{Discovery, Group};
+use crate::faults::is_keyword;
+use crate::plan::target::naming::is_sentinel;
+use crate::plan::target::storage::{Candidate, Storage};
+use crate::spec::{
+    AGENT_IMAGE, API_SERVER, ApiServerSite, NodeRole, NodeSpec, PodSelection, PodSite, Service,
+    Site, Undeletable,
+};
+use crate::support::kube::objects::{Container, Pod, Protocol, RestartPolicy, ipv4};
+
+const DEFAULT_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
+
+pub(super) fn build(
+    selection: &PodSelection,
+    found: &Discovery,
+    find_storage: impl FnOnce(&[Candidate]) -> Storage,
+) -> Result<Vec<NodeSpec>, Vec<Rejection>> {
+    let (mut nodes, mut candidates, mut errors) = (Vec::<NodeSpec>::new(), Vec::new(), Vec::new());
+    for (number, group) in found.groups.iter().enumerate() {
+        let role = if number == 0 { NodeRole::Database } else { NodeRole::Supporting };
+        let mut pods = Vec::from_iter(&group.pods);
+        pods.sort_by_key(|&pod| (pod.workload(), ordinal(pod), &pod.metadata.name));
+        for (position, pod) in (1..).zip(pods) {
+            let (name, namespace) = (&pod.metadata.name, &pod.metadata.namespace);
+            let mut earlier = nodes.iter().filter_map(|node| node.site.pod());
+            // Selectors may overlap, and the first decides the role.
+            if earlier.any(|it| it.name == *name && it.namespace == *namespace) {
+                continue;
+            }
+            let container =
+                admit(pod, &nodes).and_then(|()| container(pod, role, group, selection));
+            let Ok(container) = container.map_err(|it| errors.push(it)) else { continue };
+            let command = [&container.command[..], &container.args[..]].concat().join(" ");
+            let service = Service {
+                ports: tcp_ports(container).collect(),
+                aliases: host_names(pod, group),
+                is_sentinel: is_sentinel(&command),
+                ..Service::new(pod.workload(), ordinal(pod).unwrap_or(position))
+            };
+            let image = container.image.clone();
+            candidates.push(Candidate {
+                service: service.name.clone(),
+                role,
+                replicas: 1,
+                image,
+                command,
+            });
+            let keeps_name = pod.controller().is_none_or(|it| it.kind == "StatefulSet");
+            let site = Site::Pod(PodSite {
+                cluster: found.cluster.clone(),
+                agent_image: selection.agent_image.as_deref().unwrap_or(AGENT_IMAGE).into(),
+                namespace: namespace.clone(),
+                name: name.clone(),
+                container: container.name.clone(),
+                selector: group.labels.clone().filter(|_| !keeps_name),
+                undeletable: undeletable(pod, container, selection.allow_delete),
+                restarts: pod.spec.restart_policy == RestartPolicy::Always,
+            });
+            // A pod without an address prevents a run, but not `heal`.
+            let (ip, port) = (pod.ipv4().unwrap_or(Ipv4Addr::UNSPECIFIED), group.selector.port);
+            nodes.push(NodeSpec {
+                name: name.as_str().into(),
+                role,
+                service: Some(service),
+                ip,
+                port,
+                site,
+            });
+        }
+    }
+    nodes.extend(api_server(selection, found).map_err(|it| errors.push(it)));
+    if !errors.is_empty() {
+        errors.dedup();
+        return Err(errors);
+    }
+    let storage = find_storage(&candidates);
+    for service in nodes.iter_mut().flat_map(|node| &mut node.service) {
+        service.storage_group = storage.get(&service.name).copied();
+    }
+    Ok(nodes)
+}
+
+fn admit(pod: &Pod, earlier: &[NodeSpec]) -> Result<(), Rejection> {
+    let name = pod.metadata.name.as_str();
+    if let Some(field) = pod.shared_host_namespace() {
+        let message =
+            format!("the pod {name} has `{field}`, so a fault would affect its whole machine");
+        return Err(Rejection::new(message, format!("remove `{field}`, or select other pods")));
+    }
+    if is_keyword(name) || name == API_SERVER || earlier.iter().any(|node| *node.name == *name) {
+        let message = format!(
+            "the name of the pod {}/{name} would be ambiguous in faults",
+            pod.metadata.namespace
+        );
+        return Err(Rejection::new(message, "use another name for it, or select other pods"));
+    }
+    Ok(())
+}
+
+/// The container of a database pod is never guessed: a kill of its sidecar would pass without testing anything.
+fn container<'a>(
+    pod: &'a Pod,
+    role: NodeRole,
+    group: &Group,
+    selection: &PodSelection,
+) -> Result<&'a Container, Rejection> {
+    let (all, workload) = (&pod.spec.containers, pod.workload());
+    let named = |name: &String| all.iter().find(|it| it.name == *name);
+    let reject = |message: String| {
+        let names = Vec::from_iter(all.iter().map(|it| it.name.as_str())).join(", ");
+        Rejection::new(message, format!("use `--container` with one of: {names}"))
+    };
+    if let Some(name) = selection.container.as_ref().filter(|_| role == NodeRole::Database) {
+        return named(name).ok_or_else(|| reject(format!("{workload} has no container `{name}`")));
+    }
+    let serves = |it: &&Container| tcp_ports(it).any(|port| Some(port) == group.selector.port);
+    let default = pod.metadata.annotations.get(DEFAULT_CONTAINER).and_then(named).or(all.first());
+    (all.iter().find(serves).or(default.filter(|_| all.len() == 1 || role != NodeRole::Database)))
+        .ok_or_else(|| {
+            reject(format!("{workload} has several containers, and none declares the client port"))
+        })
+}
+
+fn tcp_ports(container: &Container) -> impl Iterator<Item = u16> {
+    container.ports.iter().filter(|it| it.protocol == Protocol::Tcp).map(|it| it.container_port)
+}
+
+/// The number in `etcd-2`.
+fn ordinal(pod: &Pod) -> Option<u32> {
+    pod.metadata.name.strip_prefix(pod.workload())?.strip_prefix('-')?.parse().ok()
+}
+
+/// The names and addresses that a server may advertise: its own, and those of the Services that are named after it.
+fn host_names(pod: &Pod, group: &Group) -> Vec<String> {
+    let (name, namespace) = (&pod.metadata.name, &pod.metadata.namespace);
+    let host = pod.spec.hostname.as_ref().unwrap_or(name);
+    let mut names = vec![host.clone()];
+    let mut relative = Vec::from_iter(pod.spec.subdomain.iter().map(|it| format!("{host}.{it}")));
+    // Another Service may select one pod now and a different one after a failover.
+    for service in
+        group.services.iter().filter(|it| it.selects(pod) && it.metadata.name.starts_with(name))
+    {
+        relative.push(service.metadata.name.clone());
+        names.extend(service.addresses().map(|ip| ip.to_string()));
+    }
+    for name in relative {
+        names.extend(
+            ["", ".svc", ".svc.cluster.local"].map(|end| format!("{name}.{namespace}{end}")),
+        );
+        names.push(name);
+    }
+    names
+}
+
+fn undeletable(pod: &Pod, container: &Container, is_allowed: bool) -> Option<Undeletable> {
+    let mut claims = pod.spec.volumes.iter().filter(|it| it.persistent_volume_claim.is_some());
+    // A static pod belongs to its Node, and keeps running. A Job counts the deletion as a failure.
+    if pod.controller().is_none_or(|it| ["Node", "Job"].contains(&it.kind.as_str())) {
+        Some(Undeletable::NoController)
+    } else if !claims.any(|claim| {
+        container.volume_mounts.iter().any(|it| it.name == claim.name && !it.read_only)
+    }) {
+        Some(Undeletable::NoVolume)
+    } else {
+        (!is_allowed).then_some(Undeletable::NotAllowed)
+    }
+}
+
+fn api_server(selection: &PodSelection, found: &Discovery) -> Result<NodeSpec, Rejection> {
+    let address = found.api_server.iter().find_map(|it| Some((ipv4(it.ip())?, Some(it.port()))));
+    let (ip, port) = address.ok_or_else(|| {
+        Rejection::new(
+            "the Service default/kubernetes has no IPv4 address",
+            "use a cluster with IPv4",
+        )
+    })?;
+    let incomplete = found.groups.iter().filter(|it| it.replicas > Some(it.pods.len()));
+    let site = Site::ApiServer(ApiServerSite {
+        cluster: found.cluster.clone(),
+        endpoints: found.api_server.clone(),
+        is_context_named: selection.context.is_some(),
+        incomplete: incomplete.map(|it| it.selector.pods.to_string()).collect(),
+    });
+    Ok(NodeSpec {
+        name: API_SERVER.into(),
+        role: NodeRole::ApiServer,
+        service: None,
+        ip,
+        port,
+        site,
+    })
+}
