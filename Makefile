@@ -55,8 +55,8 @@ test: SKIP = $(addprefix --skip ,cassandra:: mongodb:: nats:: olric::)
 
 # `test-all` adds the long tests, `msrv`, `semver` and all databases, and tests the optimised program. MongoDB is
 # included only if mongod or a conda client is installed.
-GETS_MONGODB := mongod micromamba mamba conda
-HAS_MONGODB := $(strip $(foreach program,$(GETS_MONGODB),$(shell command -v $(program))))
+HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
+HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
 test-all matrix: TARGETS += etcd-3.6 rqlite patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb)
 test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with)
 test-all: LONG = --include-ignored
@@ -134,7 +134,9 @@ parts:
 
 # Tests of existing clusters create their own network namespaces, which requires root.
 attached:
-	$(TEST) --test attached --config "target.'cfg(all())'.runner='scripts/as-root'" -- --test-threads=1 $(LONG)
+	$(if $(HAS_CONDA),,@echo "skipped: the Kubernetes tests require micromamba, mamba or conda")
+	$(TEST) --test attached --config "target.'cfg(all())'.runner='scripts/as-root'" -- --test-threads=1 $(LONG) \
+		$(if $(HAS_CONDA),,--skip kubernetes::)
 
 # Runs every seeded bug of the reference store, and the same command without the bug.
 bugs: build

@@ -9,32 +9,47 @@ use crate::flags::Shell;
 const ENGINE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/docker/engine");
 const PROJECTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/docker/projects");
 
-/// Stops when dropped, or when the test is killed.
-pub struct Docker {
-    name: String,
+/// The namespaces of a script's `hold` command. They stop when dropped, or when the test is killed.
+pub struct Held {
+    pub name: String,
     holder: Child,
 }
 
-impl Docker {
-    pub fn start() -> Docker {
+impl Held {
+    pub fn start(script: &str) -> Held {
         let name = format!("test-{:08x}", rand::random::<u32>());
-        let mut holder = Command::new(ENGINE)
+        let mut holder = Command::new(script)
             .args(["hold", &name])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .process_group(0)
             .spawn()
-            .expect("tests/docker/engine");
+            .expect(script);
         let mut line = String::new();
         BufReader::new(holder.stdout.take().unwrap()).read_line(&mut line).unwrap();
-        let docker = Docker { name, holder };
-        assert_eq!(line, "ready\n", "the engine did not start");
-        docker
+        let held = Held { name, holder };
+        assert_eq!(line, "ready\n", "{script} did not start");
+        held
+    }
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        // Closes its input first.
+        let _ = self.holder.wait();
+    }
+}
+
+pub struct Docker(Held);
+
+impl Docker {
+    pub fn start() -> Docker {
+        Docker(Held::start(ENGINE))
     }
 
     /// Runs commands next to the engine, in an empty directory.
     pub fn shell(&self) -> Shell {
-        Shell::through([ENGINE, "exec", &self.name].map(String::from).into())
+        Shell::through([ENGINE, "exec", &self.0.name].map(String::from).into())
     }
 
     /// Starts a project and waits for its health checks. `variables` are `NAME=VALUE ...` for its Compose
@@ -46,13 +61,6 @@ impl Docker {
              {variables} docker compose --project-name {project} up --detach --wait --wait-timeout 200"
         ));
         shell
-    }
-}
-
-impl Drop for Docker {
-    fn drop(&mut self) {
-        // Closes its input first.
-        let _ = self.holder.wait();
     }
 }
 

@@ -38,7 +38,7 @@ fn phases(list: &str) -> String {
 }
 
 #[track_caller]
-fn assert_verified(run: &Run) {
+pub fn assert_verified(run: &Run) {
     assert_eq!(run.exit, 0, "{}", run.story());
     assert!(run.faults().iter().all(|fault| fault["effect"]["unverified"].is_null()));
 }

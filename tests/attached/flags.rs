@@ -1,7 +1,7 @@
 //! `--attach`: existing clusters without a target file.
 
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
@@ -30,7 +30,8 @@ impl Shell {
     }
 
     pub fn through(launcher: Vec<String>) -> Shell {
-        let directory = tempfile::tempdir().unwrap();
+        let mut directory = tempfile::tempdir().unwrap();
+        directory.disable_cleanup(std::env::var_os("SPLITBRAIN_KEEP").is_some());
         let binary = fs::canonicalize(shared::binary()).unwrap();
         symlink(binary, directory.path().join("splitbrain")).unwrap();
         Shell { launcher, directory, limit_seconds: 280 }
@@ -38,6 +39,14 @@ impl Shell {
 
     fn of(namespace: &Namespace) -> Shell {
         Shell::new(vec![format!("--net=/proc/{}/ns/net", namespace.process())])
+    }
+
+    /// For a launcher that switches to another user, who may not be able to enter the build directory.
+    pub fn open_to_all_users(&self) {
+        let binary = self.directory.path().join("splitbrain");
+        fs::remove_file(&binary).unwrap();
+        fs::copy(shared::binary(), binary).unwrap();
+        fs::set_permissions(&self.directory, fs::Permissions::from_mode(0o1777)).unwrap();
     }
 
     pub fn write(&self, file: &str, content: &str) {
@@ -54,6 +63,7 @@ impl Shell {
             "-ec",
             &script,
         ]);
+        command.current_dir(&self.directory);
         command.arg(self.directory.path()).stdin(Stdio::null()).output().unwrap()
     }
 

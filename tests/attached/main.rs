@@ -19,6 +19,7 @@ mod foreign;
 mod groups;
 mod holder;
 mod hosts;
+mod kubernetes;
 mod leaves;
 mod lifecycle;
 mod links;

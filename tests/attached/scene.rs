@@ -149,12 +149,7 @@ impl<'a> Scene<'a> {
     /// reason to try again.
     #[track_caller]
     pub fn run_until_decided(&self, more: &[&str]) -> Run {
-        let proven = |cut: &Value| cut["proof"]["proof"] == "confirmed";
-        let spoilt = |run: &Run| {
-            let undecided = run.kind() == "inconclusive" && run.partitions().iter().all(proven);
-            undecided.then(|| run.verdict["sentence"].to_string())
-        };
-        shared::decided(|| self.run(more), spoilt)
+        shared::decided(|| self.run(more), Run::undecided)
     }
 
     /// Runs to the end.
@@ -251,6 +246,13 @@ impl Run {
             }
         }
         latencies
+    }
+
+    /// Why it has no verdict although its partitions were verified.
+    pub fn undecided(&self) -> Option<String> {
+        let proven = |cut: &Value| cut["proof"]["proof"] == "confirmed";
+        let undecided = self.kind() == "inconclusive" && self.partitions().iter().all(proven);
+        undecided.then(|| self.verdict["sentence"].to_string())
     }
 
     pub fn kind(&self) -> &str {
