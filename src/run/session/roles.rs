@@ -33,12 +33,14 @@ impl Session {
     pub async fn primary(&self) -> Result<Name, HarnessFault> {
         let deadline = Instant::now() + PRIMARY_WITHIN;
         loop {
+            // A lookup that is sent during an election may hang until after the deadline.
+            let is_last = Instant::now() >= deadline;
             let reason = match self.shared.driver.primary(&self.shared.cluster).await {
                 Ok(Some(primary)) => return Ok(primary),
                 Ok(None) => "no node is the leader".to_string(),
                 Err(reason) => reason,
             };
-            if Instant::now() >= deadline {
+            if is_last {
                 return Err(HarnessFault::Sandbox(format!(
                     "{NO_PRIMARY} within {PRIMARY_WITHIN:?}: {reason}"
                 )));

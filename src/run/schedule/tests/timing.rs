@@ -91,6 +91,15 @@ async fn offsets_count_from_the_end_of_the_first_lookup() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_lookup_that_hangs_through_an_election_is_retried() {
+    let scene = phase("{ pause: primary }", "3s");
+    scene.backend.set_leader(None);
+    scene.backend.delay("failed lookup", 10.9);
+    let calls = scene.play_with(async { scene.at(2.0).await.elect("n2") }).await;
+    assert_eq!(calls, ["11 pause n2", "14 resume n2"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_later_fault_is_skipped_if_there_is_no_leader() {
     // The phase ends during the lookup, or the lookup gives up first.
     for length in [3, 30] {
