@@ -38,6 +38,7 @@ use std::sync::Arc;
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Driver;
 use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
 
 use crate::backend::attach::Attached;
 use crate::backend::cluster::Reporting;
@@ -96,6 +97,7 @@ pub(crate) async fn run_with(
     let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
     let run = Run {
         plan,
+        started: Instant::now(),
         expanded,
         folder,
         driver,
@@ -132,6 +134,7 @@ fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiv
 /// What every part of a run needs.
 struct Run<'a> {
     plan: &'a RunSpec,
+    started: Instant,
     expanded: &'a Expanded,
     folder: &'a RunFolder,
     driver: Arc<dyn Driver>,
@@ -191,8 +194,9 @@ impl Run<'_> {
         let session = async {
             let handles = backend.open(clock).await?;
             let (shared, clients) = self.clients(clock, faults, &*backend).await?;
-            let of_engine = handles.containers.as_ref().map(|it| Arc::new(it.secrets().clone()));
-            shared.recorder.set_secrets(of_engine.as_ref().unwrap_or(&self.expanded.secrets));
+            shared
+                .recorder
+                .set_secrets(handles.secrets().as_ref().unwrap_or(&self.expanded.secrets));
             self.console.map_or(Ok(()), |console| console.forward(plan, &*backend))?;
             let session = Session::new(
                 plan,
@@ -268,6 +272,7 @@ impl Run<'_> {
             let socket = socket.transpose()?;
             let launcher = Launcher::new(self, &session, command_entry, socket.as_ref());
             let mut timeline = Timeline::new(self.plan, &session, controller);
+            timeline.deduct_startup(self.started.elapsed());
             timeline.start_command(launcher.as_ref()).await?;
             // Discards the calls of the startup, which no trigger can reach.
             session.take_crash_points().await?;

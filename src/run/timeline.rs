@@ -7,6 +7,7 @@ mod rate;
 mod status;
 
 use std::cell::RefCell;
+use std::io;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -24,9 +25,10 @@ use super::final_reads::final_reads;
 use super::schedule::Schedule;
 use super::session::{ReadySign, Session, is_missing_leader};
 use super::{recovery, stopped};
+use crate::plan::plan_file;
 use crate::spec::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
-use crate::store::Ending;
+use crate::store::{Ending, PLAN};
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 use status::Status;
@@ -65,6 +67,8 @@ pub struct Timeline<'a> {
     whole: Option<&'a RunSpec>,
     status: Option<RefCell<Status>>,
     for_hunt: bool,
+    /// What the start-up has left of the plan's time limit.
+    time_limit: Option<Duration>,
     settle_extension: Duration,
     /// For how long replicas may differ between two episodes, if they are compared.
     comparison_limit: Option<Duration>,
@@ -137,6 +141,7 @@ impl<'a> Timeline<'a> {
             whole: Some(plan),
             status: None,
             for_hunt: plan.for_hunt,
+            time_limit: plan.decisions.time_limit,
             settle_extension: plan.settle_extension(),
             comparison_limit: hunt::comparison_limit(plan),
             compared_keys: 0,
@@ -161,17 +166,17 @@ impl<'a> Timeline<'a> {
         let status = self.whole.and_then(|plan| Status::start(plan, self.session, progress));
         self.status = status.map(RefCell::new);
         self.began = Instant::now();
-        self.controller.start();
-        let phases = self.phases.clone();
-        let first_cut = phases.iter().position(PhaseSpec::is_fault);
-        for (number, phase) in phases.iter().enumerate() {
+        self.controller.start()?;
+        let first_cut = self.phases.iter().position(PhaseSpec::is_fault);
+        for number in 0.. {
             self.phase = number;
+            self.omit_late_episodes();
+            let Some(phase) = &self.phases.get(number).cloned() else { break };
             self.set_phase_rate(number)?;
             let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
                 PhaseSpec::Healthy { length, .. } if is_after_fault && self.for_hunt => {
-                    let ended = self.end_episode(*length, phases.get(number + 1), progress, &stop);
-                    if let Some(shortcut) = ended.await? {
+                    if let Some(shortcut) = self.end_episode(*length, progress, &stop).await? {
                         return self.cut_short(shortcut, progress, &stop).await;
                     }
                 }
@@ -219,14 +224,14 @@ impl<'a> Timeline<'a> {
                 break;
             }
         }
-        self.phase = phases.len();
+        self.phase = self.phases.len();
         self.test_last_recovery(progress, &stop).await?;
         self.finish_command(progress, &stop).await?;
         let degraded = self.extend_last_phase(progress, &stop).await?;
-        if let Some(PhaseSpec::Settle { limit }) = phases.last().filter(|_| !*stop.borrow()) {
+        if let Some(&PhaseSpec::Settle { limit }) = self.phases.last().filter(|_| !*stop.borrow()) {
             // It waits for a disagreement with fewer reads than the final ones.
             let compared = self.compare_replicas(progress, &stop).await;
-            let limit = compared.map_or(*limit + self.settle_extension, |it| it.left);
+            let limit = compared.map_or(limit + self.settle_extension, |it| it.left);
             self.settle(limit, progress, &stop).await?;
         }
         self.end().await?;
@@ -254,7 +259,7 @@ impl<'a> Timeline<'a> {
 
     /// Waits for the operations in flight and closes the history. Later probes add no messages to its count.
     pub async fn end(&mut self) -> Result<(), HarnessFault> {
-        self.controller.finish()?;
+        self.store_played_plan().map_err(HarnessFault::unwritten)?;
         self.session.pause_clients().await;
         self.session.mark("end", Value::Nil)?;
         let write = |counts| {
@@ -263,6 +268,18 @@ impl<'a> Timeline<'a> {
         };
         let messages = self.session.shared.registers.messages();
         messages.map_or(Ok(()), write).map_err(HarnessFault::unwritten)
+    }
+
+    /// Updates `plan.yaml` to the rate and the phases that the run had, for reports and replays.
+    fn store_played_plan(&mut self) -> io::Result<()> {
+        let mut played = self.controller.finish();
+        played.workload.phases.clone_from(&self.phases);
+        played.decisions.time_limit = None;
+        if self.whole.is_none_or(|plan| *plan == played) {
+            return Ok(());
+        }
+        let yaml = plan_file::to_yaml(&played).map_err(io::Error::other)?;
+        self.session.folder.write(PLAN, yaml.as_bytes())
     }
 
     /// Ends a run whose next fault needs a leader. That is a finding if the cluster has not recovered

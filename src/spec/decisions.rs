@@ -2,6 +2,7 @@
 //! depends on the name of the workload or on a built-in file.
 
 use std::ops::Not;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +30,10 @@ pub(crate) struct Decisions {
     pub awaits_evidence: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub adaptations: Vec<Adaptation>,
+    /// A hunt's generated run omits the episodes that would end later than this after its start. It then
+    /// stores the phases that it played in place of the limit, so that a replay has the same.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_limit: Option<Duration>,
 }
 
 /// A limitation of the target for which the workload was changed.

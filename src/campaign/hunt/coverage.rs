@@ -160,7 +160,11 @@ impl Coverage {
         };
         let mut names = missed(&self.faults);
         names.extend(missed(&self.audit_episodes).iter().map(|it| format!("{AUDIT_PREFIX}{it}")));
-        if !self.crash_points.is_empty() && self.crashed_at.is_empty() {
+        // File operations are seen only on the simulated disk, which a power cut brings.
+        let may_have_points =
+            !self.crash_points.is_empty() || self.faults.get("power-cut") == Some(&0);
+        let may_crash = ["kill", "power-cut"].iter().any(|it| self.faults.contains_key(*it));
+        if may_have_points && may_crash && self.crashed_at.is_empty() {
             names.push("crash points".into());
         }
         names
@@ -347,6 +351,23 @@ mod tests {
         assert_eq!(all.qualify("ok"), "ok. Not tried (about 2 min more): pause, audit/clock-jump");
         all.merge(&part(1, 0));
         assert_eq!(all.qualify("ok"), "ok");
+    }
+
+    #[test]
+    fn crash_points_are_untried_only_where_a_crash_can_be_drawn() {
+        for (fault, count, has_points, is_named) in [
+            ("power-cut", 0, false, true),
+            ("power-cut", 1, false, false),
+            ("kill", 1, true, true),
+            ("disk", 1, true, false),
+        ] {
+            let coverage = Coverage {
+                faults: [(fault.into(), count)].into(),
+                crash_points: BTreeSet::from_iter(has_points.then(|| "rename state".into())),
+                ..Coverage::default()
+            };
+            assert_eq!(coverage.qualify("").contains("crash points"), is_named, "{fault} {count}");
+        }
     }
 
     #[test]

@@ -13,10 +13,10 @@ use super::deck::{Deck, Focus, Pattern};
 use super::episodes::Episodes;
 use super::faults::Random;
 use super::load::Load;
-use super::measurements::Measurements;
+use super::measurements::{Measurements, SHORTEST};
 use super::menu::{HostCheck, Menu};
 use super::novelty::Novelty;
-use super::opening::{Goal, Opening};
+use super::opening::{Goal, Opening, Played};
 use super::services;
 use super::shrink::Case;
 use crate::analysis::Recorded;
@@ -30,8 +30,6 @@ const ATTEMPTS: usize = 30;
 const EPISODE_ATTEMPTS: usize = 5;
 /// The most episodes that are drawn for one run.
 const MOST_EPISODES: usize = 60;
-/// The episodes of a run take at least this long, so that they are worth the start of a cluster.
-const SHORTEST: Duration = Duration::from_secs(6);
 
 /// Loads the search space again with more settings. `None` if the target rejects them.
 pub type Reload<'a> = &'a dyn Fn(&[String]) -> Option<SearchSpace>;
@@ -113,9 +111,9 @@ impl<'a> Explorer<'a> {
         self.was_overloaded = was_overloaded || run.plan.workload.load.lowered_from().is_some();
     }
 
-    /// Call when the run of a seed has ended. `is_tested`: it played all its episodes and has a result.
-    pub fn finish(&mut self, seed: u64, is_tested: bool) {
-        self.opening.finish(seed, is_tested);
+    /// Call when the run of a seed has ended.
+    pub fn finish(&mut self, seed: u64, played: Played) {
+        self.opening.finish(seed, played);
     }
 
     /// Records how far the opening has come.
@@ -133,21 +131,14 @@ impl<'a> Explorer<'a> {
         self.crash_points.observe(&points, &[]);
     }
 
-    /// [`Explorer::draw`] without measurements, and with an hour left.
+    /// [`Explorer::draw`] without measurements.
     pub fn example(&mut self, seed: u64) -> Result<Case, String> {
-        self.draw(seed, &Measurements::new(&self.space.plan.target), Duration::from_secs(3600))
+        self.draw(seed, &Measurements::new(&self.space.plan.target))
     }
 
-    /// The case has at least one episode, and more as far as they fit into the time that is `left`.
-    ///
     /// # Errors
     /// The reason, if no schedule fits the target and the checks.
-    pub fn draw(
-        &mut self,
-        seed: u64,
-        measured: &Measurements,
-        left: Duration,
-    ) -> Result<Case, String> {
+    pub fn draw(&mut self, seed: u64, measured: &Measurements) -> Result<Case, String> {
         let random = &mut Random::seed_from_u64(seed);
         let mut stress = self.stress(random);
         let stressed = self.stressed(&stress).or_else(|| {
@@ -161,7 +152,7 @@ impl<'a> Explorer<'a> {
         };
         for _ in 0..ATTEMPTS {
             let Some(Schedule { phases, focus, is_first_round, has_audit }) =
-                self.schedule((space, menu), seed, measured, left, random)
+                self.schedule((space, menu), seed, measured, random)
             else {
                 continue;
             };
@@ -183,7 +174,7 @@ impl<'a> Explorer<'a> {
                 None => return Ok(Case { stress, ..Case::of(&plan) }),
                 Some(why) => rejection = why,
             }
-            self.opening.finish(seed, false);
+            self.opening.finish(seed, Played::ERROR);
         }
         Err(rejection)
     }
@@ -213,7 +204,6 @@ impl<'a> Explorer<'a> {
         (space, menu): (&SearchSpace, &Menu),
         seed: u64,
         measured: &Measurements,
-        left: Duration,
         random: &mut Random,
     ) -> Option<Schedule> {
         let (topology, scale) = (&space.plan.target.nodes.topology(), &measured.scale);
@@ -248,12 +238,9 @@ impl<'a> Explorer<'a> {
                 continue;
             };
             length += scale.likely_length(&phases);
-            // The phases do not state how long nodes take to restart.
-            let margin: u32 = if focus == Some(Focus::Durability) { 2 } else { 1 };
-            if length * margin > measured.room(left) && !episodes.is_empty() {
-                break;
-            }
-            item.into_iter().for_each(|it| it.start(seed));
+            let earlier = episodes.iter().flat_map(|(_, phases)| phases);
+            let position = earlier.filter(|phase| phase.is_fault()).count();
+            item.into_iter().for_each(|it| it.start(seed, position));
             focus = Some(goal.pattern().focus());
             episodes.push((goal.pattern(), phases));
             if command_length.is_some() {

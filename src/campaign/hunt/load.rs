@@ -14,8 +14,10 @@ const RATES: &[usize] = &[150, 200, 300, 400, 800];
 /// Of all nodes together. A fault blocks many until their timeout, and the others must reach every node.
 const CLIENTS: &[usize] = &[18, 30];
 const MOST_CLIENTS_PER_NODE: usize = 10;
-/// As in the audit's schedules for stale reads.
-const AUDIT_KEYS: usize = 2;
+/// For the audit's episodes. A stale read needs a write and a read of one key within a short window.
+const AUDIT_KEYS: usize = 1;
+const AUDIT_CLIENTS: &[usize] = &[30];
+const AUDIT_RATES: &[usize] = &[300];
 const KIB: usize = 1024;
 /// Per second. The highest rates do not get the largest values.
 const MOST_BYTES: f64 = 2.5e6;
@@ -78,12 +80,16 @@ impl Load<'_> {
         if fixed.clients {
             return;
         }
+        let (clients, rates) = match self.focus {
+            Focus::Consistency if self.has_audit => (AUDIT_CLIENTS, AUDIT_RATES),
+            _ if self.is_first_round => (CLIENTS, FIRST_RATES),
+            _ => (CLIENTS, RATES),
+        };
         // The user's rate is per client, so more clients would multiply it.
-        let total = if fixed.rate { 12 } else { self.pick("clients", CLIENTS) };
+        let total = if fixed.rate { 12 } else { self.pick("clients", clients) };
         workload.clients = (total / nodes).clamp(3, MOST_CLIENTS_PER_NODE);
         if !fixed.rate {
-            let total =
-                self.pick("rate", if self.is_first_round { FIRST_RATES } else { RATES }) as f64;
+            let total = self.pick("rate", rates) as f64;
             let each = total / (workload.clients * nodes) as f64;
             workload.rate = Some(each.round().max(1.0));
         }

@@ -2,15 +2,19 @@
 
 use std::time::Duration;
 
+use splitbrain_checkers::history::{History, Time, Value};
+
 use super::scale::Scale;
 use crate::analysis::Recorded;
-use crate::spec::{PhaseSpec, RunSpec, TargetSpec, WorkloadSpec};
+use crate::spec::{PhaseSpec, RATE_MARK, RunSpec, TargetSpec, WorkloadSpec};
 
 /// The overhead of a target without `warm-up`, until it is measured.
 const OVERHEAD: Duration = Duration::from_secs(2);
 /// Episodes take this multiple of a run's overhead, which is 75 % of the run.
 const EPISODES_PER_OVERHEAD: u32 = 3;
-/// Limits that time: the final reads and the checks grow with it.
+/// The episodes of a run take at least this long, so that they are worth the start of a cluster.
+pub(super) const SHORTEST: Duration = Duration::from_secs(6);
+/// Limits that time: the final reads and the checks grow with it, as does the cost of a run without a result.
 const LONGEST: Duration = Duration::from_secs(180);
 /// A lowered rate is used for this many runs. The host may have been busy, so it is then measured again.
 const REUSES: u32 = 8;
@@ -20,6 +24,8 @@ pub struct Measurements {
     guess: Duration,
     /// Of each run, the time outside its episodes: start-up, warm-up, final reads and checks. Ascending.
     overheads: Vec<Duration>,
+    /// Of each run, the part of that time in its final reads. Ascending.
+    final_reads: Vec<Duration>,
     /// Of each complete run, the time of its episodes over their estimate. Ascending.
     factors: Vec<f64>,
     /// The operations per second that the store served when it fell behind, and the remaining reuses.
@@ -32,6 +38,7 @@ impl Measurements {
             scale: Scale::new(target.failover_allowance),
             guess: target.warm_up + OVERHEAD,
             overheads: Vec::new(),
+            final_reads: Vec::new(),
             factors: Vec::new(),
             served_rate: None,
         }
@@ -40,6 +47,9 @@ impl Measurements {
     /// Takes the failover times and the overhead from a run that `took` so long in total.
     pub fn add_times(&mut self, run: &Recorded, took: Duration, is_complete: bool) {
         self.scale.observe(&run.triggers);
+        let history = &run.reading.history;
+        self.final_reads.extend(first_mark(history, &["settle"]).map(|it| history.end.since(it)));
+        self.final_reads.sort();
         let estimate = self.estimate(&run.plan.workload);
         self.add(took, episode_time(run), (is_complete && !estimate.is_zero()).then_some(estimate));
     }
@@ -52,13 +62,24 @@ impl Measurements {
         self.factors.sort_by(f64::total_cmp);
     }
 
-    /// Takes the result of a run that searched for its rate. `recorded` is the plan that it left.
-    pub fn add_rate(&mut self, recorded: &RunSpec) {
+    /// Takes the result of a run that searched for its rate.
+    pub fn add_rate(&mut self, run: &Recorded) {
+        let found = run.reading.history.nemesis.iter().find_map(|mark| match mark.value {
+            Value::Int(rate) if mark.f.as_str() == RATE_MARK => Some(rate as f64),
+            _ => None,
+        });
+        self.add_search(&run.plan, found);
+    }
+
+    /// `recorded` has the run's mean rate, and `found` is the rate before its first fault, if that was below
+    /// the planned one. Faults lower the first and a cold start the second, so the higher one counts.
+    fn add_search(&mut self, recorded: &RunSpec, found: Option<f64>) {
         let Some(rate) = recorded.workload.rate.map(|rate| recorded.total_rate(rate)) else {
             return;
         };
         if self.served_rate.is_none_or(|(known, _)| rate > known) {
-            self.served_rate = recorded.workload.load.lowered_from().map(|_| (rate, REUSES));
+            let found = recorded.workload.load.lowered_from().and(found);
+            self.served_rate = found.map(|found| (found.max(rate), REUSES));
         }
     }
 
@@ -94,9 +115,15 @@ impl Measurements {
         (overhead * EPISODES_PER_OVERHEAD).min(LONGEST).div_f64(self.factor())
     }
 
-    /// The estimated length of the episodes that fit into `left`. An unconfirmed estimate gets half the time.
-    pub(super) fn room(&self, left: Duration) -> Duration {
-        left.saturating_sub(self.overhead()).div_f64(median(&self.factors).unwrap_or(2.0))
+    /// The least time in which a generated run is worth starting.
+    pub fn shortest_run(&self) -> Duration {
+        self.overhead() + self.duration(self.scale.episode(), 0).max(SHORTEST)
+    }
+
+    /// The time for the start-up and the episodes of a run that is to end within `left`.
+    pub fn time_limit(&self, left: Duration) -> Duration {
+        left.min(self.overhead() + LONGEST)
+            .saturating_sub(median(&self.final_reads).unwrap_or_default())
     }
 
     fn overhead(&self) -> Duration {
@@ -117,11 +144,13 @@ impl Measurements {
 /// The time of a run's faults and recoveries: from its first fault, or else its start, to its final reads.
 pub fn episode_time(run: &Recorded) -> Duration {
     let history = &run.reading.history;
-    let first = |names: &[&str]| {
-        history.nemesis.iter().find(|mark| names.contains(&mark.f.as_str())).map(|mark| mark.time)
-    };
+    let first = |names: &[&str]| first_mark(history, names);
     let start = first(&["fault", "partition"]).or_else(|| first(&["healthy"]));
     first(&["settle", "end"]).unwrap_or(history.end).since(start.unwrap_or_default())
+}
+
+fn first_mark(history: &History, names: &[&str]) -> Option<Time> {
+    history.nemesis.iter().find(|mark| names.contains(&mark.f.as_str())).map(|mark| mark.time)
 }
 
 /// It ignores the few runs that waited for a deadline.
@@ -145,7 +174,12 @@ mod tests {
         }
         assert_eq!(measured.duration(seconds(10), 1), seconds(40));
         assert_eq!(measured.duration(measured.worthwhile(), 1), seconds(80));
-        assert_eq!([60, 15].map(|left| measured.room(seconds(left))), [20, 0].map(seconds));
+        measured.final_reads.push(seconds(5));
+        assert_eq!(
+            [60, 900].map(|left| measured.time_limit(seconds(left))),
+            [55, 195].map(seconds)
+        );
+        assert_eq!(measured.shortest_run(), seconds(20) + 2 * measured.scale.episode());
     }
 
     #[test]
@@ -158,14 +192,18 @@ mod tests {
         let (open, lowered) =
             (plan(50.0, RatePolicy::UpTo), plan(4.0, RatePolicy::LoweredFrom(50.0)));
         let mut measured = Measurements::new(&open.target);
-        measured.add_rate(&lowered);
+        // Only its faults slowed this run.
+        measured.add_search(&lowered, None);
+        assert_eq!(measured.reuse_rate(open.clone()), open);
+        measured.add_search(&lowered, Some(1.0));
         for kept in [plan(50.0, RatePolicy::Kept), plan(3.0, RatePolicy::UpTo)] {
             assert_eq!(measured.reuse_rate(kept.clone()), kept);
         }
         (0..REUSES).for_each(|_| assert_eq!(measured.reuse_rate(open.clone()), lowered));
         assert_eq!(measured.reuse_rate(open.clone()), open);
-        measured.add_rate(&lowered);
-        measured.add_rate(&plan(9.0, RatePolicy::Kept));
+        measured.add_search(&lowered, Some(open.total_rate(6.0)));
+        assert_eq!(measured.reuse_rate(open.clone()).workload.rate, Some(6.0));
+        measured.add_search(&plan(9.0, RatePolicy::Kept), None);
         assert_eq!(measured.reuse_rate(open.clone()), open);
     }
 }

@@ -13,12 +13,12 @@ use crate::plan::search_space::{SearchSpace, audit_phases};
 use crate::spec::PhaseSpec;
 use Stage::{CrashPoints, Crashes, Elections, Others};
 
-/// An episode is dropped after so many runs that ended early or had no result.
+/// An episode is dropped after so many runs that began it and had no result.
 const ATTEMPTS: u32 = 2;
-/// The usual length of an episode and its recovery, apart from the failover.
-const EPISODE: Duration = Duration::from_secs(2);
+/// Further elections wait until after the crashes. An unknown leader multiplies them by the number of nodes.
+const MOST_ELECTIONS: usize = 8;
 
-/// The episodes of a stage share a run if the time limit allows it.
+/// The episodes of a stage share a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
     Elections,
@@ -28,7 +28,7 @@ pub enum Stage {
     CrashPoints,
 }
 
-/// A schedule of the audit, and the index of one of its fault phases. The races come twice.
+/// A schedule of the audit, and the index of one of its fault phases. Races come several times.
 const AUDIT: &[(Stage, &str, usize)] = &[
     (Elections, "pause-leader", 0),
     (Elections, "slow-election", 0),
@@ -36,16 +36,19 @@ const AUDIT: &[(Stage, &str, usize)] = &[
     (Elections, "clock-jump", 0),
     (Elections, "late-packets", 0),
     (Elections, "one-way-partitions", 0),
-    // A leader with a slow link may refuse the transfer.
-    (Elections, "leadership-transfer", 0),
+    (Elections, "leadership-transfer", 2),
+    (Elections, "leadership-transfer", 3),
     (Crashes, "power-cut", 0),
     (Crashes, "kill-leader", 0),
     (Crashes, "kill-all", 0),
     (Others, "slow-election", 1),
-    (Others, "leadership-transfer", 2),
+    // A leader with a slow link may refuse the transfer.
+    (Others, "leadership-transfer", 0),
+    (Others, "leadership-transfer", 4),
     (Others, "clock-skew", 0),
     (Others, "one-way-partitions", 1),
     (Others, "late-packets", 4),
+    (Others, "partial-partition", 0),
 ];
 
 #[derive(Debug, Clone)]
@@ -71,8 +74,11 @@ impl Goal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
     Pending,
-    /// In the run with this seed.
-    Running(u64),
+    /// In the run with this seed, after so many fault phases.
+    Running {
+        seed: u64,
+        position: usize,
+    },
     Done,
     Dropped,
 }
@@ -85,14 +91,27 @@ pub struct Item {
 }
 
 impl Item {
-    pub fn start(&mut self, seed: u64) {
-        (self.state, self.attempts) = (State::Running(seed), self.attempts + 1);
+    pub fn start(&mut self, seed: u64, position: usize) {
+        self.state = State::Running { seed, position };
     }
 
     /// The target does not accept it.
     pub fn give_up(&mut self) {
         self.state = State::Dropped;
     }
+}
+
+/// How far a run came.
+#[derive(Debug, Clone, Copy)]
+pub struct Played {
+    /// The number of fault phases that it began.
+    pub fault_phases: usize,
+    pub has_result: bool,
+}
+
+impl Played {
+    /// Any episode may have caused an error, so it is an attempt of each.
+    pub const ERROR: Played = Played { fault_phases: usize::MAX, has_result: false };
 }
 
 /// In the order of the stages.
@@ -132,28 +151,38 @@ impl Opening {
             attempts: 0,
         }));
         items.retain(|it| focus.is_none_or(|focus| it.goal.pattern().focus() == focus));
+        let elections = items.iter_mut().filter(|it| it.stage == Elections);
+        elections.skip(MOST_ELECTIONS).for_each(|it| it.stage = Others);
         items.sort_by_key(|item| item.stage);
         Opening(items)
     }
 
-    /// The first pending episode that `fits`.
+    /// The first pending episode that `fits`. Second attempts come last, as they may have no result again.
     pub fn next(
         &mut self,
         fits: &dyn Fn(Pattern) -> bool,
         has_crash_points: bool,
     ) -> Option<&mut Item> {
-        let mut pending = self.0.iter_mut().filter(|it| it.state == State::Pending);
-        pending.find(|it| fits(it.goal.pattern()) && (has_crash_points || it.stage != CrashPoints))
+        let pending = self.0.iter_mut().filter(|it| it.state == State::Pending);
+        pending
+            .filter(|it| fits(it.goal.pattern()) && (has_crash_points || it.stage != CrashPoints))
+            .min_by_key(|it| it.attempts)
     }
 
-    /// Unless the run with this seed was complete and had a result, its episodes are due again.
-    pub fn finish(&mut self, seed: u64, is_tested: bool) {
-        for item in self.0.iter_mut().filter(|it| it.state == State::Running(seed)) {
-            item.state = match is_tested {
-                true => State::Done,
-                false if item.attempts < ATTEMPTS => State::Pending,
-                false => State::Dropped,
-            };
+    /// The episodes of this seed are due again, unless its run began them and has a result.
+    pub fn finish(&mut self, finished: u64, played: Played) {
+        for item in &mut self.0 {
+            if let State::Running { seed, position } = item.state
+                && seed == finished
+            {
+                let has_begun = position < played.fault_phases;
+                item.attempts += u32::from(has_begun);
+                item.state = match has_begun && played.has_result {
+                    true => State::Done,
+                    false if item.attempts < ATTEMPTS => State::Pending,
+                    false => State::Dropped,
+                };
+            }
         }
     }
 
@@ -171,13 +200,16 @@ impl Opening {
 
     /// The time that the remaining episodes would take on one cluster.
     pub fn remaining(&self, measured: &Measurements, has_crash_points: bool) -> Duration {
-        let open =
-            self.0.iter().filter(|it| matches!(it.state, State::Pending | State::Running(_)));
-        let mut stages = Vec::from_iter(
-            open.map(|it| it.stage).filter(|it| has_crash_points || *it != CrashPoints),
-        );
-        let episodes = (measured.scale.failover() + EPISODE) * stages.len() as u32;
-        stages.dedup();
-        measured.duration(episodes, stages.len() as u32)
+        let is_open = |it: &&Item| matches!(it.state, State::Pending | State::Running { .. });
+        let mut stages = Vec::from_iter(self.0.iter().filter(is_open).map(|it| it.stage));
+        // The run with the crashes is the first that sees file operations.
+        if !has_crash_points && !stages.contains(&Crashes) {
+            stages.retain(|it| *it != CrashPoints);
+        }
+        let runs = stages.chunk_by(PartialEq::eq).map(|stage| {
+            let episodes = measured.scale.episode() * stage.len() as u32;
+            measured.duration(episodes.max(measured.worthwhile()), 1)
+        });
+        runs.sum()
     }
 }

@@ -14,6 +14,8 @@ const SHORTEST_FAILOVER: Duration = Duration::from_millis(250);
 const LONGEST: Duration = Duration::from_secs(10);
 /// Limits the unit of lengths that need not outlast a failover.
 const LONGEST_STEP: Duration = Duration::from_secs(2);
+/// The usual length of an episode and its recovery, apart from the failover.
+const EPISODE: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Clone)]
 pub struct Scale {
@@ -47,6 +49,11 @@ impl Scale {
     pub fn failover(&self) -> Duration {
         let estimate = (self.allowance / 3).max(Duration::from_secs(1));
         self.measured.get(self.measured.len() / 2).copied().unwrap_or(estimate)
+    }
+
+    /// The estimated length of an episode that is yet to be drawn.
+    pub fn episode(&self) -> Duration {
+        self.failover() + EPISODE
     }
 
     /// How long a fault waits for a failover.

@@ -30,9 +30,8 @@ pub use self::seen::Seen;
 use super::clients::NodeClients;
 use super::recovery::Response;
 use super::session::Session;
-use crate::plan::{partition_length, plan_file};
+use crate::plan::partition_length;
 use crate::spec::{PACE_MARK, RATE_MARK, RunSpec};
-use crate::store::PLAN;
 use crate::store::recovery::Degraded;
 use crate::support::error::HarnessFault;
 use crate::support::progress::INTERVAL;
@@ -131,7 +130,10 @@ impl<'a> Controller<'a> {
     }
 
     /// Call before the first recorded operation.
-    pub fn start(&mut self) {
+    ///
+    /// # Errors
+    /// If the history cannot be written.
+    pub fn start(&mut self) -> Result<(), HarnessFault> {
         self.session.shared.tally.seen.collect(&mut self.log.operations);
         self.log.operations.clear();
         self.stage = Stage::Healthy;
@@ -140,6 +142,13 @@ impl<'a> Controller<'a> {
         {
             control.forget_latencies(self.plan.workload.timeout);
         }
+        if self.search_ends.is_none() { self.mark_found_rate() } else { Ok(()) }
+    }
+
+    /// Records the result of the search, unless it is the planned rate.
+    fn mark_found_rate(&self) -> Result<(), HarnessFault> {
+        let lower = self.control.as_ref().filter(|it| it.rate < self.planned_rate());
+        lower.map_or(Ok(()), |it| self.session.mark(RATE_MARK, Value::Int(it.rate.round() as i64)))
     }
 
     /// The time until the next [`update`](Self::update) is due.
@@ -175,7 +184,7 @@ impl<'a> Controller<'a> {
         }
         self.load.add(seconds, previous, completed, self.stage == Stage::Healthy);
         match is_first {
-            true if share < 1.0 => session.mark(RATE_MARK, Value::Int(rate.round() as i64)),
+            true => self.mark_found_rate(),
             false if has_changed => {
                 session.mark(PACE_MARK, Value::Int((100.0 * share).round() as i64))
             }
@@ -247,21 +256,13 @@ impl<'a> Controller<'a> {
         self.health.degraded(&self.log.operations, since, self.applied.1)
     }
 
-    /// Call at the end of the history.
-    ///
-    /// Stores the mean rate in `plan.yaml`, for reports and replays.
-    ///
-    /// # Errors
-    /// If the plan cannot be written.
-    pub fn finish(&mut self) -> Result<(), HarnessFault> {
+    /// Call at the end of the history. Returns the plan with the mean rate.
+    pub fn finish(&mut self) -> RunSpec {
         self.stage = Stage::Unrecorded;
-        let Some(control) = &self.control else { return Ok(()) };
+        let Some(control) = &self.control else { return self.plan.clone() };
         let lowered = self.load.lowered_rate(self.planned_rate(), control.rate);
         let lowered = lowered.map(|rate| two_digits(rate / self.plan.total_rate(1.0)));
-        let yaml =
-            plan_file::to_yaml(&self.plan.with_served_rate(lowered)).map_err(std::io::Error::other);
-        yaml.and_then(|it| self.session.folder.write(PLAN, it.as_bytes()))
-            .map_err(HarnessFault::unwritten)
+        self.plan.with_served_rate(lowered)
     }
 
     fn latency_bound(&self) -> Duration {

@@ -1,5 +1,6 @@
 //! The end of an episode in a hunt's run. The run waits for recovery only while that can still lead to a
-//! result, and compares the replicas before the next fault can repair them.
+//! result, and compares the replicas before the next fault can repair them. It omits the episodes for
+//! which the hunt has no time left.
 
 use std::time::Duration;
 
@@ -32,11 +33,33 @@ pub(super) enum Shortcut {
 }
 
 impl Timeline<'_> {
-    /// Plays a healthy phase that follows a fault. `next` is the phase after it.
+    /// The plan's time limit includes the start-up of the cluster.
+    pub fn deduct_startup(&mut self, startup: Duration) {
+        self.time_limit = self.time_limit.map(|limit| limit.saturating_sub(startup));
+    }
+
+    /// Between two episodes, removes the remaining ones if another of the mean length would exceed the time
+    /// limit. The run then ends as usual, so it has a result.
+    pub(super) fn omit_late_episodes(&mut self) {
+        let (played, remaining) = self.phases.split_at(self.phase);
+        let ends_episode = |pair: &[PhaseSpec]| pair[0].is_fault() && !pair[1].is_fault();
+        if let Some(limit) = self.time_limit
+            && played.windows(2).next_back().is_some_and(ends_episode)
+            && let Some(last) = remaining.iter().rposition(PhaseSpec::is_fault)
+        {
+            let episodes = played.windows(2).filter(|pair| ends_episode(pair)).count() as u32;
+            let elapsed = self.began.elapsed();
+            if elapsed + elapsed / episodes > limit {
+                let omitted = self.phases.drain(self.phase..=self.phase + last);
+                self.total = self.total.saturating_sub(omitted.map(|it| it.length()).sum());
+            }
+        }
+    }
+
+    /// Plays a healthy phase that follows a fault.
     pub(super) async fn end_episode(
         &mut self,
         length: Duration,
-        next: Option<&PhaseSpec>,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<Option<Shortcut>, HarnessFault> {
@@ -57,7 +80,7 @@ impl Timeline<'_> {
             }
         }
         // A schedule that does not wait for recovery means its next fault to hit it.
-        if !has_recovered || !next.is_some_and(PhaseSpec::is_fault) {
+        if !has_recovered || !self.phases.get(self.phase + 1).is_some_and(PhaseSpec::is_fault) {
             return Ok(None);
         }
         let compared = self.compare_replicas(progress, stop).await;

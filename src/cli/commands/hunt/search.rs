@@ -15,8 +15,8 @@ use crate::analysis::{self, Recorded, SevereLines, Source, Status, Summary};
 use crate::campaign::child_runs::{ChildRun, REPEATS, RunError};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::hunt::{
-    Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Measurements, Part, Record,
-    episode_time, has_result, verified_faults,
+    Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Measurements, Part, Played,
+    Record, episode_time, has_result, verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
@@ -30,8 +30,8 @@ use crate::support::text;
 
 /// A drawn schedule can be fitted to a command that takes at least this long.
 const SHORTEST_COMMAND: Duration = Duration::from_secs(1);
-/// The first run is drawn for at least this time, however short `--for` is.
-const FIRST_RUN: Duration = Duration::from_secs(20);
+/// The first run gets at least this time, however short `--for` is.
+const FIRST_RUN: Duration = Duration::from_secs(12);
 
 pub struct Search<'a> {
     pub asked: &'a Asked,
@@ -235,11 +235,14 @@ impl Search<'_> {
         if was_overloaded {
             self.measured.forget_rate();
         } else if searches_rate {
-            self.measured.add_rate(&run.plan);
+            self.measured.add_rate(&run);
         }
         if let Some(explorer) = &mut self.explorer {
             explorer.observe(&run, &folder, was_overloaded);
-            explorer.finish(seed, is_complete && (is_clean || has_failed));
+            explorer.finish(
+                seed,
+                Played { fault_phases: case.steps(), has_result: is_clean || has_failed },
+            );
         }
         let mut is_new = false;
         for failure in failures {
@@ -261,7 +264,7 @@ impl Search<'_> {
     fn failed(&mut self, seed: u64, error: &RunError, tally: &mut Tally) -> Option<Stop> {
         say(format!("splitbrain: seed {seed}: {error}"));
         self.coverage.add_unknown(error.reason.lines().next().unwrap_or_default());
-        self.explorer.iter_mut().for_each(|explorer| explorer.finish(seed, false));
+        self.explorer.iter_mut().for_each(|explorer| explorer.finish(seed, Played::ERROR));
         tally.runs += 1;
         // One error says nothing about the next seed, but several in a row do.
         tally.errors += 1;
@@ -327,22 +330,27 @@ impl Search<'_> {
         left: Duration,
     ) -> Result<Option<(Attempt, ChildRun)>, RunError> {
         let seed = self.seed(number);
+        let needed = match self.explorer {
+            Some(_) => self.measured.shortest_run(),
+            None => self.measured.expected(&self.controls.plan.workload),
+        };
+        if number > 0 && needed > left {
+            return Ok(None);
+        }
         let (plan, stress) = match &mut self.explorer {
             Some(explorer) => {
-                // The margin is for the phases around the episodes.
-                let time = if number == 0 { left.max(FIRST_RUN) } else { left.mul_f64(0.9) };
-                let case = explorer.draw(seed, &self.measured, time).map_err(RunError::new)?;
-                (self.clusters.plan(&case, "drawn", seed), case.stress)
+                let case = explorer.draw(seed, &self.measured).map_err(RunError::new)?;
+                let mut plan = self.clusters.plan(&case, "drawn", seed).map_err(RunError::new)?;
+                let left = if number == 0 { left.max(FIRST_RUN) } else { left };
+                plan.decisions.time_limit = Some(self.measured.time_limit(left));
+                (plan, case.stress)
             }
             None => {
                 let request = RunRequest { seed: Some(seed), ..self.controls.plan.request.clone() };
-                (self.clusters.plan_scheduled(&request), Vec::new())
+                (self.clusters.plan_scheduled(&request).map_err(RunError::new)?, Vec::new())
             }
         };
-        let plan = self.measured.reuse_rate(plan.map_err(RunError::new)?);
-        if number > 0 && self.measured.expected(&plan.workload) > left {
-            return Ok(None);
-        }
+        let plan = self.measured.reuse_rate(plan);
         let attempt = Attempt { seed, stress, searches_rate: plan.adapts_rate() };
         let results = self.directory.path().to_path_buf();
         Ok(Some((attempt, ChildRun { name: format!("seed {seed}"), plan, results })))

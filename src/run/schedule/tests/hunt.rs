@@ -1,5 +1,7 @@
 //! The ends of episodes in a hunt's run. The allowance for recovery is 32 s.
 
+use std::time::Duration;
+
 use splitbrain_checkers::history::Kind;
 
 use super::Scene;
@@ -60,6 +62,18 @@ async fn a_cluster_that_recovers_under_light_load_is_marked_and_goes_on() {
         assert!(has_second_episode(&scene));
         assert_eq!(scene.marks().concat().contains(LIGHT_LOAD_MARK), is_marked);
         assert_eq!(scene.session.folder.recovery().unwrap(), None);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_time_limit_omits_whole_episodes_and_the_stored_plan_has_the_others() {
+    for (limit, recovered, faults) in [(0, 2, 1), (15, 2, 2), (15, 10, 1)] {
+        let mut scene = two_episodes(true);
+        scene.plan.decisions.time_limit = Some(Duration::from_secs(limit));
+        scene.play_with(recover_at(&scene, recovered)).await;
+        assert_eq!(has_second_episode(&scene), faults == 2, "{limit} {recovered}");
+        let stored = scene.session.folder.spec().unwrap();
+        assert_eq!((stored.workload.faults().count(), stored.decisions.time_limit), (faults, None));
     }
 }
 
