@@ -112,7 +112,8 @@ pub(crate) mod tests {
     #[test]
     fn a_host_means_a_node_only_if_it_is_unique() {
         let cluster = cluster(&[]);
-        let found = ["n1", "db-2", "198.51.100.3", "db"].map(|it| Some(cluster.node_known_as(it)?.index));
+        let found =
+            ["n1", "db-2", "198.51.100.3", "db"].map(|it| Some(cluster.node_known_as(it)?.index));
         assert_eq!(found, [Some(1), Some(2), Some(3), None]);
     }
 

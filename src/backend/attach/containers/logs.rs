@@ -75,12 +75,14 @@ struct ContainerLog<'a> {
 impl Source for ContainerLog<'_> {
     async fn read(&mut self, sink: &mut Sink) -> Result<(), String> {
         let (containers, name) = (self.containers, &self.container.name);
+        let started = self.container.state().instance.started.max(self.since);
         let mut response = containers.engine.logs(name, self.since).await?;
         while let Some(lines) = response.next().await {
             // A restarted container may have added secrets.
             sink.write(&lines.concat(), &Arc::new(containers.secrets().clone()));
         }
-        let exit = containers.events.last_exit(name).filter(|exit| *exit > self.since);
+        // The event of this exit may be late, and that of the previous one would repeat lines.
+        let exit = containers.events.last_exit(name).filter(|exit| *exit > started);
         self.since = exit.unwrap_or_else(Timestamp::now);
         Ok(())
     }
