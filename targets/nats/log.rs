@@ -4,6 +4,7 @@ use async_nats::jetstream::Context;
 use async_nats::jetstream::stream::{DirectGetErrorKind, LastRawMessageErrorKind, Stream};
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Value};
+use tokio::time::Instant;
 
 use super::streams::LOGS as STREAM;
 use super::{NatsClient, Reads, of_a_write, publish};
@@ -18,6 +19,7 @@ pub(super) struct LogClient(pub(super) NatsClient);
 #[async_trait]
 impl Client for LogClient {
     async fn request(&mut self, request: &Request) -> Reply {
+        let deadline = Instant::now() + self.0.connect_limit / 4;
         let context = match self.0.context().await {
             Ok(context) => context,
             Err(text) => return Reply::Fail(text),
@@ -26,7 +28,7 @@ impl Client for LogClient {
         match (request.f.as_str(), &request.value) {
             ("poll", Value::Int(from)) => {
                 let from = u64::try_from(*from).unwrap_or(0);
-                match poll(&context, self.0.reads, &subject, from).await {
+                match poll(&context, self.0.reads, &subject, from, deadline).await {
                     Ok(messages) => Reply::Ok(Value::list(messages)),
                     Err(text) => Reply::Fail(text),
                 }
@@ -55,18 +57,21 @@ fn at(number: u64, message: Value) -> Value {
     Value::pair(Value::Int(i64::try_from(number).unwrap_or(i64::MAX)), message)
 }
 
-/// The messages from this number on.
+/// The messages from this number on. After `deadline` it returns those that it has, at least one: a poll that
+/// times out makes no progress, so every later one would time out on the same backlog.
 async fn poll(
     context: &Context,
     reads: Reads,
     subject: &str,
     from: u64,
+    deadline: Instant,
 ) -> Result<Vec<Value>, String> {
     let stream = context.get_stream_no_info(STREAM).await.map_err(|error| error.to_string())?;
     let mut messages = Vec::new();
     // The first number of a stream is 1.
     let mut from = from.max(1);
     while messages.len() < MOST
+        && (messages.is_empty() || Instant::now() < deadline)
         && let Some((number, text)) = next(&stream, reads, subject, from).await?
     {
         messages.push(at(number, text_value(&text)));

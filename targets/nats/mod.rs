@@ -114,7 +114,7 @@ impl Driver for NatsDriver {
             let login = self.login.clone();
             async move {
                 let context = open(&login, &node.address(PORT).to_string(), limit).await?;
-                let stream = context.get_stream(STREAM).await.map_err(|error| error.to_string())?;
+                let stream = streams::in_use(&context).await?;
                 let group = stream.cached_info().cluster.clone();
                 // Server names need not be node names, so only the leader itself can identify its node.
                 let own = Some(context.client().server_info().server_name);

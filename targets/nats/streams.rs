@@ -1,6 +1,7 @@
 //! Creates, inspects and deletes the driver's streams with the JetStream API.
 
 use async_nats::jetstream::Context;
+use async_nats::jetstream::stream::Stream;
 use serde_json::{Value as Json, json};
 
 use crate::driver::TableState;
@@ -43,6 +44,17 @@ pub async fn state(context: &Context, stream: &str) -> Result<TableState, String
         Some(info) if info["state"]["messages"] == 0 => TableState::Empty,
         Some(_) => TableState::HasRows,
     })
+}
+
+/// The stream that has the workload's data. Each stream elects its own leader.
+pub async fn in_use(context: &Context) -> Result<Stream, String> {
+    let registers = context.get_stream(REGISTERS).await.map_err(|error| error.to_string())?;
+    if registers.cached_info().state.messages == 0
+        && state(context, LOGS).await? == TableState::HasRows
+    {
+        return context.get_stream(LOGS).await.map_err(|error| error.to_string());
+    }
+    Ok(registers)
 }
 
 pub async fn delete(context: &Context, stream: &str) -> Result<(), String> {
