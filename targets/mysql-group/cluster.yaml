@@ -134,7 +134,8 @@ ready:
     mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SELECT CONCAT('members: ', SUM(member_state
     = 'ONLINE')) FROM performance_schema.replication_group_members"
   contains: "members: {nodes}"
-  within: 120s
+  # Also the deadline for recovery. A failed auto-rejoin takes 1 min, and the next starts 5 min later.
+  within: 8m
 version: >
   PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v ibd2sdi)")")}}":$PATH
   mysqld --version | sed 's/.*Ver \([^ -]*\).*/\1/'
