@@ -65,6 +65,7 @@ files:
     synchronous_standby_names = 'FIRST 1 ({standbys})'
   postgresql.conf: |
     include '{replication}.conf'
+    include_if_exists 'wal-keep.conf'
     cluster_name = '{node}'      # the standby's name at the primary
     listen_addresses = '{ip}'
     unix_socket_directories = ''
@@ -92,6 +93,10 @@ files:
         --write-recovery-conf --pgdata database
       do sleep 0.2; done
     fi
+    # By default, a checkpoint removes the WAL that an absent standby still needs.
+    keep=wal_keep_size=128MB
+    [ "$(cat database/PG_VERSION)" != 12 ] || keep=wal_keep_segments=8
+    echo $keep > wal-keep.conf
     exec postgres -D database -c config_file={data}/postgresql.conf{flags}
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh

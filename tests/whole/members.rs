@@ -28,6 +28,16 @@ fn databases_let_members_go_and_take_them_in_again() {
     }
 }
 
+/// The new member's base backup forces a checkpoint, which removes old WAL.
+#[test]
+#[ignore = "long: make test-all"]
+fn a_postgres_standby_catches_up_after_another_has_joined() {
+    let scene = Scene::new();
+    let faults = "{ faults: [{ kill: n2 }, { member: { add: n3 }, from: 1s }], for: 8s }";
+    let workload = scene.workload(&["healthy: 1s", faults, "healthy: 2s", "settle: 15s"]);
+    converges_after_two_faults(&scene, &workload, "postgres");
+}
+
 #[test]
 fn nobody_asks_a_node_that_is_no_member_and_it_has_all_data_again() {
     let scene = Scene::new();
