@@ -100,13 +100,22 @@ fn the_run_or_heal_removes_the_rules_of_a_crashed_agent() {
         shell.succeed(command);
         kubernetes.on_node(&format!("ctr tasks kill --signal KILL {agent}"));
     };
+    // Only the lost journal says who created the filter tables, so they stay, empty.
+    let assert_only_empty_tables = || {
+        assert!(!kubernetes.leftovers().contains("SPLITBRAIN"));
+        let is_empty_table = |line: &str| {
+            ["rule: *filter", "rule: COMMIT"].contains(&line) || line.contains(" ACCEPT [")
+        };
+        let is_clean = || kubernetes.leftovers().lines().all(is_empty_table);
+        assert!(poll(MINUTE, is_clean), "{}", kubernetes.leftovers());
+    };
     crash_agent_after("true");
-    kubernetes.assert_clean_within(MINUTE);
-    let printed = shell.succeed("cat exit run.log");
+    let printed = shell.succeed("until [ -s exit ]; do sleep 0.2; done; cat exit run.log");
+    assert_only_empty_tables();
     assert!(printed.starts_with("255\n"), "{printed}");
 
     crash_agent_after("kill -9 $(cat pid)");
     assert!(kubernetes.leftovers().contains("DROP"));
     shell.succeed(&format!("splitbrain heal {ETCD} --namespace test --context tester"));
-    kubernetes.assert_clean();
+    assert_only_empty_tables();
 }

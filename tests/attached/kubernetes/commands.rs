@@ -1,6 +1,6 @@
 //! `doctor`, `up`, `heal`, `hunt` and `audit`, and the runs that are rejected.
 
-use super::{AS_TESTER, ETCD, Kubernetes};
+use super::{AS_TESTER, ETCD, Kubernetes, MINUTE};
 use crate::scene::light;
 
 const AGENTS: &str = "kubectl get pods --output 'jsonpath={..ephemeralContainers}'";
@@ -75,8 +75,10 @@ fn up_partitions_an_operator_and_heal_ends_that() {
     shell.succeed("splitbrain revert --wait; splitbrain inject 'partition: { isolate: operator }'");
     assert_eq!(reachable(), "\n");
     shell.succeed(&format!("kill -9 $(cat pid); splitbrain heal {pods}"));
-    kubernetes.assert_clean();
+    assert!(!kubernetes.leftovers().contains("rule:"));
     assert_eq!(reachable(), "443 6443 2379\n");
+    // The sweeper outlives a killed run to delete its keys.
+    kubernetes.assert_clean_within(MINUTE);
     shell.succeed(&format!("splitbrain doctor {pods}"));
 }
 
