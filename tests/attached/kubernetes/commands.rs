@@ -41,7 +41,11 @@ fn unsafe_runs_are_rejected_before_an_agent_is_added() {
     rejects("kill: one", "--supporting app=pid", "hostPID");
     rejects("link: { delay: 10ms }", "", "link");
     rejects("delete-pod: one", "", "--allow-delete");
-    rejects("delete-pod: stateless", "--supporting app=stateless --allow-delete", "volume");
+    rejects(
+        "delete-pod: stateless",
+        "--supporting app=stateless --allow-delete",
+        "PersistentVolumeClaim",
+    );
     shell.succeed("kubectl label namespace test pod-security.kubernetes.io/enforce=baseline");
     rejects("kill: one", "", "Pod Security");
     shell.succeed("grep -v pods/exec roles.yaml | kubectl replace --validate=false --filename -");
@@ -82,7 +86,7 @@ fn up_partitions_an_operator_and_heal_ends_that() {
     shell.succeed(&format!("splitbrain doctor {pods}"));
 }
 
-/// Returns what a campaign on etcd prints. It must pass, and delete no pod.
+/// Returns what a campaign on etcd prints, unwrapped. It must pass, and delete no pod.
 fn campaign(command: &str) -> String {
     let mut kubernetes = Kubernetes::with_etcd();
     kubernetes.shell.limit_seconds = 900;
@@ -91,7 +95,7 @@ fn campaign(command: &str) -> String {
     let printed = shell.succeed(&format!("splitbrain {command} {ETCD} {AS_TESTER} 2>&1"));
     assert_eq!(shell.succeed(UIDS), pods, "{printed}");
     kubernetes.assert_clean();
-    printed
+    Vec::from_iter(printed.split_whitespace()).join(" ")
 }
 
 #[test]
