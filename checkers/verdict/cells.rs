@@ -1,10 +1,12 @@
 //! Who served in one partition, and whether that can still change.
 
+use std::ops::Range;
+
 use super::Served;
 use super::storage::Split;
 use crate::availability::standard::Cell;
 use crate::availability::{Class, Level, Standard};
-use crate::history::{Name, Operation};
+use crate::history::{Name, Operation, Time};
 use crate::partition::Partition;
 use crate::words::list;
 
@@ -16,9 +18,19 @@ pub(super) struct Cells {
     /// The side with most of the storage nodes, or else most of all nodes, including those without clients.
     majority: Option<Vec<Name>>,
     all: Vec<Cell>,
-    /// Whether the host was short of CPU, which can make any node partly available.
-    pub is_host_busy: bool,
+    /// The share of the partition in which the host was short of CPU.
+    busy_share: f64,
     pub split: Option<Split>,
+}
+
+/// A host that is busy on average has no time to catch up, so the whole partition counts.
+fn busy_share(partition: &Partition, overloads: &[Range<Time>]) -> f64 {
+    if partition.pulse.is_some_and(|pulse| pulse.is_busy()) {
+        return 1.0;
+    }
+    let (from, to) = (partition.began, partition.heal_commanded);
+    let overlaps = overloads.iter().map(|it| it.end.min(to).since(it.start.max(from)));
+    overlaps.filter(|it| !it.is_zero()).map(|it| it.div_duration_f64(to.since(from))).sum()
 }
 
 impl Cells {
@@ -27,6 +39,7 @@ impl Cells {
         partition: &Partition,
         standard: &Standard,
         classes: &[Class],
+        overloads: &[Range<Time>],
     ) -> Cells {
         let with_data = |side: &Vec<Name>| {
             let nodes =
@@ -45,7 +58,7 @@ impl Cells {
             sides: sides.iter().filter_map(with_data).collect(),
             majority: sides.iter().find(is_majority).and_then(with_data),
             all: standard.cells(operations, partition, classes),
-            is_host_busy: partition.pulse.is_some_and(|pulse| pulse.is_busy()),
+            busy_share: busy_share(partition, overloads),
             split,
         }
     }
@@ -61,7 +74,12 @@ impl Cells {
         self.sides.extend(other.sides);
         self.all.extend(other.all);
         self.majority = self.majority.take().or(other.majority);
-        self.is_host_busy |= other.is_host_busy;
+        self.busy_share = self.busy_share.max(other.busy_share);
+    }
+
+    /// Whether the host was short of CPU for long enough to have caused the cell's errors.
+    pub fn host_may_explain(&self, cell: &Cell) -> bool {
+        cell.whole.answered.share().is_some_and(|served| 1.0 - served < self.busy_share)
     }
 
     /// Distinguishes a front end from itself on the other side: `n1 (with a and b)`.

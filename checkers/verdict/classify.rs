@@ -73,17 +73,20 @@ impl Cells {
     }
 
     /// Whether neither chance nor the host explains its errors.
-    fn surely_fails(&self, Cell { whole, last, .. }: &Cell) -> bool {
+    fn surely_fails(&self, cell @ Cell { whole, last, .. }: &Cell) -> bool {
         [whole.level, last.level].contains(&Level::Unavailable)
-            || whole.level == Level::Partial && whole.is_settled && !self.is_host_busy
+            || whole.level == Level::Partial && whole.is_settled && !self.host_may_explain(cell)
     }
 }
 
 /// The first cell whose `rating` is partial, in words.
 fn partial(name: &str, cells: &Cells, rating: fn(&Cell) -> Rating) -> Option<String> {
     let cell = cells.iter().find(|cell| rating(cell).level == Level::Partial)?;
-    let host =
-        if cells.is_host_busy { "; the host was busy too, so rerun on an idle one" } else { "" };
+    let host = if cells.host_may_explain(cell) {
+        "; the host was busy too, so rerun on an idle one"
+    } else {
+        ""
+    };
     Some(format!(
         "in partition {name}, {} was partly available ({} {} served){host}",
         cell.node,

@@ -74,10 +74,10 @@ pub(super) fn exercised(
 }
 
 /// Looks at every partition of the run.
-pub(super) fn partitions(inputs: &Inputs, storage: &[Name]) -> Vec<Exercised> {
+pub(super) fn partitions(inputs: &Inputs, context: &Context) -> Vec<Exercised> {
     let writers = Writers::of(inputs.history);
-    let standard =
-        Standard::of(inputs.history, inputs.partitions, inputs.availability).with_storage(storage);
+    let standard = Standard::of(inputs.history, inputs.partitions, inputs.availability)
+        .with_storage(context.storage);
     let one = |(index, partition): (usize, &Partition)| {
         let sides = Sides::of(partition);
         let probes = probes(inputs.history, partition, &sides, &writers);
@@ -86,6 +86,7 @@ pub(super) fn partitions(inputs: &Inputs, storage: &[Name]) -> Vec<Exercised> {
             partition,
             &standard,
             &inputs.availability.classes,
+            context.overloads,
         );
         let exercise = exercise(inputs, index, &sides, &probes, &cells);
         let index_of = |pair: Pair| pair.map(|operation| operation.index);

@@ -55,7 +55,7 @@ pub fn missing(
     standard: &Standard,
     failover: Option<Failover>,
 ) -> Option<Missing> {
-    let cells = Cells::of(operations, partition, standard, &Class::used_by(operations));
+    let cells = Cells::of(operations, partition, standard, &Class::used_by(operations), &[]);
     let levels = || cells.iter().flat_map(|cell| [cell.whole.level, cell.last.level]);
     let is_rated = levels().next().is_some() && levels().all(|level| level != Level::TooFew);
     let is_violated =

@@ -62,6 +62,8 @@ mod storage;
 #[cfg(test)]
 mod tests;
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
 use crate::availability::{Availability, Level};
@@ -105,6 +107,8 @@ pub struct Context<'a> {
     /// The nodes that hold the data, if those with clients are only front ends. A partition must then separate
     /// these, and they decide which side is the majority.
     pub storage: &'a [Name],
+    /// The disjoint intervals in which the host was overloaded.
+    pub overloads: &'a [Range<Time>],
 }
 
 impl<'a> Context<'a> {
@@ -177,7 +181,7 @@ pub fn verdict_of_part(inputs: &Inputs, ending: Option<&str>) -> Verdict {
 
 /// As [`verdict`], with a context.
 pub fn verdict_in(inputs: &Inputs, context: &Context) -> Verdict {
-    let mut exercised = exercise::partitions(inputs, context.storage);
+    let mut exercised = exercise::partitions(inputs, context);
     let mut bypassed = None;
     for (partition, (examined, _)) in inputs.partitions.iter().zip(&mut exercised) {
         let Some(reason) = suspected_bypass(inputs, context, partition) else { continue };

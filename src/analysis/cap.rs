@@ -15,20 +15,23 @@ use splitbrain_checkers::verdict::{
 use super::{Recorded, check, window};
 use crate::faults::NetworkRecord;
 use crate::spec::{FAILOVER_ADVICE, PhaseSpec};
-use crate::store::{LeaderSample, NETWORK, RunFolder};
+use crate::store::{LeaderSample, NETWORK, OVERLOADS, RunFolder};
+use crate::support::pulse::Overload;
 
-/// What a run recorded of its leaders, its baseline network, and containers that are not nodes.
+/// What a run recorded of its leaders, its baseline network, its host, and containers that are not nodes.
 #[derive(Default)]
 pub struct Topology {
     bypasses: Vec<Bypass>,
     pub(super) leaders: Vec<LeaderSample>,
     pub(super) network: Option<NetworkRecord>,
+    pub(super) overloads: Vec<Overload>,
 }
 
 impl Topology {
     pub fn read(folder: &RunFolder) -> anyhow::Result<Topology> {
         Ok(Topology {
             network: folder.read_json(NETWORK).ok(),
+            overloads: folder.read_json(OVERLOADS).unwrap_or_default(),
             bypasses: folder.bypasses().context("bypasses.jsonl")?,
             leaders: folder.leaders().context("leaders.jsonl")?,
         })
@@ -39,8 +42,9 @@ impl Topology {
 pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Verdict {
     let (leaders, optional) = (leaders(recorded), timed_partitions(recorded, inputs.partitions));
     let storage = recorded.plan.target.nodes.topology().storage();
+    let overloads = Vec::from_iter(recorded.topology.overloads.iter().map(|it| it.from..it.to));
     let mut context = context(recorded, &leaders);
-    context.storage = &storage;
+    (context.storage, context.overloads) = (&storage, &overloads);
     (context.ending, context.optional) = (ending, &optional);
     let verdict = verdict_in(inputs, &context);
     if !recorded.plan.workload.load.routing.moves() {

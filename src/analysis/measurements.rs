@@ -5,7 +5,7 @@ use splitbrain_checkers::history::History;
 use super::Messages;
 use super::cap::Topology;
 use crate::faults::NetworkRecord;
-use crate::store::{LeaderSample, MESSAGES, OVERLOADS, RunFolder};
+use crate::store::{LeaderSample, MESSAGES, RunFolder};
 use crate::support::pulse::Overload;
 
 /// Empty where a run did not record the source.
@@ -22,7 +22,7 @@ impl Measurements {
         Measurements {
             network: topology.network,
             leaders: topology.leaders,
-            overloads: folder.read_json(OVERLOADS).unwrap_or_default(),
+            overloads: topology.overloads,
             messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, history)),
         }
     }

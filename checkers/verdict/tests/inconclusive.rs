@@ -176,6 +176,20 @@ fn where_a_node_answered_in_part_the_machine_must_have_had_time_to_spare() {
 }
 
 #[test]
+fn a_brief_overload_explains_only_its_share_of_the_errors() {
+    let run = |from: u64, to: u64| {
+        let mut run = Run::cut(refuted(), all_ok);
+        run.history.load("n3", Function::Write, (6000, 7000), [10, 2], Ends::Fail);
+        let at = |millis| Time::default() + Duration::from_millis(millis);
+        run.overloads.push(at(from)..at(to));
+        run
+    };
+    inconclusive(run(5500, 7500), "the host was busy too");
+    assert_eq!(run(6000, 6500).verdict().kind, Kind::Neither);
+    assert_eq!(run(0, 4000).verdict().kind, Kind::Neither);
+}
+
+#[test]
 fn a_side_that_is_served_again_before_the_heal_did_not_halt() {
     let run = |back: u64| {
         let mut run = Run::new(valid());

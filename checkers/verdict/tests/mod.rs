@@ -45,6 +45,7 @@ struct Run {
     leaders: Vec<(Time, Name)>,
     failover: Failover,
     optional: Vec<usize>,
+    overloads: Vec<Range<Time>>,
     storage: Vec<Name>,
 }
 
@@ -61,6 +62,7 @@ impl Run {
             leaders: Vec::new(),
             failover: Failover::default(),
             optional: Vec::new(),
+            overloads: Vec::new(),
             storage: Vec::new(),
         }
     }
@@ -120,6 +122,7 @@ impl Run {
                 leaders,
                 failover: self.failover,
                 optional: &self.optional,
+                overloads: &self.overloads,
                 storage: &self.storage,
                 ..Context::default()
             },
