@@ -292,10 +292,12 @@ impl RedisClient {
         if self.replica.is_none() {
             let mut connection =
                 open(&self.login, &self.own, time).await.map_err(Trouble::Refused)?;
-            redis::cmd("READONLY")
-                .query_async::<RedisValue>(&mut connection)
-                .await
-                .map_err(|error| classify(&self.own, &error))?;
+            if let Err(error) =
+                redis::cmd("READONLY").query_async::<RedisValue>(&mut connection).await
+                && !error.to_string().contains(topology::STANDALONE)
+            {
+                return Err(classify(&self.own, &error));
+            }
             self.replica = Some(connection);
         }
         let connection = self.replica.as_mut().expect("it was opened above");

@@ -173,7 +173,8 @@ impl Driver for SentinelDriver {
         match self.ask_sentinels(sentinels, cluster).await {
             Err(why) if self.version(cluster, node).await.is_some() => Err(format!(
                 "{why}. List the sentinels in a target file, as `redis-sentinel: {{ sentinels: \
-                 [\"HOST:PORT\"] }}`, or use `redis-replication` if there are none."
+                 [\"HOST:PORT\"] }}`, select their pods with `--supporting`, or use \
+                 `redis-replication` if there are none."
             )),
             _ => Ok(()),
         }
@@ -187,7 +188,8 @@ impl Driver for SentinelDriver {
                 Ok(primary_by_role(&role, &address).filter(|primary| *primary == address))
             }
         };
-        let address = match &self.sentinels {
+        // A single node is asked for its own claim: a sentinel across a partition would hide a split brain.
+        let address = match self.sentinels.as_ref().filter(|_| cluster.nodes.len() > 1) {
             Some(sentinels) => self.ask_sentinels(sentinels, cluster).await?,
             None => best_answer(cluster, claim).await?,
         };

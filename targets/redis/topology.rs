@@ -14,6 +14,9 @@ use crate::primary::{answers, best_answer};
 /// How long a node may take to answer.
 pub const LIMIT: Duration = Duration::from_secs(3);
 
+/// In the error response of a server without cluster mode to a cluster command.
+pub(super) const STANDALONE: &str = "cluster support disabled";
+
 /// What a primary says of itself, ordered by how much it stands for the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Claim {
@@ -40,7 +43,7 @@ async fn claim(login: Login, node: Node) -> Result<Option<(Claim, Name)>, String
     command.arg("NODES");
     let claim = match ask::<String>(&login, &node.address(PORT).to_string(), &command).await {
         Ok(answer) => own_claim(&answer),
-        Err(error) if !error.contains("cluster support disabled") => return Err(error),
+        Err(error) if !error.contains(STANDALONE) => return Err(error),
         Err(error) => match standalone_role(&info(&login, &node).await?) {
             Some(role) => (role == "master").then_some(Claim { slots: 0, epoch: 0 }),
             None => return Err(error),
