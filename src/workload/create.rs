@@ -62,7 +62,7 @@ impl Create<'_> {
                 Some(_) => sleep(PAUSE).await,
             }
         }
-        Ok(Keys::fixed(names))
+        Ok(Keys::created(self.prefix, names, self.heard))
     }
 }
 

@@ -94,9 +94,15 @@ impl Keys {
         }
     }
 
+    /// Fixed keys in a database. [`Keys::unused`] and [`Keys::manual`] need the prefix and the announcement too.
+    pub(super) fn created(prefix: &str, names: Vec<Name>, heard: Option<Heard>) -> Keys {
+        Keys { prefix: prefix.into(), heard, ..Keys::fixed(names) }
+    }
+
     /// Of fixed keys, uses only the first `active`. The others remain for [`Keys::extra`].
     pub(super) fn with_spares(mut self, active: usize) -> Keys {
-        Keys { spare: Some(self.names.split_off(active)), ..Keys::fixed(self.names) }
+        let spare = Some(self.names.split_off(active));
+        Keys { spare, ..Keys::created(&self.prefix, self.names, self.heard) }
     }
 
     /// A new key that has no slot, but is one of [`Keys::all`]. `None` if fixed keys have run out.

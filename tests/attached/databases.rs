@@ -26,8 +26,13 @@ fn redis_without_cluster_mode_is_rejected_before_anything_starts() {
     assert_eq!(run.exit, 254, "{}", run.stderr);
     assert!(run.stderr.contains("has cluster support disabled"), "{}", run.stderr);
     assert!(!scene.results().exists());
-    let single = Scene::new(&namespace, &target("n1: 127.0.0.1:7001"), &workload).run(&[]);
-    assert!([0, 2].contains(&single.exit), "{}", single.stderr);
+    let workload = "type: set\nclients: 1\nrate: 20/s\n\
+                    phases: [healthy: 1s, { pause: n1, for: 1s }, healthy: 1s, settle: 5s]\n\
+                    check: [convergent, durable]";
+    let single = Scene::new(&namespace, &target("n1: 127.0.0.1:7001"), workload).run(&[]);
+    assert_eq!(single.exit, 0, "{}", single.stderr);
+    let keys = ask(&namespace, "127.0.0.1:7001", "KEYS *\r\nQUIT\r\n").unwrap();
+    assert!(keys.starts_with("*0"), "{keys}");
 }
 
 #[cfg(feature = "nats")]
