@@ -122,7 +122,7 @@ pub fn render(checks: &[Check], columns: usize) -> String {
             Status::Warn => "warn",
             Status::Fail => "FAIL",
         };
-        let head = format!("{status:<6}{:<w$}", check.name, w = INDENT - 6);
+        let head = format!("{status:<6}{:<w$} ", check.name, w = INDENT - 7);
         let mut lines = wrap_beside(&head, INDENT, &check.found, columns);
         if let Some(mend) = &check.mend {
             let below = " ".repeat(INDENT);

@@ -19,10 +19,13 @@ let current = -1; // the violation that was gone to
 
 // ---- Charts
 
+// The middle goes, because the names of replicas differ at their ends.
 function shorten(ctx, text, room) {
-  if (ctx.measureText(text).width <= room) return text;
-  while (text.length > 1 && ctx.measureText(text + "…").width > room) text = text.slice(0, -1);
-  return text + "…";
+  let shown = text;
+  for (let kept = text.length - 1; kept > 1 && ctx.measureText(shown).width > room; kept--) {
+    shown = text.slice(0, Math.ceil(kept / 2)) + "…" + text.slice(-Math.floor(kept / 2));
+  }
+  return shown;
 }
 
 function highestRate() {

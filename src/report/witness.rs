@@ -163,7 +163,9 @@ impl<'a> Drawing<'a> {
         // With several cuts in the drawing, a node may have been on either side.
         let [cut] = self.cuts[..] else { return place };
         match self.data.side(&self.data.windows[cut], node) {
-            Some(side) if place == **node => format!("{place} · {side}"),
+            Some(side) if place == **node && text::columns(&place) <= 4 => {
+                format!("{place} · {side}")
+            }
             // A longer name leaves no room.
             _ => place,
         }

@@ -31,6 +31,7 @@ const RADIUS = 42;
 /** Beside the outermost nodes, for their labels. */
 const SIDE_MARGIN = 105;
 const LABEL_CHARACTERS = 22;
+const NAME_CHARACTERS = 12;
 /** A ring of more nodes is drawn at a smaller scale. */
 const FULL_SIZE_NODES = 4;
 const SIGNS = { both: "M-5-5 5 5M5-5-5 5", oneWay: "M-6 0H6M1-5 6 0 1 5" };
@@ -98,9 +99,7 @@ function drawLabel(name, y) {
   const group = svg("g", { class: `label ${name}`, transform: `translate(0 ${y})` }, title, box, text);
   /** @param {string} content */
   const update = (content) => {
-    const characters = [...content];
-    // The middle goes, because lists mostly differ at their ends.
-    if (characters.length > LABEL_CHARACTERS) characters.splice(10, characters.length - LABEL_CHARACTERS + 1, "…");
+    const characters = shortened(content, LABEL_CHARACTERS);
     const width = 8.5 * characters.length + 20;
     box.setAttribute("x", String(-width / 2));
     box.setAttribute("width", String(width));
@@ -111,9 +110,20 @@ function drawLabel(name, y) {
   return { group, update };
 }
 
+/**
+ * The middle goes, because lists and the names of replicas mostly differ at their ends.
+ * @param {string} text
+ * @param {number} most An even number of characters.
+ */
+function shortened(text, most) {
+  const characters = [...text];
+  if (characters.length > most) characters.splice(most / 2 - 1, characters.length - most + 1, "…");
+  return characters;
+}
+
 /** @param {Member & Point} member */
 function drawNode({ name, service, tooltip, x, y }) {
-  const shown = service ?? name;
+  const shown = shortened(service ?? name, NAME_CHARACTERS).join("");
   /** @type {import("./dom.js").Attributes} */
   const fit = shown.length > 5 ? { textLength: 2 * RADIUS - 12, lengthAdjust: "spacingAndGlyphs" } : {};
   const role = svg("text", { class: "role", y: 15 });
