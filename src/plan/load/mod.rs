@@ -146,6 +146,9 @@ fn load_cached(
     configured.cluster.no_primary |= built_in::base_name(&request.workload) != request.workload;
     match &mut inputs.workload {
         Some(workload) => {
+            if is_session {
+                crate::plan::workload::fault_flag::ensure_fault_phase(&mut workload.value);
+            }
             let fault_flags = adapt::adapt(&context, &mut workload.value, &configured.cluster);
             let recipe = inputs.recipe.as_ref().map(|read| &read.value.1);
             validate::validate(&context, workload, recipe, &mut configured, &fault_flags);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
 use super::fault::{self, Read};
 use super::{Draft, phases, selectors};
@@ -10,6 +11,7 @@ use crate::document::source::Source;
 use crate::faults::{Choice, FaultTarget, KINDS, Topology};
 use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::Reader;
+use crate::spec::PhaseSpec;
 use crate::spec::{Check, cap_phases};
 use crate::support::names::canonical;
 
@@ -24,6 +26,15 @@ impl Places {
     /// The position of the fault that the subject belongs to.
     pub fn of(&self, subject: &Subject) -> Option<&Range<usize>> {
         self.0.get(&subject.fault()?)
+    }
+}
+
+/// A session ignores the schedule, but plans its faults with [`put`].
+pub fn ensure_fault_phase(draft: &mut Draft) {
+    let (phases, length) = (&mut draft.workload.phases, Duration::from_secs(10));
+    if !phases.iter().any(PhaseSpec::is_fault) {
+        let end = phases.iter().take_while(|phase| !phase.is_settle()).count();
+        phases.splice(end..end, [PhaseSpec::of_faults([], length), PhaseSpec::healthy(length)]);
     }
 }
 
