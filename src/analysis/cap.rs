@@ -58,10 +58,11 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Ve
 /// One sentence for each partition that may not have isolated the leader.
 pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<String> {
     let leaders = leaders(recorded);
+    let how = if recorded.plan.target.has_pods() { " with `--supporting`" } else { "" };
     let sentence = |partition: &Partition| {
         let reason = suspected_bypass(inputs, &context(recorded, &leaders), partition)?;
         Some(format!(
-            "partition \"{}\" may have been bypassed: {reason}. Make them nodes, or set `failover: false` in \
+            "partition \"{}\" may have been bypassed: {reason}. Make them nodes{how}, or set `failover: false` in \
              the target file if the system has none",
             partition.name
         ))

@@ -83,7 +83,7 @@ impl Service {
     }
 
     /// `worker-2`.
-    fn replica_name(&self) -> String {
+    pub(crate) fn replica_name(&self) -> String {
         format!("{}-{}", self.name, self.replica)
     }
 }

@@ -32,7 +32,7 @@ pub(crate) struct PodSelection {
     #[arg(long, value_name = "NAME")]
     pub container: Option<String>,
     /// Other pods that take part in faults, such as an operator (repeatable)
-    #[arg(long, value_name = "PODS[@NAMESPACE]")]
+    #[arg(long, value_name = "PODS[:PORT][@NAMESPACE]")]
     pub supporting: Vec<String>,
     #[arg(long, value_name = "IMAGE")]
     #[arg(help = format!("The image of the node agent (see `splitbrain agent-image`) [default: {AGENT_IMAGE}]"))]

@@ -121,6 +121,20 @@ impl Nodes {
         }
     }
 
+    /// Replaces generated pod names, such as `web-5c9f-x7k2p`, with names that outlast the pods: `web-1`.
+    pub fn with_stable_names(&self, workload_yaml: &str) -> String {
+        let is_separator = |letter: char| !letter.is_alphanumeric() && !"-./=".contains(letter);
+        let stable = |part: &str| {
+            let node = self.get(part.trim_end_matches(is_separator))?;
+            let service = node.site.pod()?.selector.as_ref().and(node.service.as_ref())?;
+            let name = service.replica_name();
+            (self.topology().lookup(&name) == [node.name.clone()])
+                .then(|| part.replace(&*node.name, &name))
+        };
+        let parts = workload_yaml.split_inclusive(is_separator);
+        parts.map(|part| stable(part).unwrap_or_else(|| part.into())).collect()
+    }
+
     pub fn topology(&self) -> Topology {
         Topology::new(
             self.0.iter().map(|node| (node.name.clone(), node.role, node.service.clone())),

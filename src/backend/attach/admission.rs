@@ -10,7 +10,7 @@ use serde_json::{Deserializer, Value, json};
 use super::pods::agent_container;
 use crate::backend::doctor::{Check, Status};
 use crate::faults::FaultSpec;
-use crate::spec::{ApiServerSite, NodeSpec, PodSite, RunSpec, TargetSpec};
+use crate::spec::{ApiServerSite, NodeSpec, Nodes, PodSite, RunSpec, TargetSpec};
 use crate::support::kube::objects::{Phase, Pod};
 use crate::support::kube::{KubeError, Kubectl};
 
@@ -83,6 +83,7 @@ async fn of_cluster(
             kubectl.list::<Pod>(namespace, "pods", None)
         )?;
         checks.push(permissions(namespace, &denied));
+        checks.extend(unselected_replicas(&target.nodes, &current));
         let mut workloads = BTreeSet::new();
         let mut samples = Vec::new();
         for (site, faults) in pods {
@@ -96,6 +97,22 @@ async fn of_cluster(
         }
     }
     Ok(checks)
+}
+
+/// No partition would separate such a replica from the nodes, and no final read would reach it.
+fn unselected_replicas(nodes: &Nodes, pods: &[Pod]) -> Option<Check> {
+    let is_among = |nodes: &[NodeSpec], Pod { metadata, .. }: &Pod| {
+        let mut sites = nodes.iter().filter_map(|node| node.site.pod());
+        sites.any(|it| it.name == metadata.name && it.namespace == metadata.namespace)
+    };
+    let database = pods.iter().filter(|pod| is_among(nodes.database(), pod));
+    let workloads = BTreeSet::from_iter(database.map(Pod::workload));
+    let replicas = pods.iter().filter(|it| workloads.contains(it.workload()) && !it.is_leaving());
+    let others = replicas.filter(|pod| !is_among(nodes.all(), pod));
+    let names = Vec::from_iter(others.map(|pod| &*pod.metadata.name)).join(", ");
+    let found = format!("the database has replicas that are not selected: {names}");
+    let fix = "Select them with `--kube`, or with `--supporting` if they serve no clients";
+    (!names.is_empty()).then(|| Check::not(Status::Fail, "replicas", found, fix))
 }
 
 /// `faults` are those that may select the pod.

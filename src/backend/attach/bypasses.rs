@@ -3,7 +3,7 @@
 //! A container is any network namespace of this host other than splitbrain's and the nodes'. That needs no
 //! engine, which `--attach` and `access: namespace` may not have. The engine supplies names and published
 //! ports. In a Compose project that leaves the containers of other projects, and those in the host's network.
-//! For pods, the containers are the other workloads of their namespaces.
+//! For pods, the containers are the other workloads of their namespaces, and each address beyond those.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -15,7 +15,7 @@ use splitbrain_checkers::verdict::Bypass;
 use super::peers::{self, Peers};
 use super::pods::Pods;
 use crate::faults::Network;
-use crate::spec::{NodeSpec, Nodes};
+use crate::spec::{NodeSpec, Nodes, Site};
 use crate::store::RunFolder;
 use crate::support::engine::{self, Engine, Listed};
 use crate::support::moves::Moves;
@@ -30,6 +30,7 @@ pub struct Recorder {
 }
 
 /// A container that is not a node.
+#[derive(Default)]
 struct Container {
     name: String,
     addresses: BTreeSet<IpAddr>,
@@ -75,15 +76,23 @@ impl Recorder {
         self.append(time, peers, &containers)
     }
 
-    /// As [`Recorder::record`], for pods.
-    pub fn record_of_pods(&self, time: Time, peers: Vec<Peers>, pods: &Pods) -> io::Result<()> {
-        let container = |(name, addresses)| Container {
-            name,
-            addresses,
-            remotes: [].into(),
-            published: [].into(),
-        };
-        self.append(time, peers, &Vec::from_iter(pods.others().into_iter().map(container)))
+    /// As [`Recorder::record`], for pods. `local` has their [`Pods::local_addresses`].
+    pub fn record_of_pods(
+        &self,
+        time: Time,
+        peers: Vec<Peers>,
+        pods: &Pods,
+        mut local: BTreeSet<IpAddr>,
+    ) -> io::Result<()> {
+        for node in self.nodes.all() {
+            if let Site::ApiServer(site) = &node.site {
+                local.extend(site.endpoints.iter().map(SocketAddr::ip));
+            }
+        }
+        let workload = |(name, addresses)| Container { name, addresses, ..Container::default() };
+        let mut containers = external(&peers, &local);
+        containers.extend(pods.others().into_iter().map(workload));
+        self.append(time, peers, &containers)
     }
 
     fn append(&self, time: Time, peers: Vec<Peers>, containers: &[Container]) -> io::Result<()> {
@@ -161,6 +170,24 @@ impl Container {
     }
 }
 
+/// The peers of pods that are not `local`. Identifying them would require permissions in every namespace, so
+/// they all count as connected, like the members of one coordinator.
+fn external(peers: &[Peers], local: &BTreeSet<IpAddr>) -> Vec<Container> {
+    let is_external = |ip: &IpAddr| {
+        let is_link_local = matches!(ip, IpAddr::V6(it) if it.is_unicast_link_local());
+        !(local.contains(ip) || ip.is_loopback() || ip.is_unspecified() || is_link_local)
+    };
+    let all = peers.iter().flat_map(|it| &it.addresses).copied();
+    let all = BTreeSet::from_iter(all.filter(is_external));
+    let container = |ip: &IpAddr| Container {
+        name: ip.to_string(),
+        addresses: [*ip].into(),
+        remotes: all.clone(),
+        ..Container::default()
+    };
+    all.iter().map(container).collect()
+}
+
 /// One bypass for each group of connected containers that at least two nodes reach. Each node may use a
 /// different member of such a group, as Patroni does with etcd.
 fn bypasses(time: Time, nodes: &[(Name, Peers)], containers: &[Container]) -> Vec<Bypass> {
@@ -225,6 +252,13 @@ mod tests {
             [container(4, &[7]), container(5, &[]), container(6, &[]), container(7, &[5])];
         let nodes = [peers(&[4]), peers(&[5]), peers(&[6])];
         assert_eq!(found(nodes, &containers), ["n1 n2: c4 c5"]);
+    }
+
+    #[test]
+    fn the_external_peers_of_pods_are_one_bypass() {
+        let nodes = [peers(&[1, 4]), peers(&[1, 5]), peers(&[1])];
+        let containers = external(&nodes, &ips(&[1]));
+        assert_eq!(found(nodes, &containers), ["n1 n2: 10.0.0.4 10.0.0.5"]);
     }
 
     #[test]

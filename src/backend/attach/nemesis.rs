@@ -119,7 +119,9 @@ impl AttachedNemesis {
         }
         if let Some((recorder, time, peers)) = peers {
             let recorded = match &self.rounds.pods {
-                Some(pods) => recorder.record_of_pods(time, peers, pods),
+                Some(pods) => {
+                    recorder.record_of_pods(time, peers, pods, pods.local_addresses().await?)
+                }
                 None => recorder.record(time, peers, &self.firewall.moves().await).await,
             };
             recorded.context("cannot write bypasses.jsonl")?;

@@ -209,7 +209,12 @@ fn announcement(
 fn pod_rows(target: &TargetSpec) -> Vec<(&'static str, Option<String>)> {
     let pods = Vec::from_iter(target.nodes.all().iter().filter_map(|node| node.site.pod()));
     let Some(first) = pods.first() else { return Vec::new() };
-    let names = Vec::from_iter(pods.iter().map(|pod| format!("{}/{}", pod.namespace, pod.name)));
+    let names = Vec::from_iter(target.nodes.all().iter().filter_map(|node| {
+        let pod = node.site.pod()?;
+        let former = (*node.name != *pod.name).then(|| format!(" (replaces {})", node.name));
+        Some(format!("{}/{}{}", pod.namespace, pod.name, former.unwrap_or_default()))
+    }));
+
     let deletable =
         Vec::from_iter(pods.iter().filter(|pod| pod.undeletable.is_none()).map(|pod| &*pod.name));
     let agents = format!(
@@ -220,6 +225,7 @@ fn pod_rows(target: &TargetSpec) -> Vec<(&'static str, Option<String>)> {
         ("context", Some(first.cluster.context.clone())),
         ("API server", Some(first.cluster.server.clone())),
         ("pods", Some(names.join(", "))),
+        ("container", Some(first.container.clone())),
         ("may delete", (!deletable.is_empty()).then(|| deletable.join(", "))),
         ("agents", Some(agents)),
     ]

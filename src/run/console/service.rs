@@ -269,6 +269,7 @@ impl<'a> Service<'a> {
         let about =
             "The faults of a `splitbrain up` session. Replay them with `splitbrain run FILE`.";
         let text = plan::workload_yaml(&plan.workload, &target, &plan.request.set, about);
+        let text = plan.target.nodes.with_stable_names(&text);
         folder.write(WORKLOAD_FILE, text.as_bytes()).map_err(HarnessFault::unwritten)
     }
 

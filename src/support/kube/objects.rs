@@ -134,6 +134,9 @@ pub struct PodStatus {
     pub phase: Phase,
     #[serde(rename = "podIPs")]
     pub pod_ips: Vec<PodIp>,
+    #[serde(rename = "hostIP")]
+    pub host_ip: Option<IpAddr>,
+
     container_statuses: Vec<ContainerStatus>,
     ephemeral_container_statuses: Vec<ContainerStatus>,
 }

@@ -37,6 +37,10 @@ fn unsafe_runs_are_rejected_before_an_agent_is_added() {
         shell.rejects(&format!("run w.yaml {ETCD} {AS_TESTER} {flags}"), error);
     };
     shell.rejects(&format!("run register {ETCD} --yes"), "--context");
+    shell.rejects(
+        &format!("run single -t etcd --kube pod/etcd-0 {AS_TESTER}"),
+        "not selected: etcd-1, etcd-2",
+    );
     rejects("kill: one", "--supporting app=network", "hostNetwork");
     rejects("kill: one", "--supporting app=pid", "hostPID");
     rejects("link: { delay: 10ms }", "", "link");
@@ -51,6 +55,18 @@ fn unsafe_runs_are_rejected_before_an_agent_is_added() {
     shell.succeed("grep -v pods/exec roles.yaml | kubectl replace --validate=false --filename -");
     rejects("kill: one", "", "create pods/exec");
     assert_eq!(shell.succeed(AGENTS), "");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_wrong_agent_image_does_not_block_the_next_run() {
+    let kubernetes = Kubernetes::with_etcd();
+    let printed = kubernetes.shell.succeed(&format!(
+        "! splitbrain run register {ETCD} {AS_TESTER} --agent-image local/etcd 2>&1"
+    ));
+    assert!(printed.contains("perl") && printed.contains("--agent-image"), "{printed}");
+    let run = kubernetes.run(&light(&["healthy: 3s"]), ETCD);
+    assert_eq!(run.exit, 0, "{}", run.story());
 }
 
 #[test]

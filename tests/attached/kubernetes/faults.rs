@@ -153,3 +153,23 @@ fn a_partition_that_a_service_bypasses_is_unverified() {
     kubernetes.shell.succeed("kubectl delete service direct");
     assert_unverified(&kubernetes.run(&workload, ETCD), "Service");
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_pod_of_another_namespace_is_a_bypass_but_the_kubelet_is_not() {
+    let kubernetes = Kubernetes::with_etcd();
+    let workload =
+        light(&["healthy: 1s", "{ partition: { isolate: etcd-2 }, for: 11s }", "healthy: 2s"]);
+    let run = kubernetes.run(&workload, ETCD);
+    assert_verified(&run);
+    assert!(!run.folder.join("bypasses.jsonl").exists(), "{}", stored(&run, "bypasses.jsonl"));
+    let witness = kubernetes.shell.succeed(
+        "kubectl run witness --namespace default --image local/pause --image-pull-policy Never --command -- \
+             bash -c 'for _ in {1..300}; do for ip; do : <>/dev/tcp/$ip/2379; done; sleep 1; done' - \
+             $(kubectl get pods --output 'jsonpath={..podIP}') >&2
+         kubectl wait pod/witness --namespace default --for condition=Ready >&2
+         kubectl get pod/witness --namespace default --output 'jsonpath={.status.podIP}'",
+    );
+    let recorded = stored(&kubernetes.run(&workload, ETCD), "bypasses.jsonl");
+    assert!(recorded.contains(&format!(r#""containers":["{witness}"]"#)), "{recorded}");
+}

@@ -35,14 +35,11 @@ impl Kubernetes {
         let cluster = Held::start(&script);
         let shell = Shell::through(vec![script, "exec".into(), cluster.name.clone()]);
         shell.open_to_all_users();
-        shell.write("roles.yaml", manual::block(manual::section(GUIDE, "## Permissions"), "yaml"));
+        shell.write("roles.yaml", example("roles.yaml"));
         shell.succeed(
-            "kubectl create namespace test
-             kubectl config set-context admin --namespace test
-             kubectl create --validate=false --filename roles.yaml
-             kubectl create rolebinding tester --user tester --role splitbrain
-             kubectl create rolebinding tester --user tester --role splitbrain-api-server --namespace default",
+            "kubectl create namespace test; kubectl config set-context admin --namespace test",
         );
+        shell.succeed(manual::block(manual::section(GUIDE, "## Permissions"), "sh"));
         Kubernetes { cluster, shell }
     }
 

@@ -71,8 +71,10 @@ fn failure(pod: &Pod, name: &str) -> Option<String> {
     let state = &pod.container_status(name)?.state;
     let exit =
         state.terminated.as_ref().map(|it| format!("exit code {} {}", it.exit_code, it.message));
-    let pull = state.waiting.as_ref().filter(|it| it.reason.contains("Image"));
-    exit.or(pull.map(|it| format!("{}: {}", it.reason, it.message)))
+    // Such as ErrImagePull, ImagePullBackOff, InvalidImageName and RunContainerError.
+    let is_error = |reason: &str| reason.contains("Image") || reason.ends_with("ContainerError");
+    let error = state.waiting.as_ref().filter(|it| is_error(&it.reason));
+    exit.or(error.map(|it| format!("{}: {}", it.reason, it.message)))
 }
 
 /// Reads a pod again. `None` if it has been deleted or replaced.
@@ -255,6 +257,8 @@ mod tests {
             ("splitbrain-tracer-3", Some("db"), &json!({"terminated": {"exitCode": 137}})),
             ("splitbrain-tracer-4", Some("exporter"), &up),
             ("splitbrain-agent-5", None, &up),
+            ("splitbrain-agent-6", None, &json!({"waiting": {"reason": "RunContainerError"}})),
+            ("splitbrain-agent-7", None, &json!({"waiting": {"reason": "ContainerCreating"}})),
         ];
         let pod = json!({
             "spec": {"ephemeralContainers": all.map(|it| agent_container(it.0, "agent", it.1))},
@@ -263,6 +267,9 @@ mod tests {
         let pod: Pod = serde_json::from_value(pod).unwrap();
         let found = [None, Some("db"), Some("exporter")].map(|target| running(&pod, target));
         assert_eq!(found, [Some("splitbrain-agent-5"), None, Some("splitbrain-tracer-4")]);
-        assert_eq!(all.map(|it| failure(&pod, it.0).is_some()), [false, true, true, false, false]);
+        assert_eq!(
+            all.map(|it| failure(&pod, it.0).is_some()),
+            [false, true, true, false, false, true, false]
+        );
     }
 }

@@ -126,8 +126,7 @@ impl Pods {
             let Some(recording) = pods.recording.get() else { return };
             let (node, began) = (&pods.all[index].node.name, recording.clock.now());
             say(format!("splitbrain: the pod of {node} was deleted from outside"));
-            let cause =
-                Cause::Unclear("Its replacement did not start before the end of the run".into());
+            let cause = Cause::Unclear("No replacement has started".into());
             recording
                 .monitor
                 .record(Exit { cause, ..Exit::crash(node.clone(), began, "its pod was deleted") });

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use serde::Deserialize;
@@ -61,6 +62,12 @@ impl Inventory {
             inventory.services.extend(services);
         }
         Ok(inventory)
+    }
+
+    /// Its own, and those of the Services that select it.
+    pub fn addresses_of(&self, pod: &Pod) -> impl Iterator<Item = IpAddr> {
+        let services = self.services.iter().filter(|it| it.selects(pod));
+        pod.addresses().chain(services.flat_map(|it| it.addresses()))
     }
 
     fn replace(&mut self, namespace: &str, pods: Vec<Pod>) {

@@ -77,11 +77,23 @@ impl Pods {
             !nodes.contains_key(&it.metadata.uid) && !it.has_ended() && !it.spec.host_network
         };
         for pod in inventory.pods.values().filter(is_other) {
-            let services = inventory.services.iter().filter(|it| it.selects(pod));
-            let addresses = pod.addresses().chain(services.flat_map(|it| it.addresses()));
-            others.entry(pod.workload().into()).or_default().extend(addresses);
+            others.entry(pod.workload().into()).or_default().extend(inventory.addresses_of(pod));
         }
         others
+    }
+    /// The addresses of the pods and Services in the nodes' namespaces, of their DNS servers, and of their
+    /// machines and gateways, from which the kubelet's probes come.
+    pub(in crate::backend::attach) async fn local_addresses(
+        &self,
+    ) -> Result<BTreeSet<IpAddr>, KeeperError> {
+        let command = ["sh", "-ec", "ip route show table all; cat /etc/resolv.conf || true"];
+        let text = try_join_all(self.keepers.iter().map(|it| it.ask(&command))).await?.join(" ");
+        let mut local = BTreeSet::from_iter(text.split_whitespace().flat_map(str::parse::<IpAddr>));
+        let inventory = self.inventory.borrow();
+        for pod in inventory.pods.values().chain(self.all.iter().map(|it| &it.first)) {
+            local.extend(inventory.addresses_of(pod).chain(pod.status.host_ip));
+        }
+        Ok(local)
     }
 }
 

@@ -6,12 +6,14 @@ use crate::campaign::hunt::Case;
 use crate::cli::commands::loading::registry;
 use crate::plan::maelstrom::settings_for_file;
 use crate::plan::{Mistakes, Planner, load_target_spec, workload_yaml};
-use crate::spec::{Overrides, RunRequest, RunSpec, TargetRef, WorkloadSpec, fail_fast};
+use crate::spec::{Nodes, Overrides, RunRequest, RunSpec, TargetRef, WorkloadSpec, fail_fast};
 
 /// The target of a hunt, with its settings for each number of nodes.
 pub struct Clusters<'a> {
     planner: &'a Planner,
     target: TargetRef,
+    nodes: Nodes,
+
     set: BTreeMap<usize, Vec<String>>,
     overrides: Overrides,
     await_recovery: bool,
@@ -46,6 +48,8 @@ impl<'a> Clusters<'a> {
         Clusters {
             planner,
             target: plan.absolute_target(std::path::absolute),
+            nodes: target.nodes.clone(),
+
             set,
             overrides: request.overrides.without_field(),
             await_recovery,
@@ -83,7 +87,8 @@ impl<'a> Clusters<'a> {
 
     /// Each line of `about` becomes a comment.
     pub fn written(&self, case: &Case, about: &str) -> String {
-        workload_yaml(&self.workload(case), &self.target, &self.settings(case), about)
+        let text = workload_yaml(&self.workload(case), &self.target, &self.settings(case), about);
+        self.nodes.with_stable_names(&text)
     }
 
     fn for_hunt(&self, plan: RunSpec) -> RunSpec {

@@ -47,7 +47,7 @@ pub struct AuditArguments {
     /// Directory for the results
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
-    /// Skip the confirmation before the first run on an existing cluster
+    /// Skip the confirmation for an existing cluster
     #[arg(long)]
     pub yes: bool,
     /// Print the scorecard as JSON

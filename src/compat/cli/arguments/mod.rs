@@ -63,7 +63,7 @@ pub struct RunArguments {
     /// Directory for the results
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
-    /// Skip the confirmation before the first run on an existing cluster
+    /// Skip the confirmation for an existing cluster
     #[arg(long)]
     pub yes: bool,
     /// Also estimate the yearly downtime caused by N such partitions

@@ -47,7 +47,7 @@ pub struct UpArguments {
     /// Directory for the results
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
-    /// Skip the confirmation before the first run on an existing cluster
+    /// Skip the confirmation for an existing cluster
     #[arg(long)]
     pub yes: bool,
     /// Print the status as one line of JSON when the cluster is ready, and the result as JSON

@@ -115,10 +115,25 @@ fn container<'a>(
         let names = Vec::from_iter(all.iter().map(|it| it.name.as_str())).join(", ");
         Rejection::new(message, format!("use `--container` with one of: {names}"))
     };
-    if let Some(name) = selection.container.as_ref().filter(|_| role == NodeRole::Database) {
-        return named(name).ok_or_else(|| reject(format!("{workload} has no container `{name}`")));
-    }
     let serves = |it: &&Container| tcp_ports(it).any(|port| Some(port) == group.selector.port);
+    if let Some(name) = selection.container.as_ref().filter(|_| role == NodeRole::Database) {
+        let chosen =
+            named(name).ok_or_else(|| reject(format!("{workload} has no container `{name}`")))?;
+        let Some(Container { name: other, .. }) =
+            all.iter().find(serves).filter(|_| !serves(&chosen))
+        else {
+            return Ok(chosen);
+        };
+        return Err(Rejection::new(
+            format!(
+                "the client port of {workload} belongs to the container `{other}`, not to `{name}`"
+            ),
+            format!(
+                "remove `--container`, or append the port of `{name}`: `{}:PORT`",
+                group.selector.pods
+            ),
+        ));
+    }
     let default = pod.metadata.annotations.get(DEFAULT_CONTAINER).and_then(named).or(all.first());
     (all.iter().find(serves).or(default.filter(|_| all.len() == 1 || role != NodeRole::Database)))
         .ok_or_else(|| {

@@ -26,10 +26,17 @@ pub struct Selector {
 }
 
 impl Selector {
-    /// `PODS[:PORT][@NAMESPACE]`. Neither separator can occur in a name or a label.
+    /// `PODS[:PORT][@NAMESPACE]`, or with the port last. Neither separator can occur in a name or a label.
     pub fn parse(text: &str) -> Result<Selector, Rejection> {
-        let (rest, namespace) = split(text, '@');
-        let (pods, port) = split(rest, ':');
+        let (pods, port, namespace) = if text.find(':') < text.find('@') {
+            let (rest, namespace) = split(text, '@');
+            let (pods, port) = split(rest, ':');
+            (pods, port, namespace)
+        } else {
+            let (rest, port) = split(text, ':');
+            let (pods, namespace) = split(rest, '@');
+            (pods, port, namespace)
+        };
         let parse_port = |port: &str| {
             let number = port.parse().ok().filter(|port| *port > 0);
             number.ok_or_else(|| {

@@ -87,10 +87,19 @@ fn a_plan_names_its_context_and_has_only_faults_that_its_pods_support() {
 }
 
 #[test]
+fn a_session_plans_a_fault_for_a_workload_without_one() {
+    let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+    std::fs::write(&file, "type: register\nphases: [healthy: 2s, settle: 5s]").unwrap();
+    let plan = plan_on_pods(file.path().to_str().unwrap(), &["pause: one"]).unwrap();
+    assert_eq!(plan.workload.faults().count(), 1);
+}
+
+#[test]
 fn selectors_have_the_forms_of_kubectl() {
     for (text, pods, port, namespace) in [
         ("sts/db", "statefulset/db", None, None),
         ("Deployments.apps/web:80@other", "deployment/web", Some(80), Some("other")),
+        ("deploy/web@other:80", "deployment/web", Some(80), Some("other")),
         ("pod/db-0", "pod/db-0", None, None),
         ("example.org/name=db,tier!=a:81", "example.org/name=db,tier!=a", Some(81), None),
         ("app in (a, b)", "app in (a, b)", None, None),
@@ -189,6 +198,8 @@ fn a_sidecar_is_not_taken_for_the_database() {
     };
     assert_eq!(chosen(80, None).unwrap(), "server");
     assert_eq!(chosen(81, Some("server")).unwrap(), "server");
+    assert_eq!(chosen(80, Some("server")).unwrap(), "server");
+    assert!(chosen(80, Some("sidecar")).unwrap_err().contains("belongs to the container `server`"));
     assert!(chosen(81, None).unwrap_err().contains("several containers"));
     assert!(chosen(80, Some("other")).unwrap_err().contains("no container `other`"));
 }
@@ -201,6 +212,14 @@ fn a_replacement_takes_the_node_name_of_its_predecessor() {
     now.name_replacements(&named(["web-5c-a", "web-5c-b"]));
     let pod = |node| &now.get(node).unwrap().site.pod().unwrap().name;
     assert_eq!([pod("web-5c-a"), pod("web-5c-b")], ["web-5c-c", "web-5c-b"]);
+}
+
+#[test]
+fn a_written_workload_has_no_generated_pod_name() {
+    let web = ["web-5c-a", "web-5c-ab"].map(of_deployment);
+    let nodes = nodes(&Default::default(), &[&[pod("db-0", |_| {})], &web]).unwrap();
+    let written = nodes.with_stable_names("pause: [db-0, web-5c-ab, web-5c-a] # pod/web-5c-a");
+    assert_eq!(written, "pause: [db-0, web-2, web-1] # pod/web-5c-a");
 }
 
 #[test]
