@@ -13,7 +13,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::unistd::setsid;
-use serde_json::Value as Json;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::runtime::Builder;
@@ -60,7 +59,7 @@ impl Sweeper {
         // Without the variables by which whoever started the run may find what it has left.
         let mut kept = vec!["PATH", "HOME", "SSL_CERT_FILE", "SSL_CERT_DIR"];
         kept.extend(["DOCKER_HOST", "DOCKER_CONTEXT", "DOCKER_CONFIG", "XDG_RUNTIME_DIR"]);
-        kept.extend(variables(&plan.target.driver_config));
+        kept.extend(drivers::password::variables(&plan.target.driver_config));
         let has_pods = plan.target.has_pods();
         // A credential plugin of kubectl may need any other variable.
         let is_kept = |name: &str| kept.contains(&name) || has_pods && !TRACKING.contains(&name);
@@ -116,20 +115,6 @@ impl Sweeper {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         // If it was ended, that shows when it is to sweep.
         let _ = keys.as_mut().map(|keys| keys.write_all(format!("{line}\n").as_bytes()));
-    }
-}
-
-/// The environment's variables that a driver's section refers to.
-fn variables(section: &Json) -> Vec<&str> {
-    match section {
-        Json::Object(map) => map
-            .iter()
-            .flat_map(|(name, value)| match value {
-                Json::String(variable) if name == "env" => vec![variable.as_str()],
-                other => variables(other),
-            })
-            .collect(),
-        _ => Vec::new(),
     }
 }
 
@@ -301,16 +286,4 @@ async fn delete_at(
         keys.pop();
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn a_login_keeps_its_variables() {
-        let section = json!({ "user": "a", "password": { "env": "A" }, "tls": { "ca": "b" } });
-        assert_eq!(variables(&section), ["A"]);
-    }
 }

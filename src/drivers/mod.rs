@@ -68,7 +68,7 @@ fn moved(cluster: &Cluster, moves: &Moves) -> Cluster {
 }
 
 /// How long nodes have to say which version they are of.
-const VERSION_WITHIN: Duration = Duration::from_secs(3);
+pub(crate) const VERSION_WITHIN: Duration = Duration::from_secs(3);
 
 /// What the nodes say of their version: each that there is, in the order of the nodes. `None` if the
 /// driver cannot ask, or none answers.

@@ -30,6 +30,20 @@ pub fn written_in(section: &Json) -> Option<&str> {
     section.get(PASSWORD)?.get(WRITTEN_IN)?.as_str()
 }
 
+/// The environment's variables that a driver's section refers to.
+pub(crate) fn variables(section: &Json) -> Vec<&str> {
+    match section {
+        Json::Object(map) => map
+            .iter()
+            .flat_map(|(name, value)| match value {
+                Json::String(variable) if name == "env" => vec![variable.as_str()],
+                other => variables(other),
+            })
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
 /// The password of the target's login, if it has one that can be read.
 pub(crate) fn of(target: &TargetSpec) -> Option<String> {
     let driver = target.driver.as_ref()?;
@@ -85,5 +99,11 @@ mod tests {
         }
         std::fs::write(&file, "password: { env: A }").expect("written");
         assert!(recall("postgres", &plan).is_err_and(|why| why.contains("pg.yaml")));
+    }
+
+    #[test]
+    fn a_login_keeps_its_variables() {
+        let section = json!({ "user": "a", "password": { "env": "A" }, "tls": { "ca": "b" } });
+        assert_eq!(variables(&section), ["A"]);
     }
 }

@@ -70,6 +70,10 @@ impl Secrets {
         }
     }
 
+    pub(crate) fn add_matching(&mut self, others: Secrets, matches: impl Fn(&str) -> bool) {
+        self.0.extend(others.0.into_iter().filter(|it| matches(it)));
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

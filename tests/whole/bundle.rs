@@ -53,6 +53,8 @@ fn another_user_reproduces_the_failure_without_the_original_files() {
     let bundle = scene.path().join("bug-report");
     let issue = text(&bundle.join("ISSUE.md"));
     assert!(issue.contains("reproduced in 1 of 1 run. The control passed in 1 of 1"), "{issue}");
+    assert!(issue.contains("built-in/reference.yaml"), "{issue}");
+    assert!(text(&bundle.join("built-in/reference.yaml")).contains("\nstart:"));
     let leaks = Command::new("grep")
         .args(["-rlF", "-e", "hush-hush", "-e"])
         .args([scene.path(), &bundle])
@@ -109,7 +111,11 @@ fn a_command_that_lacks_a_file_does_not_reproduce_its_failure() {
     }
     scene.file("cases/one", "");
     scene.file("helpers/__init__.py", "");
-    scene.file("check.py", "import helpers, os, sys\nassert not os.listdir(sys.argv[1])");
+    // A bundle does not follow a dynamic import.
+    scene.file(
+        "check.py",
+        "import os, sys\n__import__('helpers')\nassert not os.listdir(sys.argv[1])",
+    );
     scene.file("w.yaml", "target: reference\nphases: [{ healthy: 1s }]");
     let run = |line: &str, exit| run(&scene, &format!("{line} -- python3 check.py cases"), exit);
     run("run w.yaml", 1);

@@ -7,6 +7,7 @@ use std::path::{Component, Path, PathBuf};
 
 use anyhow::{Context, Result};
 
+use super::python;
 use super::redact::is_in_path;
 
 pub struct File {
@@ -81,16 +82,15 @@ impl Files {
         let directory = path.parent().unwrap_or(path);
         let extension = path.extension().filter(|it| *it != "yaml" && *it != "yml");
         let text = text.replace(&format!("{}/", root.from.display()), "./");
+        let is_python = extension.is_some_and(|it| it == "py");
+        let mut files = if is_python { python::imported(directory, &text) } else { Vec::new() };
         for word in BTreeSet::from_iter(text.split(|letter| !is_in_path(letter))) {
             let named = directory.join(word.trim_start_matches("./").trim_start_matches('/'));
-            let imported = extension.map(|extension| named.with_extension(extension));
-            for file in [named].into_iter().chain(imported) {
-                if is_visible(&file) && root.from.join(&file).is_file() {
-                    self.copy(root, &file)?;
-                }
-            }
+            files.extend(extension.map(|extension| named.with_extension(extension)));
+            files.push(named);
         }
-        Ok(())
+        files.retain(|file| is_visible(file) && root.from.join(file).is_file());
+        files.iter().try_for_each(|file| self.copy(root, file))
     }
 
     /// Every user can read the files.

@@ -8,15 +8,18 @@ use anyhow::{Context, Result, ensure};
 
 use super::files::{Files, Root};
 use super::prerequisites::{Prerequisites, container_inputs, containers};
-use super::redact::{Redactor, replace_host_paths};
+use super::redact::{PLACEHOLDER, Redactor, replace_host_paths};
+use crate::document::{self, source::Source};
+use crate::drivers::password;
 use crate::plan::maelstrom::settings_for_file;
-use crate::plan::{target_fields, workload_yaml};
+use crate::plan::{Registry, target_fields, workload_yaml};
 use crate::spec::command::UserCommand;
 use crate::spec::hunt::mode_flags;
 use crate::spec::{RunRequest, RunSpec, TargetRef, TargetSource, WorkloadSpec, quoted};
 use crate::variables::{PROJECT_NAME, host_path};
 
 pub(super) const WORKLOAD: &str = "workload.yaml";
+pub(super) const RECIPES: &str = "built-in";
 
 /// How the configuration in which the workload passes differs from that of the run.
 #[derive(Debug, Default)]
@@ -49,7 +52,7 @@ impl Bundle {
         run: &Path,
         control: Option<&Control>,
         include: &[PathBuf],
-        redactor: &Redactor,
+        redactor: &mut Redactor,
     ) -> Result<Bundle> {
         let mut bundle = Bundle {
             target: plan.recorded_target(),
@@ -63,6 +66,11 @@ impl Bundle {
             .map(|from| Root { to: directory_name(plan, &from).into(), from });
         let here = Root { from: env::current_dir()?, to: PathBuf::new() };
         of_target.iter().try_for_each(|root| bundle.add_target(plan, root))?;
+        for (path, file) in &bundle.files.0 {
+            if path.extension().is_some_and(|it| it == "yaml" || it == "yml") {
+                redactor.add_target_file(&String::from_utf8_lossy(&file.content));
+            }
+        }
         if let Some(versions) = &mut bundle.target.versions {
             *versions = bundle.prerequisites.name_builds(versions, "build", "the failing run");
         }
@@ -91,6 +99,15 @@ impl Bundle {
             let paths = relative.map(|word| host_path(&here.from, word));
             bundle.require(&here, paths.filter(|path| path.exists()).collect(), &included)?;
         }
+        let is_replaced = |value: &str| {
+            let mut texts = bundle.files.0.values().flat_map(|file| str::from_utf8(&file.content));
+            redactor.without_secrets(value) == PLACEHOLDER && texts.any(|text| text.contains(value))
+        };
+        for name in password::variables(&plan.target.driver_config) {
+            bundle
+                .prerequisites
+                .add_variable(name, env::var(name).is_ok_and(|it| is_replaced(&it)));
+        }
         bundle.prerequisites.add_target(plan);
 
         // Only the flag `--node` resolves the files among a program's arguments.
@@ -107,6 +124,24 @@ impl Bundle {
             [flags, command.iter().map(|word| redactor.without_secrets(word)).collect()];
         bundle.redact(redactor)?;
         Ok(bundle)
+    }
+
+    /// Adds the built-in recipes that the target is or extends, for a reader without splitbrain.
+    pub fn add_recipes(&mut self, registry: &Registry) {
+        let parent = |yaml: &str| {
+            let root = document::parse(&Source::new("", yaml)).ok()?;
+            Some(TargetRef::from(root.entry("extends")?.value.as_text()?).base)
+        };
+        let mut name = match self.files.0.get(Path::new(&self.target.base)) {
+            Some(file) => parent(&String::from_utf8_lossy(&file.content)),
+            None => Some(self.target.base.clone()),
+        };
+        while let Some((known, yaml)) =
+            registry.targets.iter().find(|it| Some(it.0) == name.as_deref())
+        {
+            self.files.add(format!("{RECIPES}/{known}.yaml"), yaml.to_string());
+            name = parent(yaml);
+        }
     }
 
     /// The arguments of `splitbrain` that run it in its directory, with these further flags.
@@ -194,12 +229,14 @@ impl Bundle {
     /// Copies it for every root that it is below, and returns its real path.
     fn include(&mut self, path: &Path, roots: &[&Root], run: &Path) -> Result<PathBuf> {
         let real = path.canonicalize().with_context(|| format!("--include {}", path.display()))?;
+        let builds = self.prerequisites.take_builds(&real);
+        let roots = if builds.is_empty() { roots } else { &Vec::from_iter(&builds) };
         let below = Vec::from_iter(roots.iter().filter_map(|root| {
             Some((root, real.strip_prefix(root.from.canonicalize().ok()?).ok()?))
         }));
         ensure!(
             !below.is_empty(),
-            "--include {}: it must be in the directory of the target file, of `--node` or of the command",
+            "--include {}: it must be a build, or in the directory of the target file, of `--node` or of the command",
             path.display()
         );
         let run = run.canonicalize()?;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 
-use super::inputs::WORKLOAD;
+use super::inputs::{RECIPES, WORKLOAD};
 use super::{Bundle, Redactor, Verification};
 use crate::analysis::RunData;
 use crate::campaign::hunt::report::without_unfinished_checks;
@@ -73,7 +73,7 @@ fn markdown(
     let blocks = [
         format!("# {}", escaped(&redactor.output(&format!("{}: {}", data.subject(), data.outcome.headline)))),
         "Found by fault injection with splitbrain. The attached directory has the full report (`report.html`), \
-         every request and response (`history.jsonl`) and the server logs (`nodes/`).".into(),
+         every operation with its result (`history.jsonl`) and the server logs (`nodes/`).".into(),
         "## Result".into(),
         fenced("text", &textwrap::fill(&redactor.output(&summary), COLUMNS)),
         "## Environment".into(),
@@ -96,6 +96,11 @@ fn environment(bundle: &Bundle, RunData { scope, plan, .. }: &RunData) -> Vec<St
         ),
         ("version", scope.version.clone().unwrap_or("not reported".into())),
     ];
+    let recipes = bundle.files.0.keys().filter(|path| path.starts_with(RECIPES));
+    rows.extend(
+        recipes
+            .map(|it| ("recipe", format!("{} configures the servers and clients", it.display()))),
+    );
     let settings =
         Vec::from_iter(scope.settings.iter().map(|(name, value)| format!("{name}={value}")));
     rows.extend((!settings.is_empty()).then(|| ("settings", settings.join(", "))));

@@ -11,6 +11,7 @@ mod files;
 mod inputs;
 pub mod issue;
 mod prerequisites;
+mod python;
 mod redact;
 mod verify;
 

@@ -7,7 +7,7 @@ use std::{env, fmt};
 use anyhow::{Error, Result};
 
 use super::files::Root;
-use super::redact::is_of_host;
+use super::redact::{PLACEHOLDER, is_of_host};
 use crate::image::spec::{ContainerSpec, ImageSource, MountSource};
 use crate::install;
 use crate::spec::RunSpec;
@@ -18,6 +18,8 @@ use crate::variables::{Origin, host_path};
 pub struct Prerequisites {
     /// The user's files and directories that are left out. Verification links to them.
     pub(super) links: Vec<Root>,
+    /// The variables that must have the value which replaces a secret in the files.
+    pub(super) redacted: Vec<String>,
     /// A label and a description.
     rows: BTreeSet<(&'static str, String)>,
 }
@@ -42,12 +44,32 @@ impl Prerequisites {
             if !Path::new(selector).is_absolute() {
                 return selector.to_string();
             }
-            let directory = format!("./{name}-{}", index + 1);
-            self.rows.insert(("build", format!("{directory}, with the server of {of}")));
+            let directory = format!("{name}-{}", index + 1);
+            let server = if index == 0 { "server" } else { "upgraded server" };
+            self.rows.insert(("build", format!("./{directory}, with the {server} of {of}")));
             self.links.push(Root { from: selector.into(), to: directory.clone().into() });
-            directory
+            format!("./{directory}")
         };
         Vec::from_iter(selectors.split(',').enumerate().map(portable)).join(",")
+    }
+
+    /// Removes the builds in this directory, which is a real path, and returns them.
+    pub(super) fn take_builds(&mut self, directory: &Path) -> Vec<Root> {
+        let is_there = |it: &mut Root| it.from.canonicalize().is_ok_and(|it| it == directory);
+        let builds = Vec::from_iter(self.links.extract_if(.., is_there));
+        for Root { to, .. } in &builds {
+            self.rows.retain(|(_, text)| !text.starts_with(&format!("./{},", to.display())));
+        }
+        builds
+    }
+
+    /// A variable of the driver's login.
+    pub(super) fn add_variable(&mut self, name: &str, is_redacted: bool) {
+        self.redacted.extend(is_redacted.then(|| name.into()));
+        self.rows.insert((
+            "variable",
+            if is_redacted { format!("{name}={PLACEHOLDER}") } else { name.into() },
+        ));
     }
 
     /// The first word of a command, unless it is a file of the bundle.
@@ -59,6 +81,8 @@ impl Prerequisites {
 
     /// The registry clients, images and variables of the target. Add the paths first.
     pub(super) fn add_target(&mut self, plan: &RunSpec) {
+        self.rows
+            .extend(plan.workload.needs().disk.then(|| ("device", "/dev/fuse, writable".into())));
         for build in &plan.target.versions.builds {
             self.rows.extend(build.release.as_ref().map(|source| {
                 let client = install::client_of(source.registry).program;

@@ -1,8 +1,11 @@
 //! Removes secrets and the paths of this host from text.
 
 use std::path::{Path, PathBuf};
+use std::slice;
 
 use crate::backend::cluster::references::Expanded;
+use crate::document::source::Source;
+use crate::document::{self, Entry, Kind, Node};
 use crate::drivers::password;
 use crate::spec::RunSpec;
 use crate::support::secrets::Secrets;
@@ -25,26 +28,52 @@ const SYSTEM: [&str; 14] = [
     "/var/www",
 ];
 /// A plain word, so that a server and its clients still share a valid password.
-const PLACEHOLDER: &str = "redacted";
+pub(super) const PLACEHOLDER: &str = "redacted";
+/// A shorter value in a target file is more likely a setting than a secret, as in `--auth trust`.
+const SHORTEST_GUESS: usize = 8;
 
 /// The tags around a page's own code. Its data is in other elements.
 const CODE: [(&str, &str); 3] =
     [("<script>", "</script>"), ("<script type=\"module\">", "</script>"), ("<style>", "</style>")];
 
+/// The default keeps secrets.
 #[derive(Default)]
-pub struct Redactor(Secrets);
+pub struct Redactor(Option<Secrets>);
 
 impl Redactor {
     /// Knows the secrets that a run masks in its logs, and those in the arguments of its command.
     pub fn of(plan: &RunSpec) -> Result<Redactor, String> {
         password::recall(plan.target.driver_name(), &plan.target.driver_config)?;
+        let login = &plan.target.driver_config["password"];
+        if let Some(source) = login["env"].as_str().or(login["file"].as_str())
+            && password::of(&plan.target).is_none()
+        {
+            return Err(format!("the password is not in {source}. Supply it as for the run"));
+        }
         let mut secrets = Secrets::clone(&Expanded::of(&plan.target)?.secrets);
         plan.command.iter().for_each(|command| secrets.add_arguments(&command.arguments));
-        Ok(Redactor(secrets))
+        Ok(Redactor(Some(secrets)))
+    }
+
+    /// Adds the secrets that are written in the user's target file. Those of built-in recipes are public.
+    pub(super) fn add_target_file(&mut self, yaml: &str) {
+        let (Some(secrets), Ok(root)) = (&mut self.0, document::parse(&Source::new("", yaml)))
+        else {
+            return;
+        };
+        let mut guesses = Secrets::default();
+        guess(&root, "", &mut guesses);
+        // Recipes use the program's name for tokens, and the issue text needs it.
+        secrets.add_matching(guesses, |it| {
+            it.len() >= SHORTEST_GUESS
+                && !it.contains(['{', '}'])
+                && !it.starts_with('$')
+                && it != env!("CARGO_PKG_NAME")
+        });
     }
 
     pub fn without_secrets(&self, text: &str) -> String {
-        self.0.substitute(text, PLACEHOLDER)
+        self.0.as_ref().map_or_else(|| text.into(), |it| it.substitute(text, PLACEHOLDER))
     }
 
     /// Also shortens each path of this host to `.../NAME`.
@@ -68,6 +97,31 @@ impl Redactor {
             html = &html[end..];
         }
         page + &self.output(html)
+    }
+}
+
+/// Finds the variables, headers and options with the name of a secret, and the passwords in URLs.
+fn guess(node: &Node, field: &str, secrets: &mut Secrets) {
+    match &node.kind {
+        Kind::Text(text) if field.eq_ignore_ascii_case("authorization") => {
+            secrets.add(text.rsplit(' ').next().unwrap_or_default());
+        }
+        Kind::Text(text) => secrets.add_arguments(slice::from_ref(text)),
+        Kind::List(items) => {
+            secrets.add_arguments(&Vec::from_iter(
+                items.iter().filter_map(Node::as_text).map(String::from),
+            ));
+            items.iter().for_each(|item| guess(item, field, secrets));
+        }
+        Kind::Map(entries) => {
+            for Entry { key, value, .. } in entries {
+                if let ("environment" | "headers", Some(text)) = (field, value.as_text()) {
+                    secrets.add_variable(key, text);
+                }
+                guess(value, key, secrets);
+            }
+        }
+        Kind::Null | Kind::Bool(_) | Kind::Number(_) => {}
     }
 }
 
@@ -117,10 +171,27 @@ mod tests {
     }
 
     #[test]
+    fn the_secrets_in_a_target_file_are_replaced_but_not_its_settings() {
+        let yaml = "
+environment: { API_TOKEN: hush-hush1, DSN: 'db://me:hush-hush2@db', MODE: replicated }
+start: db --admin-password=hush-hush3 --auth trust --token splitbrain --key {data}/node.key
+command: [--requirepass, hush-hush4]
+http: { read: { url: '/?key=prefix-{key}', headers: { X-Api-Key: hush-hush5, Authorization: Bearer hush-hush6 } } }";
+        let expected = (1..=6)
+            .fold(yaml.to_string(), |it, n| it.replace(&format!("hush-hush{n}"), PLACEHOLDER));
+        for (mut redactor, expected) in
+            [(Redactor(Some(Secrets::default())), &*expected), (Redactor::default(), yaml)]
+        {
+            redactor.add_target_file(yaml);
+            assert_eq!(redactor.without_secrets(yaml), expected);
+        }
+    }
+
+    #[test]
     fn a_secret_is_replaced_in_a_page_but_not_in_its_code() {
         let mut secrets = Secrets::default();
         secrets.add("test");
         let page = |word| format!("{word}<script>a.test()</script><script type=x>{word}</script>");
-        assert_eq!(Redactor(secrets).page(&page("test")), page(PLACEHOLDER));
+        assert_eq!(Redactor(Some(secrets)).page(&page("test")), page(PLACEHOLDER));
     }
 }

@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 
 use super::Bundle;
+use super::redact::PLACEHOLDER;
 use crate::analysis::{Outcome, Status, Summary};
 use crate::campaign::child_runs;
 use crate::campaign::hunt::Failure;
@@ -46,6 +47,7 @@ impl Verification {
         }
         let run = |name: String, flags: &[&str]| -> Result<(Outcome, RunFolder)> {
             let mut command = child_runs::command(&bundle.arguments(flags));
+            command.envs(bundle.prerequisites.redacted.iter().map(|name| (name, PLACEHOLDER)));
             let child =
                 interrupt.start(command.current_dir(directory)).context("interrupted")??;
             let summary = serde_json::from_slice::<Summary>(&interrupt.wait(child)?).ok();

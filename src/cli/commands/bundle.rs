@@ -8,7 +8,7 @@ use clap::Args;
 use super::loading::registry;
 use super::recorded::{self, Kind};
 use super::{fault, refuse, unwritable};
-use crate::analysis::{RunData, judge_run};
+use crate::analysis::{RunData, Status, judge_run};
 use crate::campaign::bundle::issue::{self, ISSUE};
 use crate::campaign::bundle::{Bundle, Control, Redactor, Verification};
 use crate::campaign::hunt::{Failure, Record, report};
@@ -90,10 +90,11 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
         "{shown} ran on an existing cluster, which a bundle cannot contain. Reproduce it with a target that splitbrain starts"
     );
     let (data, _) = judge_run(&run, plan.clone())?;
-    let failure = Failure::of_run(&data.outcome, &run)?.into_iter().next();
-    let failure = failure.with_context(|| {
-        format!("{shown} did not fail. `splitbrain list runs` shows the others")
-    })?;
+    let not_failed = || format!("{shown} did not fail. `splitbrain list runs` shows the others");
+    ensure!(data.outcome.status == Status::Fail, not_failed());
+    let failures = Failure::of_run(&data.outcome, &run)
+        .with_context(|| format!("cannot read the findings in {shown}"))?;
+    let failure = failures.into_iter().next().with_context(not_failed)?;
     match (&mut plan.command, arguments.command.split_first()) {
         (Some(command), Some((program, rest))) => {
             (command.program, command.arguments) = (program.clone(), rest.to_vec())
@@ -109,12 +110,14 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
         [] => workload_control(&plan),
         given => Some(given_control(given, &plan)?),
     };
-    let redactor = match arguments.keep_secrets {
+    let mut redactor = match arguments.keep_secrets {
         true => Redactor::default(),
         false => Redactor::of(&plan)
             .map_err(|why| anyhow!("cannot find the secrets to remove: {why}"))?,
     };
-    let bundle = Bundle::new(&plan, &directory, control.as_ref(), &arguments.include, &redactor)?;
+    let mut bundle =
+        Bundle::new(&plan, &directory, control.as_ref(), &arguments.include, &mut redactor)?;
+    bundle.add_recipes(&registry());
     Ok(Prepared { run, data, failure, redactor, bundle })
 }
 
@@ -148,6 +151,10 @@ fn given_control(given: &[String], plan: &RunSpec) -> Result<Control> {
     let set = Vec::from_iter(kept.chain(&control.set).cloned());
     let target = load_target_spec(&target, &set, &registry())
         .map_err(|errors| anyhow!("invalid `--control`\n{errors}"))?;
+    ensure!(
+        !plan.workload.upgrades() || target.versions.builds.len() == 2,
+        "invalid `--control`: the workload has an upgrade, so use `--control @OLD,NEW`"
+    );
     // `@latest` becomes the exact version.
     control.version = control.version.and(Build::selector(&target.versions.builds));
     Ok(control)
