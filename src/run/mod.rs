@@ -208,6 +208,7 @@ impl Run<'_> {
                 Heart::start(clock),
             );
             versions::check_started(self, &session).await?;
+            versions::record_reported(self, &session).await.map_err(HarnessFault::unwritten)?;
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;

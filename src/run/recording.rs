@@ -107,6 +107,7 @@ async fn play(
     progress.finish();
     tracing::info!(?ending, "run ended");
     record.ending = Some(ending);
+    record.target_version = record.target_version.or_else(|| folder.record().ok()?.target_version);
     folder.write_record(&record)?;
     Ok(result.map(drop).map_err(|(message, _)| message))
 }

@@ -1,5 +1,6 @@
 //! Verifies that a run tests the versions in its plan.
 
+use std::io;
 use std::time::Duration;
 
 use futures::future::try_join_all;
@@ -14,6 +15,7 @@ use crate::backend::cluster::RunningNode;
 use crate::sandbox::HostPath;
 use crate::spec::RunSpec;
 use crate::spec::versions::{Build, Version, Versions};
+use crate::store::RunRecord;
 use crate::support::error::HarnessFault;
 use crate::{drivers, install};
 
@@ -33,6 +35,18 @@ pub(super) async fn label(plan: &RunSpec) -> Option<String> {
         }
         [build, ..] => Some(build.version.to_string()),
     }
+}
+
+/// Asks a server that splitbrain has started, unless the run has a [`label`].
+pub(super) async fn record_reported(run: &Run<'_>, session: &Session) -> io::Result<()> {
+    if let Some(node) = session.handles.nodes.first()
+        && let Ok(record @ RunRecord { target_version: None, .. }) = session.folder.record()
+        && let Ok(target_version) =
+            timeout(drivers::VERSION_WITHIN, ask_driver(node.name(), &*run.driver, session)).await
+    {
+        session.folder.write_record(&RunRecord { target_version, ..record })?;
+    }
+    Ok(())
 }
 
 fn printed(command: &str) -> Option<String> {

@@ -115,6 +115,47 @@ fn a_rolling_upgrade_takes_the_leader_last() {
 }
 
 #[test]
+fn a_campaign_without_an_upgrade_rejects_a_second_version() {
+    let scene = scene();
+    scene.file("t.yaml", TARGET);
+    for command in ["hunt", "hunt single", "audit"] {
+        expect(&scene, &format!("{command} -t t.yaml@1.9,1.10"), 254, "1.10 would not be tested");
+    }
+}
+
+#[test]
+fn the_bundle_of_an_upgrade_runs_an_included_build() {
+    let scene = scene();
+    scene.file("t.yaml", &format!("{TARGET}errors: [store 1.10]"));
+    let phases = "[{ healthy: 1s }, { upgrade: n1, for: 200ms }, { healthy: 1s }]";
+    scene.file(
+        "w.yaml",
+        &format!("type: register\nrate: 20/s\ncheck: [linearizable]\nphases: {phases}"),
+    );
+    fs::create_dir(scene.path().join("own")).unwrap();
+    fs::rename(scene.path().join("store"), scene.path().join("own/store")).unwrap();
+    expect(&scene, "run w.yaml -t t.yaml@./own,1.10", 1, "error-free");
+    expect(&scene, "bundle --control @1.9", 254, "--control @OLD,NEW");
+    expect(&scene, "bundle --runs 1 --include own", 0, "bug-report/build-1/store");
+    assert!(!text(&scene.path().join("bug-report/ISSUE.md")).contains("with the server of"));
+}
+
+#[test]
+fn the_driver_reports_the_version_of_a_target_without_a_version_command() {
+    let scene = scene();
+    let start = "start: redis-server --protected-mode no --dir {data}";
+    scene.file(
+        "t.yaml",
+        &format!("driver: redis\nnodes: 1\n{start}\nready: {{ command: redis-cli ping }}"),
+    );
+    scene.file("w.yaml", "type: register\nphases: [healthy: 2s]\ncheck: [linearizable]");
+    let started = expect(&scene, "run w.yaml -t t.yaml", 0, "PASS");
+    let log = text(&started.run().join("nodes/n1/log"));
+    let version = log.split("version=").nth(1).and_then(|it| it.split(',').next()).unwrap();
+    assert!(started.stdout().contains(version), "{}", started.stdout());
+}
+
+#[test]
 fn another_version_than_planned_is_an_error() {
     let scene = scene();
     for (field, source) in [("start", ""), ("version", "`version` command ")] {

@@ -44,6 +44,7 @@ fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRe
 
 fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> {
     let target = loading::target(&base.target, &base.set)?;
+    loading::require_one_version(&target)?;
     if target.is_maelstrom() && !names_workload(&base.set) {
         return Err(refuse(
             "the audit of a Maelstrom program needs its workload. For example: splitbrain audit \

@@ -14,7 +14,7 @@ mod tests;
 use std::io;
 
 use super::consent::{self, Faults};
-use super::loading::{programs_present, registry, with_registry};
+use super::loading::{programs_present, registry, require_one_version, with_registry};
 use super::{command, fault, print_plan, refuse, unwritable};
 use crate::backend::attach;
 use crate::campaign::control::Controls;
@@ -82,6 +82,8 @@ fn hunted(
     let planner = &Planner::new(registry(), asked.command.clone());
     let input = loaded(planner, &asked, is_planned)?;
     let target = &input.plan().target;
+    // `@latest` becomes the exact version.
+    asked.target.versions = asked.target.versions.and(input.plan().request.target.versions.clone());
     asked.project = (!target.stack.compose_files.is_empty()).then(|| target.name.clone());
     // Two instances of a command would share their files, and another cluster could violate a limit.
     let is_exclusive = asked.command.is_some() || !input.plan().workload.expect.is_empty();
@@ -160,6 +162,9 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
         )));
     }
     let mut target = input.plan().target.clone();
+    if !input.plan().workload.upgrades() {
+        require_one_version(&target)?;
+    }
     if target.is_attached() && is_planned {
         return Err(refuse(
             "the parts of a planned hunt run at the same time, but an existing cluster takes one \

@@ -183,6 +183,16 @@ fn native_types(driver: &dyn Driver) -> NativeTypes {
     NativeTypes(driver.types().into_iter().map(native).collect())
 }
 
+/// For an audit or a hunt without an upgrade, which would pass without running the second version.
+pub(super) fn require_one_version(target: &TargetSpec) -> Result<(), Exit> {
+    let [_, new] = &target.versions.builds[..] else { return Ok(()) };
+    Err(refuse(format!(
+        "{} would not be tested, because no schedule has an `upgrade` fault. Select one version, or use \
+         `splitbrain hunt upgrade`",
+        new.version
+    )))
+}
+
 /// Refuses a target whose programs or images are missing, and says how to get them. `written` is how the
 /// user names it. A version that `@` selects is installed first.
 pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), String> {
