@@ -18,6 +18,9 @@ versions:
   conda: seaweedfs
   supported: "4.09.."
   programs: weed
+hunt:
+  exclude:
+    - { faults: [power-cut], because: SeaweedFS does not sync writes by default }
 files:
   s3.json: |
     {{"identities": [{{"name": "splitbrain", "actions": ["Admin", "Read", "List", "Write"],
