@@ -155,3 +155,19 @@ fn a_history_that_cannot_be_written_to_its_end() {
     assert!(!run.run().join("findings.json").exists());
     scene.assert_nothing_is_left();
 }
+
+/// Each start logs whether the daemon of the previous one still holds its lock.
+#[test]
+fn a_kill_reaches_the_daemons_of_its_node_only() {
+    let scene = Scene::new();
+    let start = "for node in n1 n2; do flock -sn {shared}/$node true || echo daemon of $node; done; \
+                 setsid --fork env -i flock {shared}/{node} sleep 300; {inherited}";
+    let target = scene.file("t.yaml", &format!("extends: reference\nstart: {start}"));
+    let phases = "[healthy: 1s, { kill: n1, for: 500ms }, healthy: 2s]";
+    let workload = format!("type: register\nrate: 20/s\ncheck: [linearizable]\nphases: {phases}");
+    let mut run = scene.start(&["run", &scene.file("w.yaml", &workload), "--target", &target]);
+    assert_eq!(run.end(), 0, "{}", run.stderr());
+    let log = text(&run.run().join("nodes/n1/log"));
+    assert!(!log.contains("daemon of n1") && log.contains("daemon of n2"), "{log}");
+    scene.assert_nothing_is_left();
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::Pid;
 
 /// The states of a thread that has exited.
@@ -16,11 +17,44 @@ struct Status {
     state: char,
     parent: i32,
     group: i32,
+    rss_limit: Option<u64>,
+}
+
+/// Identifies the descendants of a process even after they daemonize, as PostgreSQL does under Patroni.
+///
+/// It is a random soft `RLIMIT_RSS`, which children inherit and Linux does not enforce (getrlimit(2)). A
+/// cgroup would require privileges, and servers overwrite their environment with their process title.
+#[derive(Debug, Clone, Copy)]
+pub struct Tag {
+    soft: u64,
+    hard: u64,
+}
+
+impl Tag {
+    pub fn random() -> io::Result<Tag> {
+        let (_, hard) = getrlimit(Resource::RLIMIT_RSS)?;
+        // Large, because a server may size its caches by it.
+        let most = hard.min(1 << 62);
+        if most < 1 << 20 {
+            return Err(io::Error::other("the hard limit of `ulimit -m` is below 1 MiB. Raise it"));
+        }
+        Ok(Tag { soft: rand::random_range(most / 2..most), hard })
+    }
+
+    /// Tags the calling process, with one system call.
+    pub fn apply(self) -> io::Result<()> {
+        Ok(setrlimit(Resource::RLIMIT_RSS, self.soft, self.hard)?)
+    }
 }
 
 /// The processes of these groups and all that descend from them, each with its state: `T` stands
 /// still. Those that have ended and only wait to be noticed are left out.
 pub fn of(groups: &[Pid]) -> io::Result<BTreeMap<i32, char>> {
+    with_daemons(groups, &[])
+}
+
+/// As [`of`], and also the processes with these tags.
+pub fn with_daemons(groups: &[Pid], tags: &[Tag]) -> io::Result<BTreeMap<i32, char>> {
     let mut all = BTreeMap::new();
     for entry in fs::read_dir("/proc")? {
         let Some(process) = entry?.file_name().to_str().and_then(|name| name.parse().ok()) else {
@@ -30,7 +64,7 @@ pub fn of(groups: &[Pid]) -> io::Result<BTreeMap<i32, char>> {
         let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
         all.extend(parse(&stat).map(|status| (process, status)));
     }
-    Ok(descend(&all, groups))
+    Ok(descend(&all, groups, tags))
 }
 
 /// The threads of a process; none if it has ended.
@@ -53,10 +87,12 @@ fn parse(stat: &str) -> Option<Status> {
     let mut words = stat.rsplit_once(')')?.1.split_whitespace();
     let state = words.next()?.chars().next()?;
     let mut number = || words.next()?.parse().ok();
-    Some(Status { state, parent: number()?, group: number()? })
+    let (parent, group) = (number()?, number()?);
+    // Field 25 in proc(5).
+    Some(Status { state, parent, group, rss_limit: words.nth(19).and_then(|it| it.parse().ok()) })
 }
 
-fn descend(all: &BTreeMap<i32, Status>, groups: &[Pid]) -> BTreeMap<i32, char> {
+fn descend(all: &BTreeMap<i32, Status>, groups: &[Pid], tags: &[Tag]) -> BTreeMap<i32, char> {
     let mut found: BTreeMap<i32, char> = BTreeMap::new();
     loop {
         let more: Vec<(i32, char)> = all
@@ -64,7 +100,8 @@ fn descend(all: &BTreeMap<i32, Status>, groups: &[Pid]) -> BTreeMap<i32, char> {
             .filter(|(process, _)| !found.contains_key(process))
             .filter(|(_, status)| {
                 let is_of_group = groups.iter().any(|group| group.as_raw() == status.group);
-                is_of_group || found.contains_key(&status.parent)
+                let is_tagged = tags.iter().any(|tag| Some(tag.soft) == status.rss_limit);
+                is_of_group || is_tagged || found.contains_key(&status.parent)
             })
             .map(|(process, status)| (*process, status.state))
             .collect();
@@ -93,7 +130,7 @@ mod tests {
             let process = stat.split(' ').next().unwrap().parse().unwrap();
             (process, parse(stat).unwrap())
         });
-        let found = descend(&all.collect(), &[Pid::from_raw(10)]);
+        let found = descend(&all.collect(), &[Pid::from_raw(10)], &[]);
         assert_eq!(found, BTreeMap::from([(10, 'S'), (11, 'T'), (12, 'S')]));
         assert_eq!(parse(""), None);
     }

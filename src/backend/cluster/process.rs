@@ -18,6 +18,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::container::ContainerProcess;
+use super::family::Tag;
 use super::log_pipe::LogPipe;
 use super::monitor::{ExitKind, Monitor, Observed, Reaction};
 use super::silence::Silence;
@@ -77,6 +78,8 @@ pub struct RunningProcess {
 /// What the watcher shares with the faults.
 struct Watched {
     launch: Launch,
+    tag: Tag,
+
     state: std::sync::Mutex<State>,
     /// Notified when `wanted` changes.
     changed: Notify,
@@ -116,7 +119,8 @@ impl RunningProcess {
         program: Program,
         reporting: &Reporting,
     ) -> io::Result<RunningProcess> {
-        let child = launch.spawn(&program.command, &program)?;
+        let tag = Tag::random()?;
+        let child = launch.spawn(&program.command, &program, tag)?;
         launch.report_running(&reporting.monitor, true);
         let state = State {
             group: group(&child),
@@ -127,7 +131,7 @@ impl RunningProcess {
             log_start: 0,
         };
         let state = std::sync::Mutex::new(state);
-        let watched = Arc::new(Watched { launch, state, changed: Notify::new() });
+        let watched = Arc::new(Watched { launch, tag, state, changed: Notify::new() });
         let (shared, reporting) = (Arc::clone(&watched), reporting.clone());
         let watcher = tokio::spawn(async move {
             shared.watch(child, reporting).await;
@@ -159,6 +163,11 @@ impl RunningProcess {
     /// Its process group.
     pub fn group(&self) -> Pid {
         self.watched.state().group
+    }
+
+    /// The same across restarts. A container needs none: its first process adopts its daemons.
+    pub fn tag(&self) -> Tag {
+        self.watched.tag
     }
 
     /// Its next exit is a fault's doing, and it stays down until [`release`](Self::release).
@@ -362,7 +371,7 @@ impl Watched {
                         let next = state.next.take();
                         state.log_start = self.launch.log_size();
                         let command = next.as_ref().unwrap_or(&state.program.command);
-                        let child = self.launch.spawn(command, &state.program)?;
+                        let child = self.launch.spawn(command, &state.program, self.tag)?;
                         self.launch.report_running(monitor, true);
                         (state.group, state.wanted) = (group(&child), Wanted::Up);
                         return Ok(Some(child));
@@ -401,7 +410,7 @@ impl Launch {
         self.log_path().metadata().map_or(0, |file| file.len())
     }
 
-    fn spawn(&self, command: &str, program: &Program) -> io::Result<Child> {
+    fn spawn(&self, command: &str, program: &Program, tag: Tag) -> io::Result<Child> {
         let log = File::options().create(true).append(true).open(self.log_path())?;
         if let Some(container) = &self.container {
             return container
@@ -409,7 +418,10 @@ impl Launch {
         }
         let output = self.pipe.to_checked(log, &self.log.errors)?;
         let entry = self.network.entry(&self.log.node);
-        command::at_node(command, &self.data, entry)
+        let mut shell = command::at_node(command, &self.data, entry);
+        // SAFETY: `apply` makes one system call.
+        unsafe { shell.pre_exec(move || tag.apply()) };
+        shell
             .envs(&program.environment)
             .stdout(output.try_clone()?)
             .stderr(output)

@@ -48,7 +48,8 @@ impl Server for ProcessSet {
         self.0.iter().for_each(RunningProcess::keep_down);
         let mut grace = Duration::ZERO;
         for process in &self.0 {
-            let (leader, family) = (process.group().as_raw(), family::of(&[process.group()])?);
+            let leader = process.group().as_raw();
+            let family = family::with_daemons(&[process.group()], &[process.tag()])?;
             // As in Docker, an entry point stops its children itself.
             if let Some((signal, within)) =
                 process.stop_signal().filter(|_| family.contains_key(&leader))
@@ -148,7 +149,9 @@ impl ProcessSet {
     }
 
     fn family(&self) -> io::Result<BTreeMap<i32, char>> {
-        family::of(&self.0.iter().map(RunningProcess::group).collect::<Vec<_>>())
+        let (groups, tags): (Vec<_>, Vec<_>) =
+            self.0.iter().map(|it| (it.group(), it.tag())).unzip();
+        family::with_daemons(&groups, &tags)
     }
 
     /// Sends a signal to every process until each is in a wanted state.
