@@ -22,8 +22,12 @@ check: [linearizable]
 /// Standard output and error.
 #[track_caller]
 fn run(scene: &Scene, arguments: &str, exit: i32) -> String {
-    let output =
-        splitbrain().args(arguments.split(' ')).current_dir(scene.path()).output().unwrap();
+    let output = splitbrain()
+        .env("API_TOKEN", "inherited-token")
+        .args(arguments.split(' '))
+        .current_dir(scene.path())
+        .output()
+        .unwrap();
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(exit), "{arguments}: {printed}");
     printed
@@ -32,7 +36,7 @@ fn run(scene: &Scene, arguments: &str, exit: i32) -> String {
 /// A failed run of a target that needs a script, which logs its own path and the password.
 fn failed_run() -> Scene {
     let scene = Scene::new();
-    let script = scene.file("greet.sh", "echo $0 hush-hush");
+    let script = scene.file("greet.sh", "echo $0 hush-hush $API_TOKEN");
     let target = format!(
         "extends: reference\nuser: me\npassword: hush-hush\nstart: sh {script} || exit; {{inherited}}"
     );
@@ -56,7 +60,7 @@ fn another_user_reproduces_the_failure_without_the_original_files() {
     assert!(issue.contains("built-in/reference.yaml"), "{issue}");
     assert!(text(&bundle.join("built-in/reference.yaml")).contains("\nstart:"));
     let leaks = Command::new("grep")
-        .args(["-rlF", "-e", "hush-hush", "-e"])
+        .args(["-rlF", "-e", "hush-hush", "-e", "inherited-token", "-e"])
         .args([scene.path(), &bundle])
         .output()
         .unwrap();

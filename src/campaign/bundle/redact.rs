@@ -1,7 +1,7 @@
 //! Removes secrets and the paths of this host from text.
 
 use std::path::{Path, PathBuf};
-use std::slice;
+use std::{env, slice};
 
 use crate::backend::cluster::references::Expanded;
 use crate::document::source::Source;
@@ -29,7 +29,7 @@ const SYSTEM: [&str; 14] = [
 ];
 /// A plain word, so that a server and its clients still share a valid password.
 pub(super) const PLACEHOLDER: &str = "redacted";
-/// A shorter value in a target file is more likely a setting than a secret, as in `--auth trust`.
+/// A shorter value is more likely a setting than a secret, as in `--auth trust`.
 const SHORTEST_GUESS: usize = 8;
 
 /// The tags around a page's own code. Its data is in other elements.
@@ -41,7 +41,8 @@ const CODE: [(&str, &str); 3] =
 pub struct Redactor(Option<Secrets>);
 
 impl Redactor {
-    /// Knows the secrets that a run masks in its logs, and those in the arguments of its command.
+    /// Knows the secrets that a run masks in its logs, and those in the arguments of its command and in the
+    /// environment, which servers inherit.
     pub fn of(plan: &RunSpec) -> Result<Redactor, String> {
         password::recall(plan.target.driver_name(), &plan.target.driver_config)?;
         let login = &plan.target.driver_config["password"];
@@ -52,6 +53,13 @@ impl Redactor {
         }
         let mut secrets = Secrets::clone(&Expanded::of(&plan.target)?.secrets);
         plan.command.iter().for_each(|command| secrets.add_arguments(&command.arguments));
+        let mut inherited = Secrets::default();
+        for (name, value) in env::vars_os() {
+            inherited.add_variable(&name.to_string_lossy(), &value.to_string_lossy());
+        }
+        // `PGPASSWORD=postgres` must not rename the target.
+        let names = [&*plan.target.name, plan.target.driver_name()];
+        secrets.add_matching(inherited, |it| is_likely_secret(it) && !names.contains(&it));
         Ok(Redactor(Some(secrets)))
     }
 
@@ -63,13 +71,7 @@ impl Redactor {
         };
         let mut guesses = Secrets::default();
         guess(&root, "", &mut guesses);
-        // Recipes use the program's name for tokens, and the issue text needs it.
-        secrets.add_matching(guesses, |it| {
-            it.len() >= SHORTEST_GUESS
-                && !it.contains(['{', '}'])
-                && !it.starts_with('$')
-                && it != env!("CARGO_PKG_NAME")
-        });
+        secrets.add_matching(guesses, is_likely_secret);
     }
 
     pub fn without_secrets(&self, text: &str) -> String {
@@ -98,6 +100,15 @@ impl Redactor {
         }
         page + &self.output(html)
     }
+}
+
+/// Recipes use the program's name for tokens, and the issue text needs it.
+fn is_likely_secret(value: &str) -> bool {
+    value.len() >= SHORTEST_GUESS
+        && !value.contains(['{', '}'])
+        && !value.starts_with('$')
+        && !(value.starts_with('/') && Path::new(value).exists())
+        && value != env!("CARGO_PKG_NAME")
 }
 
 /// Finds the variables, headers and options with the name of a secret, and the passwords in URLs.
