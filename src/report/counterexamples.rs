@@ -6,6 +6,7 @@ use splitbrain_checkers::history::Time;
 
 use super::recording::Recording;
 use super::tables::TOP;
+use crate::support::screen::COLUMNS;
 use crate::support::text;
 
 /// A counterexample and the checks that it violates.
@@ -70,8 +71,10 @@ impl Counterexample<'_> {
         if keys.len() == 1 {
             return violations;
         }
-        let names = keys.iter().take(TOP).map(|key| text::plain(&abbreviate::name(key)));
-        let more = match keys.len().saturating_sub(TOP) {
+        // The keys in an existing cluster have a long prefix.
+        let shown = (COLUMNS / keys[0].len().max(1)).clamp(2, TOP);
+        let names = keys.iter().take(shown).map(|key| text::plain(&abbreviate::name(key)));
+        let more = match keys.len().saturating_sub(shown) {
             0 => String::new(),
             more => format!(" and {} more", text::thousands(more as u64)),
         };
