@@ -146,7 +146,9 @@ fn the_driver_reports_the_version_of_a_target_without_a_version_command() {
     let start = "start: redis-server --protected-mode no --dir {data}";
     scene.file(
         "t.yaml",
-        &format!("driver: redis\nnodes: 1\n{start}\nready: {{ command: redis-cli ping }}"),
+        &format!(
+            "driver: redis\nnodes: 1\n{start}\nready: {{ command: 'redis-cli -h {{ip}} ping' }}"
+        ),
     );
     scene.file("w.yaml", "type: register\nphases: [healthy: 2s]\ncheck: [linearizable]");
     let started = expect(&scene, "run w.yaml -t t.yaml", 0, "PASS");

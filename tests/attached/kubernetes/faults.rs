@@ -67,8 +67,8 @@ fn etcd_is_cp_and_survives_kills_and_pod_deletion() {
     kubernetes.assert_clean();
 }
 
-/// Isolates Patroni's leader for longer than its lease.
-fn patroni_failover(is_synchronous: bool) -> Run {
+/// Isolates Patroni's leader for longer than its lease. `expected` has the exit code and the result of `durable`.
+fn patroni_failover(is_synchronous: bool, expected: (i32, &str)) {
     let kubernetes = Kubernetes::start();
     kubernetes.call("load", &["patroni"]);
     let mode = format!("synchronous_mode: {is_synchronous}");
@@ -93,22 +93,20 @@ check: [durable]";
     run.assert_cuts(1);
     assert_ne!(annotation("leader", "leader"), leader, "{}", run.story());
     shell.succeed("! grep -r -e hush-hush -e $(printf hush-hush | base64) results $HOME $TMPDIR");
+    assert_eq!((run.exit, &*run.finding("durable")), expected, "{}", run.story());
     kubernetes.assert_clean();
-    run
 }
 
 #[test]
 #[ignore = "long: make test-all"]
 fn patroni_loses_writes_when_its_leader_is_isolated() {
-    let run = patroni_failover(false);
-    assert_eq!((run.exit, &*run.finding("durable")), (1, "invalid"), "{}", run.story());
+    patroni_failover(false, (1, "invalid"));
 }
 
 #[test]
 #[ignore = "long: make test-all"]
 fn patroni_loses_no_write_in_synchronous_mode() {
-    let run = patroni_failover(true);
-    assert_eq!((run.exit, &*run.finding("durable")), (0, "valid"), "{}", run.story());
+    patroni_failover(true, (0, "valid"));
 }
 
 #[test]
