@@ -104,10 +104,11 @@ impl Redactor {
 
 /// Recipes use the program's name for tokens, and the issue text needs it.
 fn is_likely_secret(value: &str) -> bool {
+    let is_path = value.starts_with('/') && Path::new(value).exists();
     value.len() >= SHORTEST_GUESS
         && !value.contains(['{', '}'])
         && !value.starts_with('$')
-        && !(value.starts_with('/') && Path::new(value).exists())
+        && !is_path
         && value != env!("CARGO_PKG_NAME")
 }
 
