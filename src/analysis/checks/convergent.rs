@@ -37,7 +37,7 @@ pub(crate) static EVENTUAL: CheckDef = CheckDef {
 
 fn rank(result: &CheckResult, _: &RunSpec) -> Rank {
     match result.anomaly {
-        Some(Anomaly::Invention | Anomaly::Divergence) => Rank::ReplicaState,
+        Some(Anomaly::Invention { .. } | Anomaly::Divergence) => Rank::ReplicaState,
         _ if result.shows_loss() => Rank::ReplicaLoss,
         _ => Rank::Divergence,
     }
@@ -47,14 +47,15 @@ fn eventual(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult
     let replicas = context.assessment.as_ref()?;
     let nodes = context.recorded.plan.target.nodes.database_names();
     let outages = context.processes.recovery.as_ref().map(|it| &it.outages[..]);
-    let anomaly = match replicas.answers.agree {
-        _ if replicas.invention.is_some() => Some(Anomaly::Invention),
+    let divergence = match replicas.answers.agree {
         Some(false) if outage_may_explain(outages, &nodes, &replicas.answers.differences) => {
             Some(Anomaly::DivergenceInOutage)
         }
         Some(false) => Some(Anomaly::Divergence),
         _ => None,
     };
+    let invention = Anomaly::Invention { with_divergence: divergence == Some(Anomaly::Divergence) };
+    let anomaly = replicas.invention.is_some().then_some(invention).or(divergence);
     let mut result = CheckResult { anomaly, ..CheckResult::new(def, replicas.eventual.clone()) };
     result.check = def.name.into();
     Some(result)

@@ -45,7 +45,7 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let anomaly = invented.map(|invented| {
         finding.summary = format!("{}; {}", invented.summary(), finding.summary);
         finding.validity = Validity::Invalid { witness: Box::new(invented.witness) };
-        Anomaly::Invention
+        Anomaly::Invention { with_divergence: false }
     });
     Some(CheckResult { anomaly, ..CheckResult::new(def, finding) })
 }

@@ -27,8 +27,10 @@ pub struct CheckResult {
 /// A violation that no CAP verdict implies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Anomaly {
-    /// A value that no client wrote.
-    Invention,
+    /// A value that no client wrote. It outranks a divergence that the same check found.
+    Invention {
+        with_divergence: bool,
+    },
     Divergence,
     /// A node that has not recovered may be its cause.
     DivergenceInOutage,
@@ -56,10 +58,22 @@ impl CheckResult {
         self.lost_writes > 0 && self.validity.is_invalid()
     }
 
+    pub(crate) fn shows_invention(&self) -> bool {
+        matches!(self.anomaly, Some(Anomaly::Invention { .. }))
+    }
+
+    /// Whether recovered replicas differ.
+    pub(crate) fn shows_divergence(&self) -> bool {
+        matches!(
+            self.anomaly,
+            Some(Anomaly::Divergence | Anomaly::Invention { with_divergence: true })
+        )
+    }
+
     /// The violation in a few words: `writes lost`, `not linearizable`, `crash`.
     pub(crate) fn label(&self) -> String {
         match self.def.label {
-            _ if self.anomaly == Some(Anomaly::Invention) => "invented values".into(),
+            _ if self.shows_invention() => "invented values".into(),
             _ if self.anomaly.is_some() => "replicas diverged".into(),
             _ if self.shows_loss() => "writes lost".into(),
             Label::Negated => format!("not {}", self.check),

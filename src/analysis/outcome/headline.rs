@@ -5,7 +5,6 @@ use splitbrain_checkers::history::{Function, Time};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Excused, Reason, Source, Status};
-use crate::analysis::checks::Anomaly;
 use crate::analysis::checks::convergent::undone_deletes;
 use crate::analysis::violations::{Timing, ViolationKind};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
@@ -124,11 +123,10 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
             None => format!("the command {summary}"),
         },
         (Role::Convergence, _) if result.anomaly.is_some() => {
-            let is_divergence = result.anomaly != Some(Anomaly::Invention);
             let nodes = data
                 .replicas
                 .as_ref()
-                .filter(|_| is_divergence)
+                .filter(|_| !result.shows_invention())
                 .map(|it| it.answers.differing_nodes());
             let summary = nodes.as_ref().unwrap_or(summary);
             format!("{}{after}: {summary}", result.label())

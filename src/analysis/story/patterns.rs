@@ -11,7 +11,6 @@ use super::Liveness;
 use super::faults::Fault;
 use super::record::{Record, is_at};
 use super::subject::{Subject, Symptom, is_disputed, last_seen, shows};
-use crate::analysis::checks::Anomaly;
 use crate::analysis::describe::{is_read, is_transaction, is_write};
 use crate::analysis::violations::{Proof, Violation, end};
 use crate::analysis::{CheckResult, LeaderSpan, Role};
@@ -282,18 +281,27 @@ fn power_cut<'r>(record: &Record<'r>, write: &Operation, missed: Time) -> Option
         .then_some(fault)
 }
 
-/// The divergence that another check found counts if the nodes' last reads dispute a write of the story.
+/// Beside another violation, a divergence counts if the nodes' last reads dispute a write of the story or
+/// its invented value.
 fn diverges(record: &Record<'_>, subject: &Subject<'_>) -> bool {
-    let is_divergence = |it: &CheckResult| it.anomaly == Some(Anomaly::Divergence);
-    let stays_disputed = |write: &&Operation| {
-        let reads = record.reads_like(write).into_iter();
+    let last_reads = |like: &Operation| {
+        let reads = record.reads_like(like).into_iter();
         let last: HashMap<_, _> = reads.map(|it| (&it.node, it)).collect();
-        is_write(write) && is_disputed(write, &Vec::from_iter(last.into_values()))
+        Vec::from_iter(last.into_values())
     };
-    subject.result.is_some_and(is_divergence)
-        || !matches!(subject.symptom, Symptom::Failure)
-            && record.run.findings.iter().any(is_divergence)
-            && subject.earlier.iter().any(stays_disputed)
+    record.run.findings.iter().any(CheckResult::shows_divergence)
+        && match subject.symptom {
+            Symptom::Diverged => true,
+            Symptom::Failure => false,
+            Symptom::Contradiction { last }
+                if subject.result.is_some_and(CheckResult::shows_invention) =>
+            {
+                let (reads, agrees) =
+                    (last_reads(last), |it: &&Operation| it.output == last.output);
+                reads.iter().any(agrees) && !reads.iter().all(agrees)
+            }
+            _ => subject.earlier.iter().any(|it| is_write(it) && is_disputed(it, &last_reads(it))),
+        }
 }
 
 fn faultless(record: &Record<'_>, subject: &Subject<'_>) -> Option<Time> {

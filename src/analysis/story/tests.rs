@@ -358,6 +358,20 @@ fn a_missing_element_is_divergence_if_the_last_reads_dispute_it() {
 }
 
 #[test]
+fn an_invented_value_is_divergence_if_only_some_recovered_replicas_keep_it() {
+    let patterns = |later: &str, with_divergence| {
+        let operations = format!("1 write 1 10..11; 3 read -> 9 300..301; {later}");
+        let mut scene = Scene::of(&operations).partition().violates("convergent", &[1]);
+        scene.0.findings[0].anomaly = Some(Anomaly::Invention { with_divergence });
+        scene.patterns()
+    };
+    assert_eq!(patterns("1 read -> 1 310..311", true), [Divergence]);
+    assert_eq!(patterns("1 read -> 1 310..311", false), []);
+    assert_eq!(patterns("1 read -> 9 310..311", true), []);
+    assert_eq!(patterns("1 read -> 1 310..311; 3 read -> nil 320..321", true), []);
+}
+
+#[test]
 fn a_fault_after_the_write_had_gone_missing_is_left_out() {
     const SECOND: u64 = 1_000_000_000;
     let at = |second: u64| format!("{}..{}", second * SECOND + 300, second * SECOND + 301);
