@@ -14,27 +14,35 @@ use crate::spec::RunSpec;
 use crate::support::text;
 use crate::variables::{Origin, host_path};
 
+/// A label and a description.
+type Row = (&'static str, String);
+
 #[derive(Default)]
 pub struct Prerequisites {
-    /// The user's files and directories that are left out. Verification links to them.
-    pub(super) links: Vec<Root>,
+    /// The user's files and directories that are left out.
+    paths: Vec<(Root, Row)>,
     /// The variables that must have the value which replaces a secret in the files.
     pub(super) redacted: Vec<String>,
-    /// A label and a description.
-    rows: BTreeSet<(&'static str, String)>,
+    /// Everything but the paths.
+    rows: BTreeSet<Row>,
 }
 
 impl Prerequisites {
     pub fn is_empty(&self) -> bool {
-        self.rows.is_empty()
+        self.paths.is_empty() && self.rows.is_empty()
+    }
+
+    /// The paths that verification links to.
+    pub(super) fn links(&self) -> impl Iterator<Item = &Root> {
+        self.paths.iter().map(|(root, _)| root)
     }
 
     /// Add a directory before anything in it.
     pub(super) fn add_path(&mut self, path: Root) {
-        if !self.links.iter().any(|link| path.to.starts_with(&link.to)) {
+        if !self.links().any(|link| path.to.starts_with(&link.to)) {
             let label = if path.from.is_dir() { "directory" } else { "file" };
-            self.rows.insert((label, path.to.display().to_string()));
-            self.links.push(path);
+            let row = (label, path.to.display().to_string());
+            self.paths.push((path, row));
         }
     }
 
@@ -46,8 +54,8 @@ impl Prerequisites {
             }
             let directory = format!("{name}-{}", index + 1);
             let server = if index == 0 { "server" } else { "upgraded server" };
-            self.rows.insert(("build", format!("./{directory}, with the {server} of {of}")));
-            self.links.push(Root { from: selector.into(), to: directory.clone().into() });
+            let row = ("build", format!("./{directory}, with the {server} of {of}"));
+            self.paths.push((Root { from: selector.into(), to: directory.clone().into() }, row));
             format!("./{directory}")
         };
         Vec::from_iter(selectors.split(',').enumerate().map(portable)).join(",")
@@ -55,12 +63,8 @@ impl Prerequisites {
 
     /// Removes the builds in this directory, which is a real path, and returns them.
     pub(super) fn take_builds(&mut self, directory: &Path) -> Vec<Root> {
-        let is_there = |it: &mut Root| it.from.canonicalize().is_ok_and(|it| it == directory);
-        let builds = Vec::from_iter(self.links.extract_if(.., is_there));
-        for Root { to, .. } in &builds {
-            self.rows.retain(|(_, text)| !text.starts_with(&format!("./{},", to.display())));
-        }
-        builds
+        let is_there = |it: &Root| it.from.canonicalize().is_ok_and(|it| it == directory);
+        self.paths.extract_if(.., |(root, _)| is_there(root)).map(|(root, _)| root).collect()
     }
 
     /// A variable of the driver's login.
@@ -100,7 +104,7 @@ impl Prerequisites {
             }
             let Some(references) = references else { continue };
             let lacks_file = dotenv_files(&references.origin)
-                .any(|file| self.links.iter().any(|link| file.starts_with(&link.from)));
+                .any(|file| self.links().any(|link| file.starts_with(&link.from)));
             let exported = env::vars_os().filter_map(|(name, _)| name.into_string().ok());
             let exported = exported
                 .filter(|name| name.starts_with("COMPOSE_") || references.variables.contains(name));
@@ -113,7 +117,8 @@ impl Prerequisites {
 /// A line for each.
 impl fmt::Display for Prerequisites {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.rows.iter().try_for_each(|(label, it)| writeln!(f, "{label:12}{}", text::plain(it)))
+        let rows = BTreeSet::from_iter(self.paths.iter().map(|(_, row)| row).chain(&self.rows));
+        rows.into_iter().try_for_each(|(label, it)| writeln!(f, "{label:12}{}", text::plain(it)))
     }
 }
 

@@ -38,7 +38,11 @@ const CODE: [(&str, &str); 3] =
 
 /// The default keeps secrets.
 #[derive(Default)]
-pub struct Redactor(Option<Secrets>);
+pub struct Redactor {
+    secrets: Option<Secrets>,
+    /// Never guessed to be secrets: `PGPASSWORD=postgres` must not rename the driver.
+    names: Vec<String>,
+}
 
 impl Redactor {
     /// Knows the secrets that a run masks in its logs, and those in the arguments of its command and in the
@@ -57,25 +61,34 @@ impl Redactor {
         for (name, value) in env::vars_os() {
             inherited.add_variable(&name.to_string_lossy(), &value.to_string_lossy());
         }
-        // `PGPASSWORD=postgres` must not rename the target.
-        let names = [&*plan.target.name, plan.target.driver_name()];
-        secrets.add_matching(inherited, |it| is_likely_secret(it) && !names.contains(&it));
-        Ok(Redactor(Some(secrets)))
+        let mut redactor = Redactor::new(secrets, &plan.target.name, plan.target.driver_name());
+        redactor.add_guesses(inherited);
+        Ok(redactor)
+    }
+
+    fn new(secrets: Secrets, target: &str, driver: &str) -> Redactor {
+        // Recipes use the program's name for tokens, and the issue text needs it.
+        let names = [target, driver, env!("CARGO_PKG_NAME")].map(String::from).into();
+        Redactor { secrets: Some(secrets), names }
+    }
+
+    fn add_guesses(&mut self, guesses: Secrets) {
+        let Redactor { secrets: Some(secrets), names } = self else { return };
+        secrets.add_matching(guesses, |it| {
+            is_likely_secret(it) && names.iter().all(|name| name != it)
+        });
     }
 
     /// Adds the secrets that are written in the user's target file. Those of built-in recipes are public.
     pub(super) fn add_target_file(&mut self, yaml: &str) {
-        let (Some(secrets), Ok(root)) = (&mut self.0, document::parse(&Source::new("", yaml)))
-        else {
-            return;
-        };
+        let Ok(root) = document::parse(&Source::new("", yaml)) else { return };
         let mut guesses = Secrets::default();
         guess(&root, "", &mut guesses);
-        secrets.add_matching(guesses, is_likely_secret);
+        self.add_guesses(guesses);
     }
 
     pub fn without_secrets(&self, text: &str) -> String {
-        self.0.as_ref().map_or_else(|| text.into(), |it| it.substitute(text, PLACEHOLDER))
+        self.secrets.as_ref().map_or_else(|| text.into(), |it| it.substitute(text, PLACEHOLDER))
     }
 
     /// Also shortens each path of this host to `.../NAME`.
@@ -102,14 +115,12 @@ impl Redactor {
     }
 }
 
-/// Recipes use the program's name for tokens, and the issue text needs it.
 fn is_likely_secret(value: &str) -> bool {
     let is_path = value.starts_with('/') && Path::new(value).exists();
     value.len() >= SHORTEST_GUESS
         && !value.contains(['{', '}'])
         && !value.starts_with('$')
         && !is_path
-        && value != env!("CARGO_PKG_NAME")
 }
 
 /// Finds the variables, headers and options with the name of a secret, and the passwords in URLs.
@@ -185,15 +196,17 @@ mod tests {
     #[test]
     fn the_secrets_in_a_target_file_are_replaced_but_not_its_settings() {
         let yaml = "
-environment: { API_TOKEN: hush-hush1, DSN: 'db://me:hush-hush2@db', MODE: replicated }
+driver: postgres
+environment: { PGPASSWORD: postgres, API_TOKEN: hush-hush1, DSN: 'db://me:hush-hush2@db', MODE: replicated }
 start: db --admin-password=hush-hush3 --auth trust --token splitbrain --key {data}/node.key
 command: [--requirepass, hush-hush4]
 http: { read: { url: '/?key=prefix-{key}', headers: { X-Api-Key: hush-hush5, Authorization: Bearer hush-hush6 } } }";
         let expected = (1..=6)
             .fold(yaml.to_string(), |it, n| it.replace(&format!("hush-hush{n}"), PLACEHOLDER));
-        for (mut redactor, expected) in
-            [(Redactor(Some(Secrets::default())), &*expected), (Redactor::default(), yaml)]
-        {
+        for (mut redactor, expected) in [
+            (Redactor::new(Secrets::default(), "db", "postgres"), &*expected),
+            (Redactor::default(), yaml),
+        ] {
             redactor.add_target_file(yaml);
             assert_eq!(redactor.without_secrets(yaml), expected);
         }
@@ -204,6 +217,6 @@ http: { read: { url: '/?key=prefix-{key}', headers: { X-Api-Key: hush-hush5, Aut
         let mut secrets = Secrets::default();
         secrets.add("test");
         let page = |word| format!("{word}<script>a.test()</script><script type=x>{word}</script>");
-        assert_eq!(Redactor(Some(secrets)).page(&page("test")), page(PLACEHOLDER));
+        assert_eq!(Redactor::new(secrets, "db", "http").page(&page("test")), page(PLACEHOLDER));
     }
 }

@@ -40,7 +40,7 @@ impl Verification {
             Verification { runs, reproduced: 0, control_passes: bundle.has_control.then_some(0) };
         let interrupt = Interrupt::listen()?;
         bundle.files.write(directory)?;
-        for link in &bundle.prerequisites.links {
+        for link in bundle.prerequisites.links() {
             let path = directory.join(&link.to);
             fs::create_dir_all(path.parent().unwrap_or(directory))?;
             symlink(&link.from, path)?;
