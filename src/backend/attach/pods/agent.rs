@@ -3,13 +3,14 @@
 //! The *agent* has the pod's network, and runs the node agent and its watchdog. The *tracer* also has the
 //! processes of the server's container, and exits with them.
 
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use serde_json::{Value, json};
+use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep};
 
 use super::stream::{self, Stream};
@@ -151,12 +152,35 @@ pub struct Agent {
     pub ip: Ipv4Addr,
     pub stream: Arc<Stream>,
     is_gone: AtomicBool,
+    infrastructure: OnceCell<Vec<IpAddr>>,
 }
 
 impl Agent {
     pub fn new(kubectl: Kubectl, pod: Pod, ip: Ipv4Addr, stream: Arc<Stream>) -> Arc<Agent> {
         let name = format!("pod {}", pod.metadata.name);
-        Arc::new(Agent { name, kubectl, pod, ip, stream, is_gone: AtomicBool::new(false) })
+        Arc::new(Agent {
+            name,
+            kubectl,
+            pod,
+            ip,
+            stream,
+            is_gone: AtomicBool::new(false),
+            infrastructure: OnceCell::new(),
+        })
+    }
+
+    /// The addresses in the pod's routes and DNS configuration. The kubelet's probes may come from a gateway.
+    pub async fn infrastructure(&self) -> Result<&[IpAddr], AccessError> {
+        let read = || async {
+            let command = ["sh", "-ec", "ip route show table all; cat /etc/resolv.conf || true"];
+            let text =
+                self.run(&command, b"").await?.text().map_err(|why| AccessError::Unreached {
+                    machine: self.name.clone(),
+                    reason: format!("cannot read its routes: {why}"),
+                })?;
+            Ok(text.split_whitespace().flat_map(str::parse).collect())
+        };
+        self.infrastructure.get_or_try_init(read).await.map(Vec::as_slice)
     }
 
     pub fn set_gone(&self) {

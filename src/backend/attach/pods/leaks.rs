@@ -10,6 +10,7 @@ use splitbrain_checkers::partition::Link;
 
 use super::Pods;
 use super::inventory::Inventory;
+use crate::backend::access::AccessError;
 use crate::backend::attach::keeper::{Attempt, KeeperError, Response};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::spec::API_SERVER;
@@ -81,14 +82,19 @@ impl Pods {
         }
         others
     }
-    /// The addresses of the pods and Services in the nodes' namespaces, of their DNS servers, and of their
-    /// machines and gateways, from which the kubelet's probes come.
+
+    /// The addresses of the nodes' gateways and DNS servers.
+    pub(super) async fn infrastructure(&self) -> Result<BTreeSet<IpAddr>, AccessError> {
+        let agents = Vec::from_iter(self.all.iter().map(|it| it.state().agent));
+        let addresses = try_join_all(agents.iter().map(|it| it.infrastructure())).await?;
+        Ok(BTreeSet::from_iter(addresses.concat()))
+    }
+
+    /// The infrastructure, the pods and Services in the nodes' namespaces, and the machines of those pods.
     pub(in crate::backend::attach) async fn local_addresses(
         &self,
     ) -> Result<BTreeSet<IpAddr>, KeeperError> {
-        let command = ["sh", "-ec", "ip route show table all; cat /etc/resolv.conf || true"];
-        let text = try_join_all(self.keepers.iter().map(|it| it.ask(&command))).await?.join(" ");
-        let mut local = BTreeSet::from_iter(text.split_whitespace().flat_map(str::parse::<IpAddr>));
+        let mut local = self.infrastructure().await?;
         let inventory = self.inventory.borrow();
         for pod in inventory.pods.values().chain(self.all.iter().map(|it| &it.first)) {
             local.extend(inventory.addresses_of(pod).chain(pod.status.host_ip));

@@ -1,6 +1,5 @@
 //! Notices that servers exit and restart, and moves the rules and the clients to replaced pods.
 
-use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -114,13 +113,10 @@ impl Pods {
         let arguments = ["get", "pods", "--all-namespaces", addresses];
         let listed = self.kubectl.run(&pod.metadata.namespace, &arguments, b"").await;
         let listed = listed.inspect_err(|error| tracing::info!("no quarantine: {error}")).ok()?;
-        let mut text = String::from_utf8_lossy(&listed).into_owned() + " ";
-        // The kubelet's probes may come from a gateway.
-        for keeper in self.keepers.iter() {
-            text += &keeper.ask(&["ip", "route", "show", "table", "all"]).await.ok()?;
-        }
-        let used: BTreeSet<IpAddr> =
-            text.split_whitespace().filter_map(|it| it.parse().ok()).collect();
+        let mut used = self.infrastructure().await.ok()?;
+        used.extend(
+            String::from_utf8_lossy(&listed).split_whitespace().flat_map(str::parse::<IpAddr>),
+        );
         let subnet = |ip: IpAddr| (ip, if ip.is_ipv4() { PREFIX_V4 } else { PREFIX_V6 });
         Some(Quarantine { subnets: pod.addresses().map(subnet).collect(), used })
     }
