@@ -79,7 +79,6 @@ pub struct RunningProcess {
 struct Watched {
     launch: Launch,
     tag: Tag,
-
     state: std::sync::Mutex<State>,
     /// Notified when `wanted` changes.
     changed: Notify,

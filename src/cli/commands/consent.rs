@@ -214,7 +214,6 @@ fn pod_rows(target: &TargetSpec) -> Vec<(&'static str, Option<String>)> {
         let former = (*node.name != *pod.name).then(|| format!(" (replaces {})", node.name));
         Some(format!("{}/{}{}", pod.namespace, pod.name, former.unwrap_or_default()))
     }));
-
     let deletable =
         Vec::from_iter(pods.iter().filter(|pod| pod.undeletable.is_none()).map(|pod| &*pod.name));
     let agents = format!(

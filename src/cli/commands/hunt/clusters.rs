@@ -13,7 +13,6 @@ pub struct Clusters<'a> {
     planner: &'a Planner,
     target: TargetRef,
     nodes: Nodes,
-
     set: BTreeMap<usize, Vec<String>>,
     overrides: Overrides,
     await_recovery: bool,
@@ -49,7 +48,6 @@ impl<'a> Clusters<'a> {
             planner,
             target: plan.absolute_target(std::path::absolute),
             nodes: target.nodes.clone(),
-
             set,
             overrides: request.overrides.without_field(),
             await_recovery,
