@@ -101,13 +101,16 @@ errors:
   - "^*] LOG:  *(PID *) was terminated by signal 6:"
   - "^panic: "
   - "^fatal error: "
-# Ready when all standbys are streaming and, in synchronous mode, the primary has chosen its
-# synchronous standby.
+# Ready when all standbys are streaming and, in synchronous mode, the primary has a synchronous standby.
+# Patroni records that standby in etcd 2 s later, and promotes no node before.
 ready:
   command: >
+    promotable=true; if {synchronous-mode}; then
+    bash -c 'exec 3<>/dev/tcp/{ip}/8008 && printf "GET /cluster HTTP/1.0\r\n\r\n" >&3 && cat <&3' |
+    grep -q '"sync_standby"' || promotable=false; fi;
     psql --host {ip} --username postgres --no-align --tuples-only --command
     "SELECT 'streams' WHERE {followers} = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
-    AND {synchronous-mode} = EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')
+    AND {synchronous-mode} = EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync') AND $promotable
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams
   within: 90s

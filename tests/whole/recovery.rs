@@ -62,6 +62,18 @@ fn mongodb_itself_starts_on_what_it_has_left() {
     starts_on_what_it_has_left("mongodb");
 }
 
+#[test]
+#[ignore = "long: make test-all"]
+fn synchronous_patroni_can_fail_over_as_soon_as_it_is_ready() {
+    let scene = Scene::new();
+    let workload = scene.workload(&["healthy: 200ms", "{ kill: leader, for: 50s }", "settle: 30s"]);
+    let run =
+        support::run(&scene.results(), &workload, "patroni", &["--set", "synchronous-mode=true"]);
+    let log = |node| text(&run.folder.join(format!("nodes/n{node}/log")));
+    assert!((1..=3).any(|it| log(it).contains("promoted self to leader")), "{}", run.story());
+    scene.assert_nothing_is_left();
+}
+
 /// FerretDB has one node, so all nodes end both times.
 #[test]
 #[ignore = "long: make test-all"]
