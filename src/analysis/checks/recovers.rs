@@ -10,6 +10,7 @@ use splitbrain_checkers::history::{History, Name, Operation, Time};
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
 use crate::analysis::baseline;
+use crate::analysis::violations::end;
 use crate::faults::{FaultRecord, wipe};
 use crate::spec::RunSpec;
 use crate::store::exits::{Exits, Reason};
@@ -123,16 +124,14 @@ fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> 
     // A terminal cuts off the evidence, and only the error says which kind of probe it was.
     let cause = (first.service == Service::Ready)
         .then(|| format!(" ({})", text::fit(&text::plain(&first.error), 60)));
+    let operations = last_requests(first, operations);
     let (what, evidence) = of_crash_loops(recovery, &outages).unwrap_or_else(|| {
-        (describe(&outages) + &cause.unwrap_or_default(), evidence(recovery, &outages))
+        (
+            describe(&outages) + &cause.unwrap_or_default(),
+            evidence(recovery, &outages, operations.first()),
+        )
     });
-    Some(Failure {
-        what,
-        evidence,
-        doubt,
-        operations: last_requests(first, operations),
-        violations: nodes.len(),
-    })
+    Some(Failure { what, evidence, doubt, operations, violations: nodes.len() })
 }
 
 /// The description and the evidence, if the outages are only crash loops. Such a node may have no probe.
@@ -262,8 +261,10 @@ fn describe(outages: &[&Outage]) -> String {
     by_services.into_iter().map(clause).collect::<Vec<_>>().join(", ")
 }
 
-fn evidence(recovery: &Recovery, outages: &[&Outage]) -> String {
-    let last_served = outages.iter().map(|outage| outage.last_served).max().unwrap_or_default();
+/// `success` is the last in the history. An outage does not record the replica reads between faults.
+fn evidence(recovery: &Recovery, outages: &[&Outage], success: Option<&Operation>) -> String {
+    let recorded = outages.iter().map(|outage| outage.last_served);
+    let last_served = recorded.chain(success.map(end)).max().unwrap_or_default();
     let asked = outages.iter().map(|outage| outage.asked).min().unwrap_or_default();
     let failures = outages.iter().map(|outage| outage.failures).sum();
     let error = outages.iter().max_by_key(|outage| outage.failures).map_or("", |it| &*it.error);

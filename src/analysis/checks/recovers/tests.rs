@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use splitbrain_checkers::history::Outcome;
+use splitbrain_checkers::history::{Function, Outcome};
 use splitbrain_checkers::notation;
 use splitbrain_checkers::partition::Pulse;
 
@@ -51,6 +51,19 @@ fn the_counterexample_names_the_node_the_service_and_the_evidence() {
          10.000 s. After both, 120 requests failed in 41.3 s (most common error: timed out)"
     );
     assert_eq!(witness.operations, operations[1..]);
+}
+
+#[test]
+fn the_last_success_is_no_earlier_than_that_of_the_counterexample() {
+    let mut operations =
+        notation::history("0 read 1 0..7000000000 \n 0 read 1 8000000000..").operations;
+    for it in &mut operations {
+        (it.node, it.f) = (Some("n2".into()), Function::ReplicaRead);
+    }
+    let finding =
+        check(&recovery(&[("n2", ReplicaReads, Node)]), None, &REGISTER_TYPE, &operations).unwrap();
+    let sentence = &finding.validity.witness().unwrap().sentence;
+    assert!(sentence.contains("The last success was at 7.000 s"), "{sentence}");
 }
 
 fn crash_loop(node: &str) -> Vec<CrashLoop> {
