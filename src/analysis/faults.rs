@@ -49,15 +49,12 @@ fn happened(fault: &FaultRecord) -> String {
     let done = known.map_or("hit", |known| known.done);
     let who = fault_names::affected(fault);
     let were = if fault.nodes.len() == 1 { "was" } else { "were" };
-    let (from, to) = match known.is_some_and(|known| known.is_brief(&fault.options)) {
-        true => (fault.commanded, fault.healed),
-        false => (fault.began, fault.heal_commanded),
-    };
+    let period = fault.period();
     let options = match known.is_some_and(|known| known.subject.is_none()) {
         true if !fault.options.is_empty() => format!(" ({})", fault.options),
         _ => String::new(),
     };
-    format!("{who} {were} {done}{options} for {}", text::duration(to.since(from)))
+    format!("{who} {were} {done}{options} for {}", text::duration(period.end.since(period.start)))
 }
 
 /// What each class of operations did during the fault, at the nodes that it left running.

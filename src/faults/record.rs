@@ -1,5 +1,6 @@
 //! The record of one injected fault: a line of `faults.jsonl`.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -52,6 +53,16 @@ impl FaultRecord {
         super::fault(&self.fault).is_none_or(|fault| fault.leaves != NodeState::Up)
             && super::process::of(&self.options).is_none_or(|name| name == super::SERVER)
             && self.nodes.contains(node)
+    }
+
+    /// Whether it is an action, such as a restart, that is healed as soon as it is in effect.
+    pub(crate) fn is_brief(&self) -> bool {
+        super::fault(&self.fault).is_some_and(|kind| kind.is_brief(&self.options))
+    }
+
+    /// The time that it was in effect, or that its action took.
+    pub(crate) fn period(&self) -> Range<Time> {
+        if self.is_brief() { self.commanded..self.healed } else { self.began..self.heal_commanded }
     }
 
     /// The fault window as a partition that blocks no link, for the availability checker.

@@ -1,9 +1,11 @@
 //! The top of every report, as plain text: outcome, CAP verdict, checks, faults and the worst
 //! counterexample. The terminal and the page render the same [`Overview`].
 
+use std::ops::Range;
+
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::{Finding, Witness};
-use splitbrain_checkers::history::{Function, Operation, Outcome};
+use splitbrain_checkers::history::{Function, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
@@ -226,32 +228,47 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
         own_times(data, window).into_iter().chain(triggers).collect()
     };
     let clues = describe::clues(data);
-    let row = |(window, sides): (&Partition, Vec<Side>)| FaultRow {
-        triggers: triggers(window),
-        name: fault_name(data, window),
-        from: format!("{:.1} s", window.began.as_secs_f64()),
-        length: text::duration(window.heal_commanded.since(window.began)),
-        sides,
-        notes: faults_of(&data.faults, window).flat_map(|it| it.notes_about(&clues)).collect(),
+    let row = |(window, sides): (&Partition, Vec<Side>)| {
+        let Range { start, end } = period(data, window);
+        FaultRow {
+            triggers: triggers(window),
+            name: fault_name(data, window),
+            from: format!("{:.1} s", start.as_secs_f64()),
+            length: text::duration(end.since(start)),
+            sides,
+            notes: faults_of(&data.faults, window).flat_map(|it| it.notes_about(&clues)).collect(),
+        }
     };
     data.partitions.iter().zip(downtime::sides(data)).map(row).collect()
+}
+
+/// The window, widened to the periods of its faults.
+fn period(data: &RunData, window: &Partition) -> Range<Time> {
+    let periods = faults_of(&data.faults, window).map(|it| it.period());
+    periods.fold(window.began..window.heal_commanded, |all, it| {
+        all.start.min(it.start)..all.end.max(it.end)
+    })
 }
 
 /// `power-cut n1: from 5.2 s for 200 ms`, for each fault that does not fill its window.
 fn own_times(data: &RunData, window: &Partition) -> Vec<String> {
     let topology = data.plan.target.topology();
-    let others = faults_of(&data.faults, window).map(|it| it.stretch(topology.selectable()));
-    let period = window.began..window.heal_commanded;
-    let partitions = data.partition_records.iter().filter(|it| period.contains(&it.began));
-    let mut parts = Vec::from_iter(partitions.cloned().chain(others));
-    parts.sort_by_key(|it| it.began);
-    let ends =
-        |it: &Partition| [it.began, it.heal_commanded].map(|it| text::seconds::format(it, 1));
-    let line = |it: &Partition| {
-        let length = text::duration(it.heal_commanded.since(it.began));
-        format!("{}: from {} s for {length}", topology.labelled(&it.name), ends(it)[0])
+    let others =
+        faults_of(&data.faults, window).map(|it| (it.label(topology.selectable()), it.period()));
+    let partitions = data
+        .partition_records
+        .iter()
+        .filter(|it| (window.began..window.heal_commanded).contains(&it.began))
+        .map(|it| (it.name.clone(), it.began..it.heal_commanded));
+    let ends = |it: &Range<Time>| [it.start, it.end].map(|it| text::seconds::format(it, 1));
+    let whole = ends(&period(data, window));
+    let mut parts = Vec::from_iter(partitions.chain(others).filter(|(_, it)| ends(it) != whole));
+    parts.sort_by_key(|(_, it)| it.start);
+    let line = |(name, it): &(String, Range<Time>)| {
+        let length = text::duration(it.end.since(it.start));
+        format!("{}: from {} s for {length}", topology.labelled(name), ends(it)[0])
     };
-    parts.iter().filter(|it| ends(it) != ends(window)).map(line).collect()
+    parts.iter().map(line).collect()
 }
 
 /// A partition into sides is named by its sides, the smallest first.

@@ -77,9 +77,7 @@ impl<'a> Fault<'a> {
 
     /// Whether it is an action that is complete once it has begun.
     pub fn is_brief(&self) -> bool {
-        self.record().is_some_and(|it| {
-            faults::fault(&it.fault).is_some_and(|kind| kind.is_brief(&it.options))
-        })
+        self.record().is_some_and(FaultRecord::is_brief)
     }
 
     /// The nodes that it is on, or those outside the largest side of a partition.

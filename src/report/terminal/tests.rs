@@ -98,6 +98,19 @@ fn a_fault_inside_another_has_its_own_time() {
 }
 
 #[test]
+fn a_restart_lasts_from_its_stop_signal_until_the_server_is_started() {
+    let mut data = synthetic::consistent();
+    let mut fault = crate::analysis::cost::tests::slow(0, 5);
+    (fault.fault, fault.options) = ("restart".into(), Default::default());
+    (fault.commanded.0, fault.began.0) = (4_300_000_000, 5_500_000_000);
+    (fault.heal_commanded.0, fault.healed.0) = (5_500_300_000, 5_600_000_000);
+    data.partitions[0] = fault.stretch(&data.plan.target.nodes.all_names());
+    data.faults.push(fault);
+    let summary = terminal(&data, Screen::PLAIN);
+    assert!(summary.contains("4.3 s   1.30 s") && !summary.contains(": from "), "{summary}");
+}
+
+#[test]
 fn a_leader_that_was_isolated_by_chance_is_marked() {
     let mut data = synthetic::stale_reads();
     let (from, to) = (data.phases[0].from, data.partitions[0].heal_commanded);
