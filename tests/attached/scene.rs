@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
+use nix::sys::signal::{SigHandler, Signal, signal};
 use serde_json::Value;
 
 use crate::namespace::Namespace;
@@ -169,7 +171,11 @@ impl<'a> Scene<'a> {
     pub fn start_with(&self, results: &Path, more: &[&str]) -> Started {
         let stderr = self.folder.path().join("stderr");
         let file = fs::File::create(&stderr).unwrap();
-        let child = self.command(results, more).stdout(Stdio::null()).stderr(file).spawn().unwrap();
+        let mut command = self.command(results, more);
+        // A script's background jobs inherit an ignored SIGINT.
+        // SAFETY: signal(2) is async-signal-safe.
+        unsafe { command.pre_exec(|| Ok(signal(Signal::SIGINT, SigHandler::SigDfl).map(drop)?)) };
+        let child = command.stdout(Stdio::null()).stderr(file).spawn().unwrap();
         Started { child, results: results.to_path_buf(), stderr }
     }
 
