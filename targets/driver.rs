@@ -14,6 +14,7 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
 
 use crate::connecting::{ConnectionLimit, TimeToConnect};
+use crate::members::Member;
 
 /// Prefix of the error of an operation that was rolled back in favour of a concurrent one.
 pub const CONFLICT: &str = "conflict: ";
@@ -284,6 +285,19 @@ pub trait Driver: Send + Sync {
     /// As [`Driver::primary`].
     async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
         Ok(Vec::from_iter(self.primary(cluster).await?))
+    }
+
+    /// The members that `node` knows of, including itself. `None` if the driver cannot ask. Called from outside
+    /// the nodes. It changes nothing, and connects to no other server. The caller limits the time.
+    ///
+    /// # Errors
+    /// The server could not be reached, or refused the query.
+    async fn members(
+        &self,
+        _cluster: &Cluster,
+        _node: &Node,
+    ) -> Option<Result<Vec<Member>, String>> {
+        None
     }
 
     /// The TCP port that clients connect to on a node that has no [port](Node::port) of its own.

@@ -38,6 +38,7 @@ pub mod kafka;
 mod leaders;
 pub mod login;
 pub mod maelstrom;
+pub mod members;
 #[cfg(feature = "memcached")]
 pub mod memcached;
 #[cfg(feature = "mongodb")]

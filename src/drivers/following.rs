@@ -7,6 +7,7 @@ use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::{
     Client, Cluster, CreateError, Driver, Node, Suspended, TableState,
 };
+use splitbrain_targets::members::Member;
 use splitbrain_targets::sql::Session;
 
 use crate::support::moves::{AddressBook, Moves};
@@ -97,6 +98,11 @@ impl Driver for Following {
     async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
         let (instance, cluster) = self.now(cluster)?;
         instance.driver.primaries(&cluster).await
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        let (driver, cluster, node) = self.at(cluster, node).ok()?;
+        driver.members(&cluster, &node).await
     }
 
     async fn ping(&self, cluster: &Cluster, node: &Node) -> Option<Result<(), String>> {

@@ -13,6 +13,7 @@ use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::{
     Client, ClientClock, Cluster, CreateError, Driver, MessageCounts, Node, Suspended, TableState,
 };
+use splitbrain_targets::members::Member;
 use splitbrain_targets::sql::Session;
 use splitbrain_targets::{bounded, tools};
 use tokio::process::Command;
@@ -159,6 +160,10 @@ impl Driver for LeaderByCommand {
         schema: Option<&str>,
     ) -> Option<Box<dyn Session>> {
         self.driver.sql_session(cluster, node, schema)
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        self.driver.members(cluster, node).await
     }
 
     async fn ping(&self, cluster: &Cluster, node: &Node) -> Option<Result<(), String>> {
