@@ -1,10 +1,16 @@
 //! The names, roles and services of a cluster's nodes. Pure.
 
+mod roles;
+
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
+use splitbrain_targets::members::Roles;
 
 use super::{Choice, is_role};
 use crate::sandbox::hosts::CLIENTS;
+pub(crate) use roles::ROLE_NAMES;
 
 /// Marks a name as that of a service, even if it is also a keyword or a node: `service:primary`.
 const EXPLICIT: &str = "service:";
@@ -135,6 +141,8 @@ pub(crate) struct Topology {
     services: Vec<Option<Service>>,
     /// Nodes with another name that only labels show.
     aliases: Vec<(Name, Name)>,
+    /// Those that were stated or reported.
+    known_roles: BTreeMap<Name, Roles>,
 }
 
 impl Topology {
@@ -142,7 +150,7 @@ impl Topology {
         let mut nodes: Vec<_> = nodes.into_iter().collect();
         nodes.sort_by_key(|(_, role, _)| *role);
         let (names, roles, services) = nodes.into_iter().collect();
-        Topology { names, roles, services, aliases: Vec::new() }
+        Topology { names, roles, services, ..Topology::default() }
     }
 
     pub fn with_aliases(self, aliases: Vec<(Name, Name)>) -> Topology {

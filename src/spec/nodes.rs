@@ -1,8 +1,10 @@
 //! The nodes of a cluster, and their roles.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use splitbrain_checkers::history::Name;
+use splitbrain_targets::members::Roles;
 
 use super::{NodeRole, Service, Site, Topology};
 use crate::faults::Network;
@@ -12,6 +14,9 @@ use crate::faults::Network;
 pub(crate) struct NodeSpec {
     pub name: Name,
     pub role: NodeRole,
+    /// As the target file states them, or else as the cluster reported them. `None`: the
+    /// [default](Topology::roles).
+    pub roles: Option<Roles>,
     pub service: Option<Service>,
     pub ip: Ipv4Addr,
     /// Where clients connect. `None`: the driver's default for a database node, otherwise unknown.
@@ -22,7 +27,7 @@ pub(crate) struct NodeSpec {
 impl NodeSpec {
     /// A database node that belongs to no service.
     pub fn database(name: Name, ip: Ipv4Addr, port: Option<u16>, site: Site) -> NodeSpec {
-        NodeSpec { name, role: NodeRole::Database, service: None, ip, port, site }
+        NodeSpec { name, role: NodeRole::Database, roles: None, service: None, ip, port, site }
     }
 
     pub fn network(&self) -> &Network {
@@ -136,9 +141,18 @@ impl Nodes {
     }
 
     pub fn topology(&self) -> Topology {
+        let known = self.0.iter().filter_map(|node| Some((node.name.clone(), node.roles?)));
         Topology::new(
             self.0.iter().map(|node| (node.name.clone(), node.role, node.service.clone())),
         )
+        .with_roles(known.collect())
+    }
+
+    /// Replaces the roles of these nodes.
+    pub fn set_roles(&mut self, roles: &BTreeMap<Name, Roles>) {
+        for node in &mut self.0 {
+            node.roles = roles.get(&node.name).copied().or(node.roles);
+        }
     }
 }
 

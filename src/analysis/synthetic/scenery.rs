@@ -112,6 +112,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         name: name.clone(),
         ip: Ipv4Addr::new(10, 77, 0, i as u8 + 1),
         role: crate::spec::NodeRole::Database,
+        roles: None,
         service: None,
         port: None,
         site: Site::Sandbox(ServerSpec {

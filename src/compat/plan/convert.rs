@@ -227,10 +227,10 @@ impl From<&Target> for TargetSpec {
         } = Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
-                Some(NodeExtras { role, service, pod, api_server }) => {
+                Some(NodeExtras { role, roles, service, pod, api_server }) => {
                     let site = pod.map(Site::Pod).or(api_server.map(Site::ApiServer));
                     let site = site.unwrap_or_else(|| (&stored.site).into());
-                    NodeSpec { role, service, site, ..stored.into() }
+                    NodeSpec { role, roles, service, site, ..stored.into() }
                 }
                 None => stored.into(),
             };
@@ -364,12 +364,17 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
 }
 
 fn node_extras(
-    NodeSpec { name, role, service, site, .. }: &NodeSpec,
+    NodeSpec { name, role, roles, service, site, .. }: &NodeSpec,
 ) -> Option<(Name, NodeExtras)> {
-    let is_plain = *role == NodeRole::Database && service.is_none();
+    let is_plain = *role == NodeRole::Database && roles.is_none() && service.is_none();
     let api_server = if let Site::ApiServer(site) = site { Some(site.clone()) } else { None };
-    let extras =
-        NodeExtras { role: *role, service: service.clone(), pod: site.pod().cloned(), api_server };
+    let extras = NodeExtras {
+        role: *role,
+        roles: *roles,
+        service: service.clone(),
+        pod: site.pod().cloned(),
+        api_server,
+    };
     (!is_plain).then(|| (name.clone(), extras))
 }
 
@@ -380,7 +385,9 @@ impl From<&NodePlan> for NodeSpec {
 }
 
 impl From<&NodeSpec> for NodePlan {
-    fn from(NodeSpec { name, ip, port, site, role: _, service: _ }: &NodeSpec) -> NodePlan {
+    fn from(
+        NodeSpec { name, ip, port, site, role: _, roles: _, service: _ }: &NodeSpec,
+    ) -> NodePlan {
         NodePlan { name: name.clone(), ip: *ip, port: *port, site: site.into() }
     }
 }

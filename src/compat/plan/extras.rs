@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use splitbrain_checkers::history::Name;
+use splitbrain_targets::members::Roles;
 
 use super::Target;
 use super::load::StoredLoad;
@@ -80,11 +81,13 @@ pub(super) struct Extras {
     pub tolerance_flags: Tolerance,
 }
 
-/// The role and service of a node, and its site if that is in Kubernetes.
+/// The roles and service of a node, and its site if that is in Kubernetes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NodeExtras {
     pub role: NodeRole,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub roles: Option<Roles>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub service: Option<Service>,
     #[serde(default, skip_serializing_if = "is_default")]

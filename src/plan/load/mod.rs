@@ -189,6 +189,7 @@ pub(crate) fn load_target_spec(
         let settings = recipe.choose([(line, &arguments.named.set[..])]);
         recipe.refuse_combinations(line, arguments, &settings);
         recipe.ask_driver(reader, registry, &settings);
+        recipe.validate_roles(reader, &settings);
         let mut target = recipe.resolve(&name, settings)?;
         target.forget_members();
         Some(target)

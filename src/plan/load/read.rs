@@ -191,6 +191,7 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
     recipe.refuse_combinations(line, arguments, &settings);
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
+    recipe.validate_roles(reader, &settings);
     let cluster = recipe.cluster(name, &settings);
     if let Some((workload, topology)) = inputs.workload.as_mut().zip(cluster.nodes.as_ref()) {
         node_count::verify(workload, &cluster);

@@ -14,6 +14,7 @@ pub mod needs;
 pub mod program;
 pub mod recipe;
 pub mod resolve;
+mod roles;
 pub mod services;
 mod storage;
 pub mod template;

@@ -19,6 +19,7 @@ use std::path::PathBuf;
 use super::attached::Attached;
 use super::layer::{LAYER, Layer, NodeCount};
 use super::matrix::{Claim, Labels, Row};
+use super::roles::{self, StatedRoles};
 use super::services::Services;
 use super::template::{Scope, Template};
 use super::versions::{self, VersionsSection};
@@ -40,7 +41,7 @@ const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 24] = [
+pub const OTHERS: [Field; 25] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -72,6 +73,7 @@ pub const OTHERS: [Field; 24] = [
     versions::FIELD,
     hunt::FIELD,
     storage::FIELD,
+    roles::FIELD,
     login::FIELDS[0],
     login::FIELDS[1],
     login::FIELDS[2],
@@ -108,6 +110,7 @@ pub struct Recipe {
     pub section: Option<Entry>,
     pub base: Layer,
     pub services: Services,
+    pub(crate) roles: StatedRoles,
     /// What settings change, in the order of the file.
     pub when: Vec<When>,
     /// Name and values of each setting, the default first. Later ones may be [ranges](range).
@@ -288,6 +291,7 @@ impl Recipe {
         if let Some(entry) = fields.get("version") {
             self.version = Template::read(reader, &entry.value, "version", Scope::Cluster, names);
         }
+        self.roles = StatedRoles::read(reader, fields);
         self.read_versions(reader, fields, names);
         if let Some(entry) = fields.get("hunt") {
             self.hunt = hunt::read(reader, entry, &self.settings);

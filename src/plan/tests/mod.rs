@@ -18,6 +18,7 @@ mod node_options;
 mod own_target;
 mod recipes;
 mod refused;
+mod roles;
 mod schedule;
 mod services;
 mod sql;

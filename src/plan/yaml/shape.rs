@@ -14,6 +14,8 @@ pub enum Shape<'a> {
     Boolean,
     /// One of the words of a table.
     Word(fn() -> Vec<&'static str>),
+    /// A list of such words, which may be empty.
+    Words(fn() -> Vec<&'static str>),
     /// One or several.
     List(&'a Shape<'a>),
     /// Names that are free, each with such a value.
@@ -35,6 +37,7 @@ impl Shape<'_> {
             Shape::Count => json!({ "type": "integer", "minimum": 0 }),
             Shape::Boolean => json!({ "type": "boolean" }),
             Shape::Word(words) => json!({ "enum": words() }),
+            Shape::Words(words) => json!({ "type": "array", "items": { "enum": words() } }),
             Shape::List(item) => {
                 let item = item.to_json();
                 json!({ "anyOf": [{ "type": "array", "items": item, "minItems": 1 }, item] })

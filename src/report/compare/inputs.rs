@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
+use splitbrain_targets::members::Roles;
 
 use crate::analysis::RunData;
 use crate::compat::plan::encode_types;
@@ -265,10 +266,11 @@ impl Inputs {
         self.add(Source::Recipe, "addresses", addresses.collect::<Vec<_>>());
         // Each field with its distinct values, in the order of the nodes.
         let mut fields = std::collections::BTreeMap::<String, Vec<Value>>::new();
-        let mut services = Vec::new();
+        let (mut services, mut known_roles) = (Vec::new(), Vec::new());
         // `addresses` has the rest.
-        for NodeSpec { site, name, role, service, ip: _, port: _ } in nodes.all() {
+        for NodeSpec { site, name, role, roles, service, ip: _, port: _ } in nodes.all() {
             services.extend(service.as_ref().map(|service| (name, &service.name, role)));
+            known_roles.extend(roles.filter(|it| *it != Roles::ALL).map(|roles| (name, roles)));
             let container = portable(target, site.container());
             let site = match site {
                 Site::Sandbox(server) => portable(target, server),
@@ -287,6 +289,7 @@ impl Inputs {
             }
         }
         self.add(Source::Recipe, "services", Some(services).filter(|it| !it.is_empty()));
+        self.add(Source::Recipe, "roles", Some(known_roles).filter(|it| !it.is_empty()));
         self.add(
             Source::Recipe,
             "errors in containers",

@@ -8,6 +8,7 @@ recipe attached when:
   about: One-line description of the target.
   access: "How nodes are reached: sandbox (the default), local, namespace, docker, ssh or kubernetes."
   storage: The services that hold the data behind a front end, as one list per replica group. `[]` means none.
+  roles: "The roles of each node or service: `votes`, `data` and `clients`. Default: as the cluster reports them, or else all three for a database node."
   operations: "The register operations that the target supports. Default: the driver's."
   failover-allowance: "Time after the start of a partition that does not count against availability. Default: 5s."
   failover: "`false` if no node ever takes over from an isolated leader. A run then does not wait for that."

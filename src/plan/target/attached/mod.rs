@@ -11,6 +11,7 @@ mod nodes;
 mod values;
 
 use super::recipe::{self, Recipe};
+use super::roles::{self, StatedRoles};
 use super::traits;
 use super::{layer, login, matrix, storage};
 use crate::document::{Entry, Kind, Node};
@@ -26,7 +27,7 @@ use nodes::Nodes;
 pub(crate) use values::at_home;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 27] = [
+pub const FIELDS: [Field; 28] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -49,6 +50,7 @@ pub const FIELDS: [Field; 27] = [
     layer::MAX_VALUE_SIZE,
     layer::ERRORS,
     storage::FIELD,
+    roles::FIELD,
     ("claim", "{ verdict: CP, says: linearizable }", Shape::Fields(&matrix::CLAIM)),
     ("matrix", "[{ expect: CP }]", Shape::List(&Shape::Fields(&matrix::ROW))),
     login::FIELDS[0],
@@ -169,6 +171,7 @@ fn read_fields(
     recipe.offer_driver_settings(registry);
     recipe.override_with(own);
     recipe.read_measured(reader, &fields);
+    recipe.roles = StatedRoles::read(reader, &fields);
     // A built-in target may have nodes of its own.
     recipe.attached = None;
     nodes(&fields, &mut recipe);

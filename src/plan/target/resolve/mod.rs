@@ -16,11 +16,14 @@ use super::template::{SECOND_IP, TARGET_DIR, Template};
 use crate::drivers::{kube_secret, password};
 use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
+use crate::plan::yaml::fields::Reader;
 use crate::sandbox::HostPath;
 use crate::spec::admin::Commands;
 use crate::spec::hooks::Hooks;
 use crate::spec::versions::{Build, Versions};
-use crate::spec::{Clients, LogErrors, Need, NodeRole, Nodes, Stack, TargetSpec, Topology};
+use crate::spec::{
+    Clients, LogErrors, Need, NodeRole, NodeSpec, Nodes, Stack, TargetSpec, Topology,
+};
 use crate::support::text::assignments;
 pub use choice::holds;
 use placeholders::{Member, fill_all};
@@ -81,15 +84,36 @@ impl Recipe {
         }
     }
 
+    /// The nodes with their stated roles. `None` if the recipe does not say how many there are.
+    fn topology(&self, layer: &Layer, settings: &Settings) -> Option<Topology> {
+        let topology = match &self.attached {
+            Some(attached) => Nodes::new(attached.nodes.clone()).topology(),
+            None => {
+                let members = self.members(layer, settings)?;
+                Topology::new(members.into_iter().map(|it| (it.name, it.role, it.service)))
+            }
+        };
+        let stated = self.roles.by_node(&topology);
+        Some(topology.with_roles(stated))
+    }
+
+    /// Checks `roles` against the nodes that these settings give.
+    pub(crate) fn validate_roles(&self, reader: &Reader, settings: &Settings) {
+        if let Some(topology) = self.topology(&self.effective(settings), settings) {
+            self.roles.validate(reader, &topology);
+        }
+    }
+
+    fn with_stated_roles(&self, nodes: Vec<NodeSpec>) -> Nodes {
+        let mut nodes = Nodes::new(nodes);
+        nodes.set_roles(&self.roles.by_node(&nodes.topology()));
+        nodes
+    }
+
     /// What the rules need to know.
     pub(crate) fn cluster(&self, name: &str, settings: &BTreeMap<String, String>) -> Cluster {
         let layer = self.effective(settings);
-        let nodes = match &self.attached {
-            Some(attached) => Some(Nodes::new(attached.nodes.clone()).topology()),
-            None => self.members(&layer, settings).map(|members| {
-                Topology::new(members.into_iter().map(|it| (it.name, it.role, it.service)))
-            }),
-        };
+        let nodes = self.topology(&layer, settings);
         Cluster {
             description: self.describe(name, settings),
             // If the services have mistakes, the lack of a driver must not add one.
@@ -155,7 +179,8 @@ impl Recipe {
             settings,
         };
         let Some(attached) = &self.attached else { return self.with_start(target, &layer) };
-        (target.nodes, target.clients) = (Nodes::new(attached.nodes.clone()), attached.clients);
+        (target.nodes, target.clients) =
+            (self.with_stated_roles(attached.nodes.clone()), attached.clients);
         if let Some(command) = &layer.leader {
             target.hooks.leader =
                 hooks::attached_probes(command, &target.settings, target.nodes.database());
@@ -181,7 +206,7 @@ impl Recipe {
             Launch::Compose(_) => None,
         });
         Some(TargetSpec {
-            nodes: Nodes::new(nodes),
+            nodes: self.with_stated_roles(nodes),
             stack,
             hooks: self.hooks(layer, &target.settings, &members, &values),
             second_ip: of_services.chain([layer]).any(|layer| layer.start_needs(SECOND_IP))

@@ -84,7 +84,15 @@ impl Recipe {
                 stack.deployments.insert(member.name.clone(), deployment);
             }
             let Member { name, ip, role, service } = member.clone();
-            nodes.push(NodeSpec { name, role, service, ip, port, site: Site::Sandbox(server) });
+            nodes.push(NodeSpec {
+                name,
+                role,
+                roles: None,
+                service,
+                ip,
+                port,
+                site: Site::Sandbox(server),
+            });
         }
         Some((nodes, stack))
     }

@@ -81,6 +81,7 @@ fn node(
             None if is_job => NodeRole::Job,
             _ => NodeRole::Supporting,
         },
+        roles: None,
         ip: running.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
         port: selected.map(|it| it.port).or(ports.first().copied()),
         service: Some(Service {

@@ -66,6 +66,7 @@ pub(super) fn build(
             nodes.push(NodeSpec {
                 name: name.as_str().into(),
                 role,
+                roles: None,
                 service: Some(service),
                 ip,
                 port,
@@ -204,6 +205,7 @@ fn api_server(selection: &PodSelection, found: &Discovery) -> Result<NodeSpec, R
     Ok(NodeSpec {
         name: API_SERVER.into(),
         role: NodeRole::ApiServer,
+        roles: None,
         service: None,
         ip,
         port,
