@@ -11,13 +11,17 @@
 //! - Nodes disagree on a key if two runs with different values share an instant.
 //! - Anything else is unsettled: unknown, with the reason.
 //!
+//! A node whose last read of a key failed with [`NOT_HELD`] is not one of its replicas. A replica that lost the
+//! key could claim the same, so agreement is unknown if a key's replicas are a proper subset of another key's.
+//! Shards have disjoint replicas and a hash ring has equally many for each key, so neither is affected.
+//!
 //! A cell is taken to have its last value from the completion of its run's first read on; the
 //! convergence time is the latest of these instants: never too early, and late by the time from
 //! the poll before (for the first poll: from the heal) at most. A read that failed ends a run; one
 //! that had no completion when the history ended says nothing.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -248,6 +252,9 @@ impl<'a> Phase<'a> {
             .collect();
         let status = match self.unsettled(key, operations, &cells) {
             Some(reason) => KeyStatus::Unsettled { reason },
+            None if cells.is_empty() => KeyStatus::Unsettled {
+                reason: format!("every node responded that it does not hold key {key}"),
+            },
             None if cells.len() < nodes.len().min(2) => KeyStatus::Unsettled {
                 reason: format!(
                     "key {key} is held by {} of {} nodes, so there are no replicas to compare",
@@ -388,6 +395,26 @@ pub(super) fn overall(states: &[KeyState], healed: Time) -> Agreement {
         };
         return Agreement::Unknown { reason };
     }
+    if let Some(reason) = missing_replica(states) {
+        return Agreement::Unknown { reason };
+    }
     let last = states.iter().flat_map(KeyState::last_reads).map(|(_, last)| last.since).max();
     Agreement::Agreed { after: last.unwrap_or(healed).since(healed) }
+}
+
+/// A key whose replicas are a proper subset of another key's, in words.
+fn missing_replica(states: &[KeyState]) -> Option<String> {
+    let mut placements: BTreeMap<BTreeSet<&Name>, &Name> = BTreeMap::new();
+    for state in states {
+        placements.entry(state.cells.iter().map(|cell| &cell.node).collect()).or_insert(&state.key);
+    }
+    placements.iter().find_map(|(replicas, key)| {
+        let (more, other) =
+            placements.iter().find(|(it, _)| it.len() > replicas.len() && it.is_superset(replicas))?;
+        let node = more.difference(replicas).next()?;
+        Some(format!(
+            "{node} may have lost key {key}: it responded that it does not hold the key, but shares key {other} \
+             with all nodes that do"
+        ))
+    })
 }

@@ -307,6 +307,46 @@ fn a_node_that_is_not_asked_about_is_left_out() {
     assert_eq!(convergence.keys[0].cells.len(), 2);
 }
 
+/// Five nodes. Each key was written once, and the nodes with the digits of its placement hold `value`.
+fn placed(placements: &[&str], value: Value) -> Finding {
+    let nodes = ["n1", "n2", "n3", "n4", "n5"];
+    let keys = Vec::from_iter((1..=placements.len()).map(|it| format!("k{it}")));
+    let mut history =
+        settled(|h| keys.iter().for_each(|key| h.write("n1", key, 1, (10, 20), Ends::Ok)));
+    for start in [1200, 1300, 1400] {
+        for (key, placement) in keys.iter().zip(placements) {
+            for node in nodes {
+                let ends = if placement.contains(&node[1..]) { Ends::Ok } else { Ends::NotHeld };
+                history.replica_read(node, key, value.clone(), (start, start + 5), ends);
+            }
+        }
+    }
+    check(&history.finish(), &names(&nodes), &Settings::default()).1
+}
+
+#[test]
+fn rings_and_unequal_shards_are_compared_at_their_replicas() {
+    for placements in [&["123", "234", "451"][..], &["12", "345", "12"]] {
+        assert_eq!(placed(placements, int(1)).validity, Validity::Valid, "{placements:?}");
+        assert!(placed(placements, Value::Nil).validity.is_invalid(), "{placements:?}");
+    }
+}
+
+#[test]
+fn not_holding_a_key_hides_no_loss() {
+    for (placements, expected) in [
+        (&["", ""][..], "every node responded that it does not hold key k1"),
+        (&["123", ""], "every node responded that it does not hold key k2"),
+        (&["123", "4"], "key k2 is held by 1 of 5 nodes"),
+        (&["123", "234", "24"], "n3 may have lost key k3"),
+        (&["1234", "12345"], "n5 may have lost key k1"),
+    ] {
+        let finding = placed(placements, int(1));
+        assert!(reason(&finding).starts_with(expected), "{placements:?}: {}", finding.summary);
+    }
+    assert!(placed(&["123", "12"], Value::Nil).validity.is_invalid());
+}
+
 #[test]
 fn the_result_survives_serialisation() {
     let mut history = settled(|h| {

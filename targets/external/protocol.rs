@@ -342,6 +342,9 @@ mod tests {
         let messages = Value::list([Value::pair(0.into(), 7.into())]);
         assert_eq!(reply(r#"{"id":1,"type":"ok","value":[[0,"7"]]}"#, poll), Reply::Ok(messages));
         assert!(matches!(reply(r#"{"id":1,"type":"ok","value":[7]}"#, poll), Reply::Broken(_)));
+        let not_held = r#"{"id":1,"type":"fail","error":"not held here"}"#;
+        let expected = Reply::Fail(splitbrain_checkers::history::NOT_HELD.into());
+        assert_eq!(reply(not_held, Asked::ReplicaRead), expected);
         let refused = r#"{"id":1,"type":"fail","error":"read only"}"#;
         assert_eq!(reply(refused, Asked::Write), Reply::Fail("read only".to_string()));
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::history::{Function, NOT_HELD, Value};
 
 use super::call::Call;
 use super::condition::{self, Answer, Condition, Unsaid};
@@ -31,6 +31,7 @@ pub struct Operation {
 /// Conditions in the order in which they are tried: the first one that holds decides.
 #[derive(Debug, Clone)]
 pub struct Rules {
+    not_held: Vec<Condition>,
     outdated: Vec<Condition>,
     fail: Vec<Condition>,
     info: Vec<Condition>,
@@ -129,7 +130,11 @@ impl Operation {
             }
             _ => Effect::Writes,
         };
-        let rules = Rules::read(Fields::of(f, !taken.is_empty()), &mut section, scope, mistakes);
+        let mut rules =
+            Rules::read(Fields::of(f, !taken.is_empty()), &mut section, scope, mistakes);
+        if *f == Function::ReplicaRead {
+            rules.read_not_held(&mut section, scope, mistakes);
+        }
         if let Some(call) = &call {
             let needed: &[Slot] = match f {
                 Function::Write => &[Slot::Key, Slot::Value],
@@ -161,7 +166,9 @@ impl Operation {
     /// What an answer means: the one place where it is decided.
     pub fn judge(&self, answer: &Answer) -> Reply {
         let holds = |rules: &[Condition]| rules.iter().any(|rule| rule.holds(answer));
-        if holds(&self.rules.fail) {
+        if holds(&self.rules.not_held) {
+            Reply::Fail(NOT_HELD.into())
+        } else if holds(&self.rules.fail) {
             Reply::Fail(self.rules.error(("fail", &self.rules.fail), answer))
         } else if holds(&self.rules.info) {
             Reply::Info(self.rules.error(("info", &self.rules.info), answer))
@@ -232,6 +239,7 @@ impl Rules {
         let fail = field("fail", Unsaid::AnyStatus, mistakes);
         let ok = field("ok", Unsaid::SuccessOnly, mistakes);
         let mut rules = Rules {
+            not_held: Vec::new(),
             outdated: Vec::new(),
             fail: fail.unwrap_or_default(),
             info: Vec::new(),
@@ -260,6 +268,33 @@ impl Rules {
         rules.outdated = answer("outdated", fields.outdated);
         rules.mismatch = answer("mismatch", fields.mismatch);
         rules
+    }
+
+    /// Adds the `not-held` of a replica read. It must not hide `missing`, or a replica that lost a key would be
+    /// left out of the comparison.
+    pub fn read_not_held(
+        &mut self,
+        section: &mut Section,
+        scope: &Scope,
+        mistakes: &mut Vec<Mistake>,
+    ) {
+        const FIELD: &str = "not-held";
+        let Some(json) = section.take(FIELD) else { return };
+        let path = section.path(FIELD);
+        self.not_held = condition::read(json, &path, Unsaid::SuccessOnly, scope, mistakes);
+        for (field, conditions) in [("missing", &self.missing), ("ok", &self.ok)] {
+            if conditions.iter().any(|hidden| self.not_held.iter().any(|it| it.covers(hidden))) {
+                mistakes.push(Mistake {
+                    path: path.clone(),
+                    message: format!(
+                        "`{FIELD}` also matches the response of `{field}`, which would hide a lost key"
+                    ),
+                    accepted: format!(
+                        "a response that only a node outside the key's replica set gives, such as {FIELD}: 421"
+                    ),
+                });
+            }
+        }
     }
 }
 

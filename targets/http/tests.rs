@@ -5,6 +5,7 @@ mod first;
 mod first_use;
 mod leader;
 mod login;
+mod not_held;
 mod pointers;
 mod recipes;
 mod table;

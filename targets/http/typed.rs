@@ -191,7 +191,10 @@ impl Common<'_> {
                 None => Field::Unknown,
             },
         };
-        let rules = Rules::read(fields, &mut section, scope, mistakes);
+        let mut rules = Rules::read(fields, &mut section, scope, mistakes);
+        if asked.name == types::REPLICA_READ {
+            rules.read_not_held(&mut section, scope, mistakes);
+        }
         if let Some(call) = &call {
             let mentions =
                 |slot: &Slot| matches!(slot, Slot::Taken(at) if *at >= self.of_session.len());

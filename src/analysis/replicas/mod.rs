@@ -293,7 +293,7 @@ fn resurrection(
 }
 
 fn undecidable(history: &History, finals: &Convergence, exits: &Exits) -> Option<&'static str> {
-    if finals.keys.is_empty() {
+    if finals.keys.is_empty() || finals.keys.iter().any(|key| key.cells.is_empty()) {
         return None;
     }
     if finals.keys.iter().all(|key| key.cells.len() == 1) {

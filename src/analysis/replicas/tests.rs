@@ -312,3 +312,16 @@ fn an_interrupted_repair_adds_to_the_upper_bound() {
     let answers = Answers { heals, ..assess("register", &finals("k", [1; 3])).answers };
     assert_eq!(answers.time(), Some((seconds(3), seconds(5))));
 }
+
+#[test]
+fn a_key_that_no_node_holds_is_not_excused() {
+    let undecidable = |values| {
+        let read = format!("1 read@k -> 1 {0}..{0}\n", SETTLE + 50);
+        let replicas =
+            assess("register", &format!("1 write@k 1 110..111\n{}{read}", finals("k", values)));
+        assert_eq!(replicas.answers.agree, None);
+        replicas.undecidable
+    };
+    assert_eq!(undecidable([1, ELSEWHERE, ELSEWHERE]), Some("each key is on one node"));
+    assert_eq!(undecidable([ELSEWHERE; 3]), None);
+}

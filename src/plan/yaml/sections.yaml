@@ -187,6 +187,10 @@ operation:
       is: condition
       description: "The response of a read if the key does not exist or is empty."
       examples: [404]
+    not-held:
+      is: condition
+      description: "The response of a `replica-read` if the node is not one of the key's replicas."
+      examples: [421]
     mismatch:
       is: condition
       description: "The response if a precondition failed and nothing was applied."

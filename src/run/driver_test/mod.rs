@@ -158,6 +158,7 @@ impl Subject<'_> {
         const NAME: &str = "local replicas";
         let (key, value) = (self.key("copies"), Value::Int(1));
         self.session(writer).write(&key, &value).await?;
+        let mut is_held = false;
         for node in &self.cluster.nodes {
             let mut session = self.session(node);
             let last = session.read_until(Function::ReplicaRead, &key, &value, SEEN).await?;
@@ -172,6 +173,12 @@ impl Subject<'_> {
                             cannot be checked";
                 return Ok(Check::not(Status::Warn, NAME, found, mend));
             }
+            is_held |= !elsewhere;
+        }
+        if !is_held {
+            let found = "every node responded that it does not hold a key that was just written";
+            let fix = "list all nodes, and let only those outside the key's replica set respond so";
+            return Ok(Check::not(Status::Warn, NAME, found.to_string(), fix));
         }
         Ok(Check::ok(NAME, "every node returns its local replica"))
     }
