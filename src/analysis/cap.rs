@@ -23,6 +23,7 @@ use crate::support::pulse::Overload;
 pub struct Topology {
     bypasses: Vec<Bypass>,
     pub(super) leaders: Vec<LeaderSample>,
+    pub(super) shard_leaders: Vec<LeaderSample>,
     pub(super) network: Option<NetworkRecord>,
     pub(super) overloads: Vec<Overload>,
 }
@@ -34,6 +35,7 @@ impl Topology {
             overloads: folder.read_json(OVERLOADS).unwrap_or_default(),
             bypasses: folder.bypasses().context("bypasses.jsonl")?,
             leaders: folder.leaders().context("leaders.jsonl")?,
+            shard_leaders: folder.shard_leaders().context("shard-leaders.jsonl")?,
         })
     }
 }

@@ -12,6 +12,8 @@ use crate::support::pulse::Overload;
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Measurements {
     pub leaders: Vec<LeaderSample>,
+    /// Whether each node of a sharded cluster led its shard.
+    pub shard_leaders: Vec<LeaderSample>,
     pub messages: Option<Messages>,
     pub network: Option<NetworkRecord>,
     pub overloads: Vec<Overload>,
@@ -22,6 +24,7 @@ impl Measurements {
         Measurements {
             network: topology.network,
             leaders: topology.leaders,
+            shard_leaders: topology.shard_leaders,
             overloads: topology.overloads,
             messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, history)),
         }

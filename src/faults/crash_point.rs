@@ -126,7 +126,7 @@ mod tests {
                 TriggerEvent::File { pattern, call: Call::Write, at: At::After, nth: 1, node };
             fault.timing.when = Some(Trigger { event, plus: Duration::ZERO });
             fault.drawn = cluster.iter().rev().cloned().collect();
-            let roles = Roles { primary: Some("n2".into()), preferred: None };
+            let roles = Roles { primary: Some("n2".into()), ..Roles::default() };
             assert_eq!(
                 fault.watched_nodes(&Topology::of_database(cluster.clone()), &roles).join(" "),
                 expected,

@@ -16,6 +16,8 @@ pub(crate) struct Roles {
     pub primary: Option<Name>,
     /// The node that `one` and `replica` select if they can, instead of the one that the seed drew.
     pub preferred: Option<Name>,
+    /// The leaders of the other shards in a sharded cluster, which `replica` does not select.
+    pub other_leaders: Vec<Name>,
 }
 
 /// A fault that is ready to be injected.
@@ -35,6 +37,19 @@ impl FaultSpec {
     pub fn needs_primary(&self, cluster: &[Name]) -> bool {
         let mut triggers = self.timing.when.iter().chain(&self.timing.until);
         self.has_roles(cluster) || triggers.any(|trigger| trigger.event == TriggerEvent::NewLeader)
+    }
+
+    /// Whether it selects a node by the role `replica`.
+    pub(crate) fn selects_follower(&self, cluster: &[Name]) -> bool {
+        let mut selects = matches!(
+            self.target,
+            FaultTarget::Nodes(Choice::Replica) | FaultTarget::Links(Partition::IsolateReplica)
+        );
+        self.map_names(|name| {
+            selects |= Role::in_plan(name, cluster) == Some(Role::Follower);
+            vec![name.into()]
+        });
+        selects
     }
 
     /// Whether it selects a node by its role.
@@ -68,7 +83,9 @@ impl FaultSpec {
     /// The node that `replica` means.
     pub(crate) fn replica(&self, cluster: &[Name], roles: &Roles) -> Option<Name> {
         let mut candidates = roles.preferred.iter().chain(&self.drawn).chain(cluster);
-        candidates.find(|node| Some(*node) != roles.primary.as_ref()).cloned()
+        let leads =
+            |node: &Name| roles.primary.iter().chain(&roles.other_leaders).any(|it| it == node);
+        candidates.find(|node| !leads(node)).cloned()
     }
 
     fn expand(&self, word: &str, cluster: &[Name], roles: &Roles) -> Vec<Name> {
@@ -126,8 +143,9 @@ impl FaultSpec {
             Choice::Nodes(words) => {
                 words.iter().flat_map(|word| self.expand(word, cluster, roles)).collect()
             }
-            Choice::One | Choice::Replica => {
-                choice.pick(&self.order(roles), roles.primary.as_ref())
+            Choice::One => choice.pick(&self.order(roles), roles.primary.as_ref()),
+            Choice::Replica => {
+                choice.pick(self.replica(cluster, roles).as_slice(), roles.primary.as_ref())
             }
             _ => choice.pick(&self.drawn, roles.primary.as_ref()),
         };
@@ -156,7 +174,8 @@ impl FaultSpec {
         match &target {
             FaultTarget::Links(shape) => {
                 let drawn = match shape {
-                    Partition::IsolateOne | Partition::IsolateReplica => self.order(roles),
+                    Partition::IsolateOne => self.order(roles),
+                    Partition::IsolateReplica => Vec::from_iter(self.replica(cluster, roles)),
                     _ => self.drawn.clone(),
                 };
                 let mut cut = topology.cut(shape, &drawn, roles.primary.as_ref())?;
@@ -207,7 +226,8 @@ mod tests {
     fn name(spec: FaultSpec, cluster: &str, preferred: Option<&str>) -> String {
         let cluster = names(cluster);
         let spec = FaultSpec { drawn: cluster.iter().rev().cloned().collect(), ..spec };
-        let roles = Roles { primary: Some("n2".into()), preferred: preferred.map(Name::from) };
+        let (primary, preferred) = (Some("n2".into()), preferred.map(Name::from));
+        let roles = Roles { primary, preferred, ..Roles::default() };
         spec.resolve(&Topology::of_database(cluster), &roles, 0).unwrap().name
     }
 

@@ -127,7 +127,7 @@ impl FaultSpec {
         let count = match &self.target {
             FaultTarget::Nodes(nodes) if !rolling.is_zero() => {
                 // The number of nodes does not depend on which one leads.
-                let roles = Roles { primary: self.drawn.first().cloned(), preferred: None };
+                let roles = Roles { primary: self.drawn.first().cloned(), ..Roles::default() };
                 self.select(nodes, &self.drawn, &roles).len()
             }
             _ => 1,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::{OptionFuture, join, join_all};
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
 use tokio::sync::oneshot;
@@ -99,9 +99,15 @@ impl LeaderSampler {
                 Ok(runtime) => runtime,
                 Err(error) => return tracing::warn!("cannot sample the leader: {error}"),
             };
-            let keep = |sample: LeaderSample| {
-                feed.publish_leader(&sample);
-                if let Err(error) = folder.append_leader(&sample) {
+            let keep = |scope: Scope, sample: LeaderSample| {
+                let recorded = match scope {
+                    Scope::Cluster => {
+                        feed.publish_leader(&sample);
+                        folder.append_leader(&sample)
+                    }
+                    Scope::Shard => folder.append_shard_leader(&sample),
+                };
+                if let Err(error) = recorded {
                     tracing::warn!("cannot record the leader: {error}");
                 }
             };
@@ -129,41 +135,58 @@ impl Drop for LeaderSampler {
     }
 }
 
+/// What a node claims to lead.
+#[derive(Clone, Copy, PartialEq)]
+enum Scope {
+    Cluster,
+    /// Several such claims are no split brain.
+    Shard,
+}
+
 struct Sampler<'a> {
     driver: &'a dyn Driver,
     cluster: Cluster,
     clock: Clock,
     pauses: Pauses,
-    keep: &'a dyn Fn(LeaderSample),
+    keep: &'a dyn Fn(Scope, LeaderSample),
 }
 
 impl Sampler<'_> {
     /// Finds out on the healthy cluster how the leader can be asked for, then keeps asking.
     async fn run(&self, singly: bool, has_primary: bool) {
         let nodes = if singly { &self.cluster.nodes[..] } else { &[] };
+        let follow_each =
+            |scope| join_all(nodes.iter().map(move |it| self.follow(scope, Some(it))));
         // A workload that needs the leader must not lose it to an election at the start.
         for _ in 0..if has_primary { usize::MAX } else { TRIES } {
             let claims = join_all(nodes.iter().map(|node| self.ask(Some(node)))).await;
             match claims.iter().filter(|claim| claim.leader.is_some()).count() {
                 1 => {
-                    join_all(nodes.iter().map(|node| self.follow(Some(node)))).await;
+                    follow_each(Scope::Cluster).await;
                 }
-                // Sharded or multi-primary: several claims are no split brain.
+                count @ 2.. if count < nodes.len() => {
+                    let leader =
+                        OptionFuture::from(has_primary.then(|| self.follow(Scope::Cluster, None)));
+                    join(leader, follow_each(Scope::Shard)).await;
+                }
+                // Multi-primary, or shards without replicas: nothing fails over.
                 2.. if !has_primary => return,
-                _ if self.ask(None).await.leader.is_some() => self.follow(None).await,
+                _ if self.ask(None).await.leader.is_some() => {
+                    self.follow(Scope::Cluster, None).await
+                }
                 _ => sleep(self.pauses.1).await,
             }
         }
     }
 
     /// Never returns.
-    async fn follow(&self, node: Option<&Node>) {
+    async fn follow(&self, scope: Scope, node: Option<&Node>) {
         let Pauses(shortest, longest) = self.pauses;
         let mut fastest = TIMEOUT;
         loop {
             let sample = self.ask(node).await;
             let took = sample.responded.since(sample.asked);
-            (self.keep)(sample);
+            (self.keep)(scope, sample);
             fastest = fastest.min(took);
             // Connections to a paused server pile up in its accept queue.
             let pause = if took >= TIMEOUT { longest } else { fastest * PAUSE_FACTOR };
@@ -208,8 +231,13 @@ mod tests {
         }
     }
 
-    /// The first three samples as `asked:leader`; fewer if the sampler gives up.
-    async fn sampled(claims: &'static [&'static str], singly: bool, has_primary: bool) -> String {
+    /// The first three samples of a scope as `asked:leader`; fewer if the sampler takes no more.
+    async fn sampled(
+        wanted: Scope,
+        claims: &'static [&'static str],
+        singly: bool,
+        has_primary: bool,
+    ) -> String {
         let node = |index| Node {
             name: format!("n{index}").into(),
             index,
@@ -217,7 +245,10 @@ mod tests {
             port: None,
         };
         let samples = RefCell::new(Vec::new());
-        let keep = |sample: LeaderSample| {
+        let keep = |scope: Scope, sample: LeaderSample| {
+            if scope != wanted {
+                return;
+            }
             let name = |name: Option<Name>| name.map_or("-".into(), |name| name.to_string());
             samples.borrow_mut().push(format!("{}:{}", name(sample.node), name(sample.leader)));
         };
@@ -229,21 +260,25 @@ mod tests {
             pauses: Pauses(pause, pause),
             keep: &keep,
         };
-        let enough = async {
-            while samples.borrow().len() < 3 {
-                sleep(pause).await;
-            }
-        };
-        tokio::select! {
-            () = sampler.run(singly, has_primary) => {}
-            () = enough => {}
-        }
+        let _ = timeout(10 * pause, sampler.run(singly, has_primary)).await;
         let first: Vec<String> = samples.take().into_iter().take(3).collect();
         first.join(" ")
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
+    async fn the_claims_of_shards_are_kept_apart() {
+        for has_primary in [false, true] {
+            let sampled = |claims| sampled(Scope::Shard, claims, true, has_primary);
+            assert_eq!(sampled(&["n1", "n3"]).await, "n1:n1 n2:- n3:n3");
+            assert_eq!(sampled(&["n2"]).await, "");
+            assert_eq!(sampled(&["n1", "n2", "n3"]).await, "");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn nodes_are_asked_singly_only_where_one_claim_is_normal() {
+        let sampled =
+            |claims, singly, has_primary| sampled(Scope::Cluster, claims, singly, has_primary);
         assert_eq!(sampled(&["n2"], true, false).await, "n1:- n2:n2 n3:-");
         assert_eq!(sampled(&["n2"], false, false).await, "-:n2 -:n2 -:n2");
         assert_eq!(sampled(&["n1", "n3"], true, true).await, "-:n1 -:n1 -:n1");

@@ -135,15 +135,14 @@ impl<'a> Schedule<'a> {
     /// Asks for the leader if one of the faults needs it. `None` if the run is stopped first.
     async fn look_up(
         &self,
-        mut faults: impl Iterator<Item = &FaultSpec>,
+        faults: impl Iterator<Item = &FaultSpec>,
     ) -> Result<Option<Roles>, HarnessFault> {
-        if !faults.any(|fault| fault.needs_primary(self.session.topology.all())) {
+        let faults = Vec::from_iter(faults);
+        if !faults.iter().any(|fault| fault.needs_primary(self.session.topology.all())) {
             return Ok(Some(Roles::default()));
         }
         tokio::select! {
-            primary = self.session.primary() => {
-                Ok(Some(Roles { primary: Some(primary?), ..Roles::default() }))
-            }
+            roles = self.session.roles(&faults) => roles.map(Some),
             () = stopped(self.stop) => Ok(None),
         }
     }
@@ -296,10 +295,12 @@ impl<'a> Schedule<'a> {
             }
             // A node whose call is held may be unable to say who leads.
             if follows_leader && fault.held_call().is_none() {
-                roles.primary = match when.event {
-                    TriggerEvent::NewLeader => Some(firing.node.clone()),
-                    _ => session.primary().await.ok(),
-                };
+                if when.event == TriggerEvent::NewLeader {
+                    roles.primary = Some(firing.node.clone());
+                } else {
+                    let current = session.roles(&[fault]).await.unwrap_or_default();
+                    (roles.primary, roles.other_leaders) = (current.primary, current.other_leaders);
+                }
             }
             Ok::<_, HarnessFault>((firing, hit))
         };
@@ -310,10 +311,9 @@ impl<'a> Schedule<'a> {
         };
         let firing = fired.as_ref().map(|(firing, _)| firing.clone());
         self.record(index, (Edge::When, when), since, firing)?;
-        let Roles { primary, preferred } = roles;
         let roles = |firing: Firing| Roles {
-            primary,
-            preferred: preferred.or(session.topology.candidate(&firing.node)),
+            preferred: roles.preferred.clone().or(session.topology.candidate(&firing.node)),
+            ..roles
         };
         Ok(fired.map(|(firing, hit)| (roles(firing), hit)))
     }

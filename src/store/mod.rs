@@ -11,7 +11,7 @@
 //! - `recovery.json`: outages that outlasted the deadline after the last heal
 //! - `command.json`, `command.log`: the exit status and the output of the user's command
 //! - `bypasses.jsonl`: containers that several nodes reached during a partition
-//! - `leaders.jsonl`: samples of who leads
+//! - `leaders.jsonl`, `shard-leaders.jsonl`: samples of who leads
 //! - `log-times.jsonl`: when the logs of the nodes grew
 //! - `data/<node>/`, `data.json`: the data directories of a failed run
 //! - `run.json`: machine, versions, and how the run ended
@@ -79,8 +79,9 @@ const BYPASSES: &str = "bypasses.jsonl";
 const EXITS: &str = "exits.json";
 const RECOVERY: &str = "recovery.json";
 const LEADERS: &str = "leaders.jsonl";
+const SHARD_LEADERS: &str = "shard-leaders.jsonl";
 
-/// One request for the leader: a line of `leaders.jsonl`.
+/// One request for the leader: a line of `leaders.jsonl` or `shard-leaders.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LeaderSample {
     pub asked: Time,
@@ -272,6 +273,14 @@ impl RunFolder {
 
     pub(crate) fn leaders(&self) -> io::Result<Vec<LeaderSample>> {
         self.lines(LEADERS)
+    }
+
+    pub(crate) fn append_shard_leader(&self, sample: &LeaderSample) -> io::Result<()> {
+        self.append(SHARD_LEADERS, sample)
+    }
+
+    pub(crate) fn shard_leaders(&self) -> io::Result<Vec<LeaderSample>> {
+        self.lines(SHARD_LEADERS)
     }
 
     pub(crate) fn append_bypass(&self, bypass: &Bypass) -> io::Result<()> {

@@ -8,6 +8,7 @@ mod order;
 mod patterns;
 mod record;
 mod select;
+mod shard;
 mod subject;
 mod symptoms;
 #[cfg(test)]
@@ -114,6 +115,8 @@ pub(crate) enum Liveness {
 pub(crate) fn of_run(run: &RunData) -> Story {
     let record = Record::of(run);
     let subject = Subject::of(&record);
+    let samples = subject.as_ref().and_then(|it| shard::leader_samples(&record, it));
+    let record = samples.map_or(record, |it| Record::with_samples(run, &it));
     let (events, patterns, operation) = match &subject {
         Some(subject) => {
             let evidence = Evidence::of(&record, subject);

@@ -31,6 +31,11 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     pub fn of(run: &'a RunData) -> Record<'a> {
+        Record::with_samples(run, &run.measurements.leaders)
+    }
+
+    /// The record with only these samples of who led.
+    pub fn with_samples(run: &'a RunData, samples: &[LeaderSample]) -> Record<'a> {
         let faults = Fault::all(run);
         let has_response = |it: &&LeaderSample| {
             let pauses = |fault: &Fault<'_>| {
@@ -39,7 +44,7 @@ impl<'a> Record<'a> {
             };
             it.leader.is_some() || it.responded.since(it.asked) < SLOW && !faults.iter().any(pauses)
         };
-        let samples = Vec::from_iter(run.measurements.leaders.iter().filter(has_response).cloned());
+        let samples = Vec::from_iter(samples.iter().filter(has_response).cloned());
         let claims = leaders::spans(&samples);
         Record { run, faults, samples, elections: elections(&claims), claims }
     }

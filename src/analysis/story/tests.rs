@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use serde_json::json;
+use splitbrain_checkers::convergence::{Cell, Convergence, KeyState, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::partition::Proof as Verification;
 use splitbrain_checkers::{notation, register};
@@ -68,6 +69,21 @@ impl Scene {
     /// n2 is elected at 120, and n1 leads until `end`.
     fn failover(self, end: u64) -> Scene {
         self.leader("n1", 0..end).leader("n2", 120..400)
+    }
+
+    /// The samples so far become those of shards.
+    fn sharded(mut self) -> Scene {
+        self.0.measurements.shard_leaders = std::mem::take(&mut self.0.measurements.leaders);
+        self
+    }
+
+    /// The final reads find the key `x` at these nodes only.
+    fn held_by(mut self, nodes: &[&str]) -> Scene {
+        let cells = nodes.iter().map(|it| Cell { node: (*it).into(), last: None }).collect();
+        let keys = vec![KeyState { key: "x".into(), status: KeyStatus::Agreed, cells }];
+        self.0.convergence =
+            Some(Convergence { keys, ..synthetic::consistent().convergence.unwrap() });
+        self
     }
 
     /// Replaces the finding with one whose counterexample has the operations at these positions.
@@ -161,6 +177,26 @@ fn a_split_brain_needs_two_leaders_that_write_across_a_verified_partition() {
     assert_eq!(leaking.patterns(), []);
     let later = format!("{BOTH_WRITE}; 2 write@y 1 310..311; 2 read@y -> nil 320..321");
     assert_eq!(Scene::of(&later).partition().failover(210).loses(3).patterns(), []);
+}
+
+#[test]
+fn only_the_failover_of_its_own_shard_explains_a_lost_write() {
+    // n2 replaces n1 in the partition. The whole cluster's samples follow the other shard, where n4 replaces n3.
+    let scene = || {
+        let other = |it: Scene| it.leader("n3", 0..250).leader("n4", 260..400);
+        let scene = Scene::of(GONE).partition().fault("kill", &["n3"], 250..280);
+        other(scene.failover(210).leader("n3", 0..250).sharded()).loses(0)
+    };
+    let elections = |scene: Scene| {
+        Vec::from_iter(scene.texts().into_iter().filter(|it| it.contains("became leader")))
+    };
+    assert_eq!(elections(scene().held_by(&["n1", "n2"])), ["n2 became leader"]);
+    assert_eq!(scene().held_by(&["n1", "n2"]).patterns(), [Rollback]);
+    // Without replica reads, the key's shard is unknown.
+    assert_eq!((elections(scene()), scene().patterns()), (vec![], vec![]));
+    let one_shard_was_hit =
+        Scene::of(GONE).partition().failover(210).leader("n3", 0..400).sharded();
+    assert_eq!(one_shard_was_hit.failover(210).loses(0).patterns(), [Rollback]);
 }
 
 #[test]

@@ -62,6 +62,7 @@ fn assignments(nodes: &[Name]) -> impl Iterator<Item = Roles> {
         let roles = move |replica: &Name| Roles {
             primary: Some(primary.clone()),
             preferred: Some(replica.clone()),
+            ..Roles::default()
         };
         nodes.iter().map(roles)
     })

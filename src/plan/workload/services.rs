@@ -47,7 +47,7 @@ pub fn name_nodes(draft: &mut Draft, cluster: &Cluster) {
 /// Whether these simultaneous partitions leave a path between all database nodes, as a bridge does.
 fn spares_database(faults: &[FaultSpec], topology: &Topology) -> bool {
     let (nodes, primary) = (topology.selectable(), topology.database().last().cloned());
-    let roles = Roles { primary, preferred: None };
+    let roles = Roles { primary, ..Roles::default() };
     let cut = |fault: &FaultSpec| {
         let drawn = nodes.iter().take(fault.shape()?.draws(nodes.len())).cloned().collect();
         FaultSpec { drawn, ..fault.clone() }.resolve(topology, &roles, 0).ok()?.cut

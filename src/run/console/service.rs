@@ -354,7 +354,7 @@ impl<'a> Service<'a> {
         }
         let mut roles = Roles::default();
         if spec.needs_primary(self.session.topology.all()) {
-            roles.primary = Some(self.session.primary().await.map_err(|error| error.to_string())?);
+            roles = self.session.roles(&[&spec]).await.map_err(|error| error.to_string())?;
         }
         let resolved = spec.resolve(&self.session.topology, &roles, 0);
         Ok((spec, roles, resolved.map_err(|error| error.to_string())?))

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::Session;
 use crate::faults::upgrade::{self, UPGRADED};
-use crate::faults::{Choice, FaultSpec, FaultTarget};
+use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 use crate::support::error::HarnessFault;
 
 /// How long a cluster may take to name its leader when a fault needs it.
@@ -47,6 +47,29 @@ impl Session {
             }
             sleep(RETRY).await;
         }
+    }
+
+    /// The current roles, for these faults.
+    ///
+    /// # Errors
+    /// As [`Session::primary`].
+    pub async fn roles(&self, faults: &[&FaultSpec]) -> Result<Roles, HarnessFault> {
+        let leaders = async {
+            match faults.iter().any(|fault| fault.selects_follower(self.topology.all())) {
+                true => self.shared.registers.primaries(&self.shared.cluster).await.ok(),
+                false => None,
+            }
+        };
+        let (primary, leaders) = tokio::join!(self.primary(), leaders);
+        let primary = primary?;
+        // A cluster without replicas has only the other shards' leaders to offer.
+        let has_replicas = |leaders: &Vec<Name>| {
+            self.topology.selectable().iter().any(|it| *it != primary && !leaders.contains(it))
+        };
+        let mut other_leaders =
+            leaders.filter(|it| it.len() > 1 && has_replicas(it)).unwrap_or_default();
+        other_leaders.retain(|leader| *leader != primary);
+        Ok(Roles { primary: Some(primary), preferred: None, other_leaders })
     }
 
     /// An upgrade that names no nodes, with its current [order](upgrade::order). Other faults are unchanged.

@@ -51,7 +51,7 @@ pub fn rotate_leader(draft: &mut Draft, nodes: &[Name], adapts: bool) {
 /// Puts the node of this turn in the leader's place.
 pub fn assign_turn(phase: &mut PhaseSpec, turn: usize, nodes: &[Name]) {
     let node = |turn: usize| Some(nodes[turn % nodes.len()].clone());
-    let roles = Roles { primary: node(turn), preferred: node(turn + 1) };
+    let roles = Roles { primary: node(turn), preferred: node(turn + 1), ..Roles::default() };
     super::assign_roles(phase, &roles, nodes, false);
 }
 

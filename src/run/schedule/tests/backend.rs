@@ -33,6 +33,7 @@ struct State {
     delays: BTreeMap<String, Duration>,
     failures: BTreeSet<String>,
     leader: Option<Name>,
+    other_leaders: Vec<Name>,
 }
 
 /// `1.5`.
@@ -82,6 +83,11 @@ impl FakeBackend {
 
     pub fn set_leader(&self, leader: Option<Name>) {
         self.state().leader = leader;
+    }
+
+    /// Adds a shard that this node leads.
+    pub fn add_shard(&self, leader: &str) {
+        self.state().other_leaders.push(leader.into());
     }
 
     async fn call(&self, call: String) -> io::Result<()> {
@@ -141,6 +147,11 @@ impl Driver for FakeBackend {
             sleep(delay).await;
         }
         Ok(leader)
+    }
+
+    async fn primaries(&self, _: &Cluster) -> Result<Vec<Name>, String> {
+        let state = self.state();
+        Ok(state.leader.iter().chain(&state.other_leaders).cloned().collect())
     }
 }
 

@@ -109,3 +109,23 @@ async fn a_later_fault_is_skipped_if_there_is_no_leader() {
         assert_skipped(&scene, "the cluster had no leader");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_follower_leads_no_shard_unless_every_node_does() {
+    for (fault, on_n2, on_n3) in [
+        ("kill: follower", "kill n2", "kill n3"),
+        ("kill: [follower]", "kill n2", "kill n3"),
+        ("partition: { isolate: follower }", "n1-n2 n2-n3", "n1-n3 n2-n3"),
+    ] {
+        let first_call = async |leaders: &[&str]| {
+            let scene = Scene::new(&format!("{{ {fault}, for: 1s }}"));
+            leaders.iter().for_each(|leader| scene.backend.add_shard(leader));
+            scene.play().await.remove(0)
+        };
+        for (leader, expected) in [("n2", on_n3), ("n3", on_n2)] {
+            let call = first_call(&[leader]).await;
+            assert!(call.ends_with(expected), "{fault}: {call}");
+        }
+        assert_eq!(first_call(&["n2", "n3"]).await, first_call(&[]).await);
+    }
+}
