@@ -3,6 +3,7 @@
 //! `runs/COMMIT/` has the small files of a run. `plan.yaml` and `partitions.jsonl` were recorded by those
 //! commits, except for 624a6d3; all other files are synthetic. The history is generated here.
 //! `runs/37b4dee-*/` are real runs, with the history compressed and without reports.
+//! `runs/84dd4ce-*/` also keep the `summary.json` and `findings.json` that this release wrote.
 //! `campaign::hunt` has the test of stored hunts.
 
 use std::fs::{self, File};
@@ -156,13 +157,15 @@ fn assert_exit(directory: &TempDir, arguments: &[&str], exit: i32) {
     assert_eq!(output.status.code(), Some(exit), "{}", transcript(&output));
 }
 
+fn read_json(run: &TempDir, name: &str) -> Value {
+    serde_json::from_slice(&fs::read(run.path().join(name)).unwrap()).unwrap()
+}
+
 /// Asserts that the run can be replayed, and its exit code, CAP verdict and check results.
 fn assert_outcome(name: &str, run: &TempDir, exit: i32, cap: Option<&str>) {
     assert_exit(run, &["plan", ".", "--rules"], 0);
     assert_exit(run, &["report", "."], exit);
-    let read = |name| -> Value {
-        serde_json::from_slice(&fs::read(run.path().join(name)).unwrap()).unwrap()
-    };
+    let read = |name| read_json(run, name);
     assert_eq!(read("summary.json")["outcome"]["cap"].as_str(), cap, "{name}");
     let line = |finding: &Value| format!("{}: {}\n", finding["check"], finding["result"]);
     let results: String = read("findings.json").as_array().unwrap().iter().map(line).collect();
@@ -178,6 +181,48 @@ fn recorded_runs_keep_their_outcome() {
         ("37b4dee-gossip-lww", Some("AP")),
     ] {
         assert_outcome(name, &copy(name), 0, cap);
+    }
+}
+
+/// What the reports of a run conclude, without their wording.
+fn conclusions(run: &TempDir) -> Value {
+    let (summary, findings) = (read_json(run, "summary.json"), read_json(run, "findings.json"));
+    let columns = |list: &Value, fields: &[&str]| -> Value {
+        let row = |item: &Value| Value::from_iter(fields.iter().map(|it| item[it].clone()));
+        list.as_array().into_iter().flatten().map(row).collect()
+    };
+    json!({
+        "status": summary["outcome"]["status"],
+        "reasons": columns(&summary["outcome"]["reasons"], &["source", "name", "status"]),
+        "cap": summary["outcome"]["cap"],
+        "checks": columns(&findings, &["check", "result", "operations", "violations"]),
+        "models": summary["ladder"],
+        "agree": summary["replicas"]["agree"],
+        "heals": summary["replicas"]["heals"],
+        "recovery": summary["recovery"],
+        "severe log lines": summary["severe_log_lines"]["total"],
+        "story": columns(&summary["story"]["steps"], &["kind", "time", "nodes"]),
+    })
+}
+
+#[test]
+fn canaries_a_crash_an_outage_and_pods_keep_the_conclusions_of_their_release() {
+    for (name, exit) in [("canaries", 0), ("crash", 1), ("outage", 2), ("pods", 0)] {
+        let run = copy(&format!("84dd4ce-{name}"));
+        let (released, summary) = (conclusions(&run), read_json(&run, "summary.json"));
+        for report in ["summary.json", "findings.json"] {
+            fs::remove_file(run.path().join(report)).unwrap();
+        }
+        assert_exit(&run, &["report", "."], exit);
+        assert_eq!(conclusions(&run), released, "{name}");
+        let current = read_json(&run, "summary.json");
+        for field in summary.as_object().unwrap().keys() {
+            assert!(current.get(field).is_some(), "{name}: summary.json lacks `{field}`");
+        }
+        // A replay on pods would ask their cluster.
+        if name != "pods" {
+            assert_exit(&run, &["plan", ".", "--rules"], 0);
+        }
     }
 }
 
