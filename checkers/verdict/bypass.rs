@@ -14,7 +14,7 @@ use crate::history::{History, Name, Operation, Time};
 use crate::partition::{Partition, Proof};
 use crate::words::list;
 
-/// Containers that are not nodes, and the nodes that could communicate through them during a partition.
+/// Containers, hosts or processes that are not nodes, and the nodes that could communicate through them during a partition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Bypass {

@@ -9,12 +9,12 @@ use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::history::{History, Name, Outcome, Time, Value};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{
-    Bypass, Context, Inputs, Kind, Verdict, suspected_bypass, verdict_in,
+    Bypass, Context, Inputs, Kind, Rank, Verdict, suspected_bypass, verdict_in,
 };
 
 use super::{Recorded, check, window};
 use crate::faults::NetworkRecord;
-use crate::spec::{FAILOVER_ADVICE, PhaseSpec};
+use crate::spec::{FAILOVER_ADVICE, PhaseSpec, TargetSource};
 use crate::store::{LeaderSample, NETWORK, OVERLOADS, RunFolder};
 use crate::support::pulse::Overload;
 
@@ -49,6 +49,11 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Ve
     (context.storage, context.overloads) = (&storage, &overloads);
     (context.ending, context.optional) = (ending, &optional);
     let verdict = verdict_in(inputs, &context);
+    if let Some(reason) = recorded.plan.target.survey.missing_voters() {
+        let sentence = format!("has no CAP verdict: {reason}");
+        let rank = verdict.rank.max(Rank::Unknown);
+        return Verdict { kind: Kind::Inconclusive, sentence, rank, ..verdict };
+    }
     if !recorded.plan.workload.load.routing.moves() {
         return verdict;
     }
@@ -57,15 +62,23 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Ve
     Verdict { kind: Kind::Inconclusive, sentence, ..verdict }
 }
 
-/// One sentence for each partition that may not have isolated the leader.
+/// One sentence for each partition that may not have isolated the leader, or one for the missing voters.
 pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<String> {
+    if let Some(reason) = recorded.plan.missing_voters() {
+        return vec![reason];
+    }
     let leaders = leaders(recorded);
-    let how = if recorded.plan.target.has_pods() { " with `--supporting`" } else { "" };
+    let how = match recorded.plan.request.target.source {
+        _ if recorded.plan.target.has_pods() => " with `--supporting`",
+        TargetSource::Attach { .. } => " with `--supporting`",
+        TargetSource::Recipe => " under `supporting`",
+        _ => "",
+    };
     let sentence = |partition: &Partition| {
         let reason = suspected_bypass(inputs, &context(recorded, &leaders), partition)?;
         Some(format!(
-            "partition \"{}\" may have been bypassed: {reason}. Make them nodes{how}, or set `failover: false` in \
-             the target file if the system has none",
+            "partition \"{}\" may have been bypassed: {reason}. Make them nodes{how}. If they take no part in \
+             failovers, list them under `applications` in the target file, or set `failover: false` there",
             partition.name
         ))
     };

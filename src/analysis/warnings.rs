@@ -22,6 +22,7 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .flatten()
         .chain(restart_loops(data))
         .chain(files)
+        .chain(data.plan.survey_warnings())
         .chain(of_replicas(data))
         .chain(command)
         .collect()

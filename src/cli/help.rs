@@ -20,11 +20,8 @@ const COMMAND_HEADINGS: [(&str, &str); 5] = [
 /// declare most of these flags.
 const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     ("Target", &["target", "set", "without", "control", "node", "node-count", "latency"]),
-    ("Existing cluster", &["attach", "compose", "yes"]),
-    (
-        "Kubernetes",
-        &["kube", "context", "namespace", "container", "supporting", "agent-image", "allow-delete"],
-    ),
+    ("Existing cluster", &["attach", "discover", "compose", "supporting", "yes"]),
+    ("Kubernetes", &["kube", "context", "namespace", "container", "agent-image", "allow-delete"]),
     ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),
     ("Search", &["for", "keep-going", "no-shrink"]),
     ("Clients", &["rate", "concurrency", "routing", "command-timeout", "after-recovery"]),

@@ -1,5 +1,6 @@
 //! The flags that select a target, and which commands support each.
 
+use std::mem::take;
 use std::path::{self, Path};
 
 use clap::builder::Resettable;
@@ -47,6 +48,10 @@ pub struct ExistingCluster {
     #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',')]
     #[arg(group = "source", requires = "target")]
     pub attach: Vec<String>,
+    /// Ask the cluster for its other members, so that `--attach` needs only one address. `doctor` prints
+    /// them as a target file
+    #[arg(long)]
+    pub(crate) discover: bool,
     /// Use this running Docker Compose project: its name, its file, or `.` for the one in this
     /// directory. Faults can name every service. With `--target`, the database nodes are the containers
     /// that listen on the driver's port, or those of PROJECT/SERVICE[:PORT],...
@@ -74,6 +79,7 @@ pub(crate) enum TargetUse {
 enum Flag {
     Set,
     Attach,
+    Discover,
     Compose,
     Kube,
     Node,
@@ -81,13 +87,21 @@ enum Flag {
 }
 
 impl Flag {
-    const ALL: [Flag; 6] =
-        [Flag::Set, Flag::Attach, Flag::Compose, Flag::Kube, Flag::Node, Flag::Without];
+    const ALL: [Flag; 7] = [
+        Flag::Set,
+        Flag::Attach,
+        Flag::Discover,
+        Flag::Compose,
+        Flag::Kube,
+        Flag::Node,
+        Flag::Without,
+    ];
 
     fn name(self) -> &'static str {
         match self {
             Flag::Set => "set",
             Flag::Attach => "attach",
+            Flag::Discover => "discover",
             Flag::Compose => "compose",
             Flag::Kube => "kube",
             Flag::Node => "node",
@@ -99,13 +113,13 @@ impl Flag {
 impl TargetUse {
     /// Why the command cannot use the flag, and what works instead.
     fn rejection(self, flag: Flag) -> Option<&'static str> {
-        use Flag::{Attach, Compose, Kube, Node, Set, Without};
+        use Flag::{Attach, Compose, Discover, Kube, Node, Set, Without};
         Some(match (self, flag) {
-            (Self::Cost, Attach | Compose | Kube) => {
+            (Self::Cost, Attach | Discover | Compose | Kube) => {
                 "`cost` is not supported on an existing cluster, because it measures in the \
                  sandbox. Use a target with `start:` or `--node`"
             }
-            (Self::Install, Attach | Compose | Kube) => {
+            (Self::Install, Attach | Discover | Compose | Kube) => {
                 "`targets install` has nothing to install for an existing cluster. Remove the flag \
                  to install the servers on this host, or check the cluster with `doctor`"
             }
@@ -122,6 +136,9 @@ impl TargetUse {
                  host, or use `--compose` for a running project"
             }
             (Self::Matrix | Self::DriverTest, Kube) => PODS_NEED_CONFIRMATION,
+            (Self::Matrix | Self::DriverTest, Discover) => {
+                "this command has no confirmation. `splitbrain doctor --discover` prints a target file for it"
+            }
             (Self::Matrix, Set) => {
                 "each row of the target's `matrix:` has its own settings. Add a row to a copy of \
                  the target file, or use `run` or `audit`"
@@ -131,7 +148,7 @@ impl TargetUse {
             }
             (Self::Run | Self::DriverTest, _)
             | (Self::Cost, Set | Node | Without)
-            | (Self::Doctor | Self::Heal, Set | Attach | Compose | Kube)
+            | (Self::Doctor | Self::Heal, Set | Attach | Discover | Compose | Kube)
             | (Self::Matrix, Attach | Compose | Node | Without)
             | (Self::Install, Node | Without) => return None,
         })
@@ -145,8 +162,12 @@ impl TargetUse {
     /// that its error can give the reason.
     pub(super) fn adapt(self, arg: Arg) -> Arg {
         let of_pods = PodSelection::augment_args(Command::new(""));
-        let kube =
-            of_pods.get_arguments().any(|it| it.get_id() == arg.get_id()).then_some(Flag::Kube);
+        let kube = match arg.get_id().as_str() {
+            "supporting" => Some(Flag::Attach),
+            _ => {
+                of_pods.get_arguments().any(|it| it.get_id() == arg.get_id()).then_some(Flag::Kube)
+            }
+        };
         let Some(flag) = kube.or(Flag::ALL.into_iter().find(|flag| arg.get_id() == flag.name()))
         else {
             return arg;
@@ -171,7 +192,15 @@ pub(crate) struct Selection {
 
 impl TargetArgs {
     pub(crate) fn is_empty(&self) -> bool {
-        self.target.is_none() && self.set.is_empty() && self.source.given() == Source::Recipe
+        self.target.is_none()
+            && self.set.is_empty()
+            && self.source.given() == Source::Recipe
+            && !self.discovers()
+    }
+
+    /// Whether `--discover` was given.
+    pub(crate) fn discovers(&self) -> bool {
+        self.source.existing.discover
     }
 
     /// The target of a command that takes at most one. The error is a message for the user.
@@ -188,9 +217,16 @@ impl TargetArgs {
     ) -> Result<Vec<TargetRef>, String> {
         let given = self.source.given();
         if let (None, [option, ..]) = (given.flag(), &given.options()[..]) {
-            return Err(format!(
-                "`{option}` requires `--kube`. In a target file, it is a field of the section `kubernetes`"
-            ));
+            return Err(match &**option {
+                "--supporting" => {
+                    "`--supporting` requires `--kube` or `--attach`. In a target file, it is a \
+                                   field, for pods of the section `kubernetes`"
+                        .into()
+                }
+                _ => format!(
+                    "`{option}` requires `--kube`. In a target file, it is a field of the section `kubernetes`"
+                ),
+            });
         }
         // A name may contain a source flag too, as in `-t 'maelstrom --node ./p'`.
         let names = positional.iter().chain(&self.target);
@@ -198,12 +234,13 @@ impl TargetArgs {
         let sources = targets.iter().map(|target| &target.source).chain([&given]);
         let flags = sources.filter_map(|source| match source {
             Source::Recipe => None,
-            Source::Attach(_) => Some(Flag::Attach),
+            Source::Attach { .. } => Some(Flag::Attach),
             Source::Compose(_) => Some(Flag::Compose),
             Source::Kube(_) => Some(Flag::Kube),
             Source::Node(_) => Some(Flag::Node),
             Source::Without(_) => Some(Flag::Without),
         });
+        let flags = flags.chain(self.discovers().then_some(Flag::Discover));
         for flag in flags.chain((!self.set.is_empty()).then_some(Flag::Set)) {
             if let Some(reason) = usage.rejection(flag) {
                 return Err(format!("cannot use `--{}`: {reason}", flag.name()));
@@ -238,12 +275,15 @@ impl TargetArgs {
 impl TargetSource {
     /// The source that the flags select. clap accepts at most one.
     fn given(&self) -> Source {
-        let ExistingCluster { attach, compose, kube } = &self.existing;
-        if *kube != PodSelection::default() {
-            return Source::Kube(Box::new(kube.clone()));
+        let ExistingCluster { attach, compose, kube, discover: _ } = &self.existing;
+        let mut kube = kube.clone();
+        let supporting = if attach.is_empty() { Vec::new() } else { take(&mut kube.supporting) };
+        if kube != PodSelection::default() {
+            return Source::Kube(Box::new(kube));
         }
         let node = self.node.as_deref().map(|program| Source::Node(absolute(program)));
-        let attach = (!attach.is_empty()).then(|| Source::Attach(attach.join(",")));
+        let attach = (!attach.is_empty())
+            .then(|| Source::Attach { addresses: attach.join(","), supporting });
         let compose = compose.as_deref().map(|value| match Source::is_compose_path(value) {
             true => path::absolute(value).map_or(value.into(), |it| it.to_string_lossy().into()),
             false => value.to_string(),

@@ -18,6 +18,7 @@ use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
 
 pub(crate) use self::mismatches::observes_mismatches;
 pub use self::tables::{NewTables, Patience, announce_tables, create_tables, table_notice};
+use crate::faults::Network;
 use crate::spec::{NodeSpec, Nodes, TargetSpec};
 use crate::support::moves::{AddressBook, Moves};
 use following::Following;
@@ -132,8 +133,14 @@ pub fn cluster(target: &TargetSpec) -> Cluster {
 
 /// `None` unless the node belongs to a service.
 fn container(node: &NodeSpec) -> Option<Container> {
-    let service = node.service.as_ref().filter(|_| node.has_own_network())?;
-    let mut container = Container::new(node.name.clone(), node.ip);
+    let service = node.service.as_ref()?;
+    let name = match node.network() {
+        Network::Own => &node.name,
+        // The ports of a container are among those of the owner of its network.
+        Network::Of(owner) if !node.site.is_containerized() => owner,
+        Network::Of(_) | Network::Foreign => return None,
+    };
+    let mut container = Container::new(name.clone(), node.ip);
     container.hosts = [&[service.name.to_string()], &service.aliases[..]].concat();
     container.ports.clone_from(&service.ports);
     container.published.clone_from(&service.published);

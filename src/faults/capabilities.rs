@@ -32,11 +32,11 @@ impl Capabilities {
         Capability::Queues,
     ]);
 
-    /// Those of an attached cluster. `is_remote`: it is reached by ssh. One with services but no pods is a
-    /// Compose project, whose containers see this host as the clients.
+    /// Those of an attached cluster. `is_remote`: it is reached by ssh. If its first node
+    /// belongs to a service but is no pod, it is a Compose project, whose containers see this host as the clients.
     pub fn attached(nodes: Option<&Topology>, is_remote: bool) -> Capabilities {
-        let has_services = nodes.is_some_and(|nodes| !nodes.services().is_empty());
-        Capabilities(match (has_services, is_remote) {
+        let is_project = nodes.and_then(|nodes| nodes.service(nodes.all().first()?)).is_some();
+        Capabilities(match (is_project, is_remote) {
             _ if nodes.is_some_and(Topology::has_pods) => &[Capability::Pods],
             (true, _) => &[Capability::ClientHosts, Capability::Queues],
             (false, false) => &[Capability::Queues],

@@ -31,8 +31,9 @@ pub(crate) struct PodSelection {
     /// The container that runs the database [default: the only one, or the one that declares the port]
     #[arg(long, value_name = "NAME")]
     pub container: Option<String>,
-    /// Other pods that take part in faults, such as an operator (repeatable)
-    #[arg(long, value_name = "PODS[:PORT][@NAMESPACE]")]
+    /// Other nodes that take part in faults, such as sentinels or an operator (repeatable). With `--attach`:
+    /// [SERVICE=]HOST:PORT,... With `--kube`: PODS[:PORT][@NAMESPACE]
+    #[arg(long, value_name = "NODES")]
     pub supporting: Vec<String>,
     #[arg(long, value_name = "IMAGE")]
     #[arg(help = format!("The image of the node agent (see `splitbrain agent-image`) [default: {AGENT_IMAGE}]"))]

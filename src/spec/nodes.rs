@@ -22,12 +22,15 @@ pub(crate) struct NodeSpec {
     /// Where clients connect. `None`: the driver's default for a database node, otherwise unknown.
     pub port: Option<u16>,
     pub site: Site,
+    /// The ports of further local processes that belong to it, such as that of Patroni.
+    pub beside: Vec<u16>,
 }
 
 impl NodeSpec {
     /// A database node that belongs to no service.
     pub fn database(name: Name, ip: Ipv4Addr, port: Option<u16>, site: Site) -> NodeSpec {
-        NodeSpec { name, role: NodeRole::Database, roles: None, service: None, ip, port, site }
+        let (role, beside) = (NodeRole::Database, Vec::new());
+        NodeSpec { name, role, roles: None, service: None, ip, port, site, beside }
     }
 
     pub fn network(&self) -> &Network {

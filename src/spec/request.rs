@@ -70,8 +70,8 @@ pub(crate) enum TargetSource {
     /// The target file describes them.
     #[default]
     Recipe,
-    /// `--attach HOST:PORT,...`
-    Attach(String),
+    /// `--attach HOST:PORT,...`, and the value of each `--supporting`
+    Attach { addresses: String, supporting: Vec<String> },
     /// `--compose PROJECT`
     Compose(String),
     /// `--kube PODS`, with its options
@@ -106,7 +106,7 @@ impl TargetSource {
     pub fn flag(&self) -> Option<(&'static str, &str)> {
         match self {
             TargetSource::Recipe => None,
-            TargetSource::Attach(addresses) => Some(("--attach", addresses)),
+            TargetSource::Attach { addresses, .. } => Some(("--attach", addresses)),
             TargetSource::Compose(project) => Some(("--compose", project)),
             TargetSource::Kube(selection) => Some(("--kube", selection.pods.as_deref()?)),
             TargetSource::Node(program) => Some(("--node", program)),
@@ -116,7 +116,13 @@ impl TargetSource {
 
     /// The arguments that follow its [flag](Self::flag).
     pub fn options(&self) -> Vec<String> {
-        if let TargetSource::Kube(selection) = self { selection.options() } else { Vec::new() }
+        match self {
+            TargetSource::Kube(selection) => selection.options(),
+            TargetSource::Attach { supporting, .. } => {
+                supporting.iter().flat_map(|it| ["--supporting".into(), it.clone()]).collect()
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Names the context and the namespace of this database pod, so that the later runs of a campaign, replays
@@ -163,7 +169,7 @@ impl TargetRef {
     pub fn attaches(&self) -> bool {
         matches!(
             self.source,
-            TargetSource::Attach(_) | TargetSource::Compose(_) | TargetSource::Kube(_)
+            TargetSource::Attach { .. } | TargetSource::Compose(_) | TargetSource::Kube(_)
         )
     }
 
@@ -196,13 +202,13 @@ impl fmt::Display for TargetRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.source.flag() {
             Some((flag, pods)) if matches!(self.source, TargetSource::Kube(_)) => {
-                write!(f, "{} {flag} {}", self.named(), quoted(pods))?;
-                self.source.options().iter().try_for_each(|word| write!(f, " {}", quoted(word)))
+                write!(f, "{} {flag} {}", self.named(), quoted(pods))
             }
             Some((flag, value)) if self.has_no_driver() => write!(f, "{flag} {value}"),
             Some((flag, value)) => write!(f, "{} {flag} {value}", self.named()),
             None => f.write_str(&self.named()),
-        }
+        }?;
+        self.source.options().iter().try_for_each(|word| write!(f, " {}", quoted(word)))
     }
 }
 

@@ -12,7 +12,7 @@ use super::hooks::Hooks;
 use super::versions::Versions;
 use super::{
     ApiServerSite, Clients, ContainerSpec, NativeTypes, Need, NodeRole, NodeSpec, Nodes, Site,
-    Stack, admin,
+    Stack, Survey, admin,
 };
 
 /// Stands for a missing driver in `plan.yaml` and in output.
@@ -35,6 +35,9 @@ pub(crate) struct TargetSpec {
     /// `primary: false` with an external driver, which then need not implement `primary`.
     pub no_primary: bool,
     pub nodes: Nodes,
+    pub survey: Survey,
+    /// The programs, containers and hosts that use an existing cluster, and take no part in its failovers.
+    pub applications: Vec<String>,
     pub stack: Stack,
     pub errors: LogErrors,
     /// Whether each node of the sandbox has a second address.

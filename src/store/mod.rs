@@ -10,8 +10,8 @@
 //! - `exits.json`: crashes and other exits that were not commanded
 //! - `recovery.json`: outages that outlasted the deadline after the last heal
 //! - `command.json`, `command.log`: the exit status and the output of the user's command
-//! - `bypasses.jsonl`: containers that several nodes reached during a partition
 //! - `leaders.jsonl`, `shard-leaders.jsonl`: samples of who leads
+//! - `bypasses.jsonl`: containers, hosts and processes that several nodes reached during a partition
 //! - `log-times.jsonl`: when the logs of the nodes grew
 //! - `data/<node>/`, `data.json`: the data directories of a failed run
 //! - `run.json`: machine, versions, and how the run ended

@@ -172,8 +172,7 @@ impl Driver for SentinelDriver {
         };
         match self.ask_sentinels(sentinels, cluster).await {
             Err(why) if self.version(cluster, node).await.is_some() => Err(format!(
-                "{why}. List the sentinels in a target file, as `redis-sentinel: {{ sentinels: \
-                 [\"HOST:PORT\"] }}`, select their pods with `--supporting`, or use \
+                "{why}. Find the sentinels with `--discover`, name them with `--supporting`, or use \
                  `redis-replication` if there are none."
             )),
             _ => Ok(()),

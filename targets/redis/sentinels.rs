@@ -88,8 +88,12 @@ impl Sentinels {
         let mut found = Vec::new();
         for (host, port) in &self.listed {
             let before = found.len();
-            let named = containers.iter().filter(|it| it.is_known_as(host));
-            found.extend(named.map(|it| at(it, *port)));
+            let mut named = Vec::from_iter(containers.iter().filter(|it| it.is_known_as(host)));
+            // Local processes share their host.
+            if named.iter().any(|it| it.ports.contains(port)) {
+                named.retain(|it| it.ports.contains(port));
+            }
+            found.extend(named.into_iter().map(|it| at(it, *port)));
             if found.len() == before {
                 found.push(Location { address: format!("{host}:{port}"), node: None });
             }

@@ -25,6 +25,7 @@ mod lifecycle;
 mod links;
 #[path = "../whole/manual.rs"]
 mod manual;
+mod members;
 mod namespace;
 mod partitions;
 mod pauses;

@@ -113,6 +113,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         ip: Ipv4Addr::new(10, 77, 0, i as u8 + 1),
         role: crate::spec::NodeRole::Database,
         roles: None,
+        beside: Vec::new(),
         service: None,
         port: None,
         site: Site::Sandbox(ServerSpec {
@@ -178,6 +179,8 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             driver: Some("etcd".to_string()),
             driver_config: serde_json::Value::Null,
             nodes: nodes.iter().enumerate().map(node).collect(),
+            survey: Default::default(),
+            applications: Vec::new(),
             stack: Default::default(),
             errors: Default::default(),
             clients: Clients::Beside,

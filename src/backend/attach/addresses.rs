@@ -18,6 +18,7 @@ use super::keeper::{Attempt, Keeper, KeeperError, Rules};
 use super::routes::{self, Interface, Routes};
 use super::sockets::{End, NOT_IN_FILE};
 use super::{detours, peers, probers};
+use crate::backend::access::Machine;
 use crate::faults::partition::ruleset::{Ruleset, Selector};
 use crate::sandbox::hosts::CLIENTS;
 use crate::sandbox::{Family, PROBE_PORT};
@@ -31,7 +32,7 @@ const COMMAND: [&str; 6] = ["ip", "-o", "addr", "show", "scope", "global"];
 pub struct AddressFilter {
     nodes: Vec<Addressed>,
     strangers: Vec<String>,
-    /// `None` unless the nodes are containers.
+    /// `None` unless the nodes are containers, or some share a host.
     routes: Option<Routes>,
     /// The addresses of this host, if the nodes are containers.
     host: Vec<IpAddr>,
@@ -100,6 +101,12 @@ impl AddressFilter {
             let nodes = filter.nodes.iter().map(|node| (&node.plan, &node.interfaces[..]));
             let clients = if has_clients { &filter.host[..] } else { &[] };
             filter.routes = Some(routes::between(&nodes.collect::<Vec<_>>(), clients));
+        } else if filter.nodes.iter().any(|node| !node.plan.has_own_network()) {
+            let own = || filter.nodes.iter().map(|it| &it.plan).filter(|it| it.has_own_network());
+            let pairs = own().flat_map(|from| own().map(move |to| (from, to)));
+            let pairs = pairs.filter(|(from, to)| from.name != to.name);
+            filter.routes =
+                Some(pairs.map(|(from, to)| (link(&from.name, &to.name), to.ip)).collect());
         }
         for (node, address) in filter.reject_detours(keepers).await? {
             let name = &filter.nodes[node].plan.name;
@@ -155,6 +162,12 @@ impl AddressFilter {
 /// The global addresses of a keeper's machine.
 pub async fn of(keeper: &Keeper) -> Result<BTreeSet<IpAddr>, KeeperError> {
     Ok(parse(&keeper.ask(&COMMAND).await?).map(|it| it.ip).collect())
+}
+
+/// The same for a machine that is not claimed. Empty if it does not respond.
+pub async fn of_machine(machine: &dyn Machine) -> BTreeSet<IpAddr> {
+    let output = machine.run(&COMMAND, b"").await.ok().and_then(|output| output.text().ok());
+    parse(&output.unwrap_or_default()).map(|it| it.ip).collect()
 }
 
 /// `None` for a container that shares a network namespace, or is in no network.
@@ -247,8 +260,10 @@ impl Filter for AddressFilter {
                 None => to.ip,
             };
             let ip = self.moves.current_v4(ip);
-            // A closed port shows the link as well, and does not disturb an application.
-            let port = to.port.filter(|_| to.role == NodeRole::Database).unwrap_or(PROBE_PORT);
+            // A closed port shows the link as well, and does not disturb an application. Other hosts may
+            // filter closed ports.
+            let uses_own_port = to.role == NodeRole::Database || to.site.is_remote();
+            let port = to.port.filter(|_| uses_own_port).unwrap_or(PROBE_PORT);
             (*from != to.name).then_some(Attempt { link, ip, port, group: None })
         };
         let nodes = || self.nodes.iter().map(|node| &node.plan);

@@ -58,7 +58,7 @@ impl<'a> Attached<'a> {
 impl Backend for Attached<'_> {
     async fn open(&mut self, clock: Clock) -> Result<Handles, HarnessFault> {
         self.folder.become_latest().map_err(HarnessFault::unwritten)?;
-        let recorder = Recorder::new(&self.plan.target.nodes, self.folder);
+        let recorder = Recorder::new(&self.plan.target, self.folder);
         let topology = self.plan.target.nodes.topology();
         let handles = Handles {
             capabilities: Capabilities::attached(Some(&topology), self.plan.target.is_remote()),

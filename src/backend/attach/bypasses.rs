@@ -1,22 +1,30 @@
-//! Records the containers through which nodes could communicate during a partition.
+//! Records the containers, hosts and processes through which nodes could communicate during a partition.
 //!
 //! A container is any network namespace of this host other than splitbrain's and the nodes'. That needs no
 //! engine, which `--attach` and `access: namespace` may not have. The engine supplies names and published
 //! ports. In a Compose project that leaves the containers of other projects, and those in the host's network.
 //! For pods, the containers are the other workloads of their namespaces, and each address beyond those.
+//! With ssh, they are the other hosts. The processes of this host are in [`outsiders`].
 
 use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 
+use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::verdict::Bypass;
 
+use super::firewall::Firewall;
+use super::host::Host;
+use super::keeper::KeeperError;
+use super::outsiders::{self, NodeEnd};
 use super::peers::{self, Peers};
 use super::pods::Pods;
+use super::{addresses, processes};
 use crate::faults::Network;
-use crate::spec::{NodeSpec, Nodes, Site};
+use crate::spec::{NodeRole, NodeSpec, Nodes, Site, TargetSpec};
 use crate::store::RunFolder;
+use crate::support::clock::Clock;
 use crate::support::engine::{self, Engine, Listed};
 use crate::support::moves::Moves;
 use crate::support::netns::{self, is_own};
@@ -26,7 +34,17 @@ const API_SERVER_PORTS: [u16; 2] = [443, 6443];
 
 pub struct Recorder {
     nodes: Nodes,
+    applications: Vec<String>,
     folder: RunFolder,
+}
+
+/// The connections of the nodes near the end of a partition.
+pub struct Observed {
+    time: Time,
+    /// Of each database node, or with ssh of every node. Empty for local processes.
+    peers: Vec<Peers>,
+    /// `None` unless the nodes are processes or namespaces of this host.
+    host: Option<Host>,
 }
 
 /// A container that is not a node.
@@ -41,21 +59,54 @@ struct Container {
 }
 
 impl Recorder {
-    /// `None` unless there are several database nodes, which are pods or have network namespaces on this host.
-    pub fn new(nodes: &Nodes, folder: &RunFolder) -> Option<Recorder> {
-        let database = nodes.database();
-        let has_namespaces = database.iter().all(peers::are_recorded);
-        (has_namespaces && database.len() > 1)
-            .then(|| Recorder { nodes: nodes.clone(), folder: folder.clone() })
+    /// `None` unless there are several database nodes.
+    pub fn new(target: &TargetSpec, folder: &RunFolder) -> Option<Recorder> {
+        let (nodes, applications) = (target.nodes.clone(), target.applications.clone());
+        (nodes.database().len() > 1).then(|| Recorder {
+            nodes,
+            applications,
+            folder: folder.clone(),
+        })
     }
 
-    /// The number of database nodes.
-    pub fn nodes(&self) -> usize {
-        self.nodes.database().len()
+    fn site(&self) -> &Site {
+        &self.nodes.all()[0].site
     }
 
-    /// `peers` are those of each database node at `time`.
-    pub async fn record(&self, time: Time, mut peers: Vec<Peers>, moves: &Moves) -> io::Result<()> {
+    /// Call while the partition is in effect.
+    pub async fn observe(
+        &self,
+        firewall: &Firewall,
+        clock: Clock,
+    ) -> Result<Observed, KeeperError> {
+        let (time, keepers) = (clock.now(), firewall.keepers());
+        let peers = match self.site() {
+            Site::Local { .. } => Vec::new(),
+            Site::Ssh(_) => {
+                let mut peers = try_join_all(keepers.iter().map(peers::of_host)).await?;
+                let own = try_join_all(keepers.iter().map(addresses::of)).await?;
+                for peers in &mut peers {
+                    peers.addresses.retain(|ip| !own.iter().any(|node| node.contains(ip)));
+                }
+                peers
+            }
+            _ => firewall.peers(self.nodes.database().len()).await?,
+        };
+        let is_here = !self.site().is_remote() && self.site().pod().is_none();
+        Ok(Observed { time, peers, host: if is_here { Some(Host::read().await?) } else { None } })
+    }
+
+    pub async fn record(&self, observed: Observed, moves: &Moves) -> io::Result<()> {
+        let Observed { time, mut peers, host } = observed;
+        let Some(host) = host else {
+            let nodes = self.nodes.all().iter().map(|node| node.ip.into());
+            let hosts = external(&peers, &nodes.collect());
+            return self.append(time, peers, hosts);
+        };
+        let (nodes, own) = (self.ends(&host, moves), std::process::id());
+        for bypass in outsiders::bypasses(time, &host, &nodes, own, &self.applications) {
+            self.folder.append_bypass(&bypass)?;
+        }
         let mut processes =
             self.nodes.database().iter().filter_map(|it| it.site.namespace_process());
         let api_server = processes.any(netns::is_pod).then(Container::api_server);
@@ -73,14 +124,27 @@ impl Recorder {
         }
         let mut containers = self.containers(moves).await;
         containers.extend(api_server);
-        self.append(time, peers, &containers)
+        self.append(time, peers, containers)
+    }
+
+    fn ends(&self, host: &Host, moves: &Moves) -> Vec<(Name, NodeEnd)> {
+        let end = |node: &NodeSpec| match node.site {
+            Site::Local { .. } => {
+                let found =
+                    processes::find(std::slice::from_ref(node), &host.sockets, &host.parents);
+                Some(NodeEnd::Processes(found.ok()?.pop()?.processes))
+            }
+            // A host process that uses an application's container is no link between the database nodes.
+            _ if node.role != NodeRole::Database => None,
+            _ => Some(NodeEnd::Address(moves.current_v4(node.ip).into())),
+        };
+        self.nodes.all().iter().filter_map(|node| Some((node.name.clone(), end(node)?))).collect()
     }
 
     /// As [`Recorder::record`], for pods. `local` has their [`Pods::local_addresses`].
     pub fn record_of_pods(
         &self,
-        time: Time,
-        peers: Vec<Peers>,
+        Observed { time, peers, .. }: Observed,
         pods: &Pods,
         mut local: BTreeSet<IpAddr>,
     ) -> io::Result<()> {
@@ -92,12 +156,18 @@ impl Recorder {
         let workload = |(name, addresses)| Container { name, addresses, ..Container::default() };
         let mut containers = external(&peers, &local);
         containers.extend(pods.others().into_iter().map(workload));
-        self.append(time, peers, &containers)
+        self.append(time, peers, containers)
     }
 
-    fn append(&self, time: Time, peers: Vec<Peers>, containers: &[Container]) -> io::Result<()> {
-        let nodes: Vec<_> = self.nodes.database_names().into_iter().zip(peers).collect();
-        bypasses(time, &nodes, containers).iter().try_for_each(|it| self.folder.append_bypass(it))
+    fn append(
+        &self,
+        time: Time,
+        peers: Vec<Peers>,
+        mut containers: Vec<Container>,
+    ) -> io::Result<()> {
+        containers.retain(|it| !self.applications.iter().any(|name| it.is_known_as(name)));
+        let nodes: Vec<_> = self.nodes.all_names().into_iter().zip(peers).collect();
+        bypasses(time, &nodes, &containers).iter().try_for_each(|it| self.folder.append_bypass(it))
     }
 
     fn is_node(&self, ip: &IpAddr, moves: &Moves) -> bool {
@@ -160,17 +230,20 @@ impl Container {
         Container { name, addresses, remotes, published }
     }
 
+    /// A workload is also known without its kind.
+    fn is_known_as(&self, name: &str) -> bool {
+        self.name == name
+            || self.name.rsplit('/').next() == Some(name)
+            || name.parse().is_ok_and(|ip| self.addresses.contains(&ip))
+    }
+
     fn is_peer_of(&self, node: &Peers) -> bool {
         let is_published = |address: &SocketAddr| self.published.contains(&address.port());
         !self.addresses.is_disjoint(&node.addresses) || node.dialed.iter().any(is_published)
     }
-
-    fn is_connected_to(&self, other: &Container) -> bool {
-        !self.remotes.is_disjoint(&other.addresses) || !other.remotes.is_disjoint(&self.addresses)
-    }
 }
 
-/// The peers of pods that are not `local`. Identifying them would require permissions in every namespace, so
+/// The peers of pods or hosts that are not `local`. Identifying them would require access to them, so
 /// they all count as connected, like the members of one coordinator.
 fn external(peers: &[Peers], local: &BTreeSet<IpAddr>) -> Vec<Container> {
     let is_external = |ip: &IpAddr| {
@@ -188,17 +261,23 @@ fn external(peers: &[Peers], local: &BTreeSet<IpAddr>) -> Vec<Container> {
     all.iter().map(container).collect()
 }
 
+/// The connected components. `is_connected` need only hold in one direction.
+pub fn groups<T>(all: &[T], is_connected: impl Fn(&T, &T) -> bool) -> Vec<Vec<&T>> {
+    let mut groups: Vec<Vec<&T>> = Vec::new();
+    for one in all {
+        let is_joined = |group: &mut Vec<&T>| {
+            group.iter().any(|member| is_connected(member, one) || is_connected(one, member))
+        };
+        let merged = groups.extract_if(.., is_joined).flatten().chain([one]).collect();
+        groups.push(merged);
+    }
+    groups
+}
+
 /// One bypass for each group of connected containers that at least two nodes reach. Each node may use a
 /// different member of such a group, as Patroni does with etcd.
 fn bypasses(time: Time, nodes: &[(Name, Peers)], containers: &[Container]) -> Vec<Bypass> {
-    let mut groups: Vec<Vec<&Container>> = Vec::new();
-    for container in containers {
-        let is_joined = |group: &mut Vec<&Container>| {
-            group.iter().any(|member| member.is_connected_to(container))
-        };
-        let merged = groups.extract_if(.., is_joined).flatten().chain([container]).collect();
-        groups.push(merged);
-    }
+    let groups = groups(containers, |one, other| !one.remotes.is_disjoint(&other.addresses));
     let bypass = |group: Vec<&Container>| {
         let mut bypass = Bypass::new(time, BTreeSet::new(), BTreeSet::new());
         for (node, peers) in nodes {

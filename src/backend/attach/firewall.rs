@@ -247,6 +247,10 @@ impl Firewall {
         try_join_all(self.keepers.iter().take(count).map(peers::read)).await
     }
 
+    pub fn keepers(&self) -> &[Keeper] {
+        &self.keepers
+    }
+
     async fn put(&self, rules: &[Rules]) -> Result<(), KeeperError> {
         let keepers = self.keepers.iter().zip(rules);
         try_join_all(keepers.map(|(keeper, rules)| keeper.apply(rules))).await.map(drop)

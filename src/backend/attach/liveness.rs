@@ -65,7 +65,8 @@ impl AttachedCluster {
     async fn sighting(&self, number: usize) -> Option<Sighting> {
         let keeper: &Keeper = &self.keepers[number.min(self.keepers.len() - 1)];
         let mut node: NodeSpec = self.nodes[number].clone();
-        if node.role != NodeRole::Database || node.site.pod().is_some() {
+        let has_exits = node.role != NodeRole::Database && node.site.is_containerized();
+        if has_exits || node.site.pod().is_some() {
             return None;
         }
         node.ip = self.firewall.moves().await.current_v4(node.ip);

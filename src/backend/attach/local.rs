@@ -22,7 +22,7 @@ use super::marks;
 use super::processes::{self, Server};
 use super::sockets::{End, Protocol, Socket};
 use crate::faults::partition::ruleset::Ruleset;
-use crate::sandbox::Family;
+use crate::sandbox::{Family, PROBE_PORT};
 use crate::spec::{NodeSpec, Site};
 pub use rules::MASK;
 
@@ -163,6 +163,11 @@ impl LocalFilter {
         open.filter(|socket| socket.protocol == Protocol::Tcp).filter_map(old).collect()
     }
 
+    /// The port to which connections are attempted. For a process without one, it is a closed port.
+    fn tested_port(&self, member: usize) -> u16 {
+        self.members[member].plan.port.unwrap_or(PROBE_PORT + 1 + member as u16)
+    }
+
     fn member_that(&self, fits: impl Fn(&Server) -> bool) -> Option<usize> {
         self.members.iter().position(|member| fits(&member.server))
     }
@@ -208,7 +213,7 @@ impl Filter for LocalFilter {
             Attempt {
                 link: self.link(from, to),
                 ip: goal.ip,
-                port: goal.port.unwrap_or_default(),
+                port: self.tested_port(to),
                 group: Some(self.members[from].group.folder.clone()),
             }
         };

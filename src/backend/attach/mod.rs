@@ -14,7 +14,8 @@
 //! - `containers`: faults, exits, health checks and logs through a container engine. `relocation`: moves
 //!   rules and probes to restarted nodes.
 //! - `pods`: the same through kubectl. `managed`, `recording` and `logs` serve both.
-//! - `peers`, `bypasses`: the other containers that nodes reach during a partition
+//! - `peers`, `outsiders`, `bypasses`: the other containers, hosts and processes that nodes reach during a partition
+//! - `discovery`: asks the cluster for its members. `host`: the processes and sockets of this host.
 //! - `newcomers`: containers that join a Compose project during the run
 //! - `links`: link faults, through the link agent
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
@@ -29,9 +30,11 @@ mod bypasses;
 mod cluster;
 mod containers;
 mod detours;
+pub(crate) mod discovery;
 mod examine;
 mod filter;
 mod firewall;
+mod host;
 pub mod keeper;
 mod leftovers;
 pub(crate) mod links;
@@ -43,6 +46,7 @@ mod managed;
 mod marks;
 mod nemesis;
 mod newcomers;
+mod outsiders;
 mod peers;
 pub(crate) mod pods;
 mod preflight;

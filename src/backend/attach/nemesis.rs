@@ -44,7 +44,7 @@ pub struct AttachedNemesis {
     rounds: Arc<Rounds>,
     /// Where they can run.
     probes: Option<Probes>,
-    /// Where nodes have network namespaces.
+    /// `None` with a single database node.
     recorder: Option<Recorder>,
     installed: Mutex<Option<Installed>>,
 }
@@ -84,10 +84,8 @@ impl AttachedNemesis {
             Some(old) => self.collect_evidence(old, !next.is_empty()).await?,
             None => self.check_ready(&focus).await.map(|()| Findings::default())?,
         };
-        let peers = match self.recorder.as_ref().filter(|_| old.is_some()) {
-            Some(recorder) => {
-                Some((recorder, self.clock.now(), self.firewall.peers(recorder.nodes()).await?))
-            }
+        let observed = match self.recorder.as_ref().filter(|_| old.is_some()) {
+            Some(recorder) => Some((recorder, recorder.observe(&self.firewall, self.clock).await?)),
             None => None,
         };
         let (commanded, applied) = self.firewall.switch(&next, self.clock).await?;
@@ -117,12 +115,12 @@ impl AttachedNemesis {
                 switch.healed = healed;
             }
         }
-        if let Some((recorder, time, peers)) = peers {
+        if let Some((recorder, observed)) = observed {
             let recorded = match &self.rounds.pods {
                 Some(pods) => {
-                    recorder.record_of_pods(time, peers, pods, pods.local_addresses().await?)
+                    recorder.record_of_pods(observed, pods, pods.local_addresses().await?)
                 }
-                None => recorder.record(time, peers, &self.firewall.moves().await).await,
+                None => recorder.record(observed, &self.firewall.moves().await).await,
             };
             recorded.context("cannot write bypasses.jsonl")?;
         }

@@ -3,12 +3,14 @@
 
 use std::borrow::Borrow;
 
-use crate::spec::NodeSpec;
+use crate::spec::{NodeSpec, Site};
 use crate::support::engine::{self, Engine, Listed};
 
 /// Why a network fault that ends now may have been bypassed. `None` unless the nodes are a project.
 pub async fn doubt(nodes: &[NodeSpec]) -> Option<String> {
-    let node = nodes.iter().find(|node| node.service.is_some() && node.site.pod().is_none())?;
+    let is_of_project =
+        |node: &NodeSpec| node.service.is_some() && matches!(node.site, Site::Docker { .. });
+    let node = nodes.first().filter(|node| is_of_project(node))?;
     let listed =
         async { Engine::new(&engine::socket(node.site.engine_socket())?)?.list(false).await };
     let running = match listed.await {

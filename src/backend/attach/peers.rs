@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 use super::keeper::{Keeper, KeeperError};
-use super::sockets::Socket;
+use super::sockets::{Protocol, Socket};
 use crate::sandbox::Family;
 use crate::spec::NodeSpec;
 
@@ -21,6 +21,21 @@ pub struct Peers {
 /// Whether the node's peers could be identified as containers or pods.
 pub fn are_recorded(node: &NodeSpec) -> bool {
     node.site.namespace_process().is_some() || node.site.pod().is_some()
+}
+
+/// The TCP peers of a host that is reached by ssh, without logins and the clients. Its other traffic, such as
+/// DNS and NTP, says nothing about the database.
+pub async fn of_host(keeper: &Keeper) -> Result<Peers, KeeperError> {
+    Ok(over_tcp(&keeper.sockets().await?, keeper.machine().login()))
+}
+
+/// `login` has our address and the port of the ssh server.
+fn over_tcp(sockets: &[Socket], login: Option<(IpAddr, u16)>) -> Peers {
+    let (ours, ssh) = login.unzip();
+    let connections =
+        sockets.iter().filter(|it| it.protocol == Protocol::Tcp && it.local.port != ssh);
+    let addresses = connections.filter_map(|it| it.peer.ip).filter(|ip| Some(*ip) != ours);
+    Peers { addresses: addresses.collect(), ..Peers::default() }
 }
 
 /// The `xt_recent` table. It exists, and keeps its entries, only while [`rule`] does.
@@ -68,6 +83,17 @@ fn parse(sources: &str, sockets: &[Socket]) -> Peers {
 mod tests {
     use super::*;
     use crate::backend::attach::sockets;
+
+    #[test]
+    fn the_peers_of_a_host_exclude_logins_clients_and_datagrams() {
+        let sockets = "tcp LISTEN 0 9 0.0.0.0:5432 0.0.0.0:*\n\
+                       tcp ESTAB 0 0 10.0.0.1:22 10.0.0.5:40000\n\
+                       tcp ESTAB 0 0 10.0.0.1:5432 10.0.0.9:40000\n\
+                       udp ESTAB 0 0 10.0.0.1:40002 10.0.0.6:123\n\
+                       tcp TIME-WAIT 0 0 10.0.0.1:40001 10.0.0.7:2379\n";
+        let peers = over_tcp(&sockets::parse(sockets).unwrap(), Some(([10, 0, 0, 9].into(), 22)));
+        assert_eq!(peers.addresses, [IpAddr::from([10, 0, 0, 7])].into());
+    }
 
     #[test]
     fn peers_sent_a_packet_or_have_an_open_connection() {

@@ -84,7 +84,7 @@ impl Preflight<'_> {
         }
         let sockets = keeper::sockets(&LocalMachine::new()).await;
         let sockets = sockets.map_err(|error| format!("\n  {error}"))?;
-        let found = processes::find(target.nodes.database(), &sockets, &processes::parents());
+        let found = processes::find(target.nodes.all(), &sockets, &processes::parents());
         found.map(drop).map_err(|error| format!("\n  {error}"))
     }
 

@@ -62,7 +62,8 @@ pub fn find(
 ) -> Result<Vec<Server>, String> {
     let mut servers: Vec<Server> = Vec::new();
     for node in nodes {
-        let roots = roots(node, sockets)?;
+        let mut roots = roots(node, sockets)?;
+        roots.extend(companions(node, sockets));
         let processes = descendants(&roots, parents);
         let shared = |other: &&Server| other.processes.iter().any(|id| processes.contains(id));
         if let Some(other) = servers.iter().find(shared) {
@@ -155,6 +156,15 @@ pub fn roots(node: &NodeSpec, sockets: &[Socket]) -> Result<Vec<u32>, String> {
         )),
         false => Ok(holders.into_iter().map(|(_, id)| *id).collect()),
     }
+}
+
+/// The processes that listen on the ports [beside](NodeSpec::beside) a node.
+pub fn companions(node: &NodeSpec, sockets: &[Socket]) -> BTreeSet<u32> {
+    let is_beside = |socket: &&Socket| {
+        socket.takes_connections() && socket.local.port.is_some_and(|it| node.beside.contains(&it))
+    };
+    let holders = sockets.iter().filter(is_beside).flat_map(|socket| &socket.processes);
+    holders.filter(|(program, _)| !is_forwarder(program)).map(|(_, id)| *id).collect()
 }
 
 /// The program and ID of each process that holds the listening socket of a node.

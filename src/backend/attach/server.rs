@@ -171,8 +171,10 @@ impl AttachedServer {
     async fn pause(&self) -> Result<(), KeeperError> {
         self.restarted().await;
         let keeper = self.place.keeper();
-        let processes = self.place.listeners(&keeper.sockets().await?);
-        let processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
+        let sockets = keeper.sockets().await?;
+        let processes = self.place.listeners(&sockets);
+        let mut processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
+        processes.extend(processes::companions(&self.place.node, &sockets));
         keeper.pause(&self.place.node.name, &processes).await
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use splitbrain_checkers::verdict::Kind;
 
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
-use super::{command, consent, fault, now, refuse, runtime, unwritable};
+use super::{command, consent, discover, fault, now, refuse, runtime, unwritable};
 use crate::backend::attach;
 use crate::campaign::audit::{
     Audit, Planned, Schedule, Scorecard, Subject, Unsupported, battery, report,
@@ -32,7 +32,8 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &AuditArguments) -> Exit {
 
 /// The target and the settings that all schedules share.
 fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRequest, Exit> {
-    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    discover::require_consent(target, arguments.yes)?;
+    let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let workload = arguments.workload.as_deref().map(workload_setting);
     let set = workload.into_iter().chain(set).collect();
     let tolerance = arguments.diverges.tolerance();
@@ -75,8 +76,8 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
     let is_beyond_host = |(_, plan): &Planned| plan.as_ref().is_err_and(|why| why.by_host);
     // If only the host keeps everything from running, the audit is unknown and not a usage error.
     if schedules.iter().any(|(_, plan)| plan.is_ok()) || !schedules.iter().any(is_beyond_host) {
-        let all = combined(&schedules)?;
-        consent::ask(&all, consent::Faults::Planned, arguments.yes)?;
+        let mut all = combined(&schedules)?;
+        consent::ask(&mut all, consent::Faults::Planned, arguments.yes)?;
         if target.is_attached() {
             attach::preflight(&all).map_err(refuse)?;
         }

@@ -10,7 +10,7 @@ use splitbrain_checkers::history::Name;
 use tokio::runtime::Runtime;
 
 use super::{outlook, refuse, runtime};
-use crate::backend::attach;
+use crate::backend::attach::{self, discovery};
 use crate::drivers;
 use crate::faults::{FaultSpec, Timing};
 use crate::plan::stopped_containers;
@@ -41,8 +41,8 @@ impl Faults {
 
 /// Rejects a cluster whose containers or driver are unusable, and otherwise announces the run. On a terminal,
 /// the user's first run against these nodes, every run on pods and every hunt have to be confirmed, unless
-/// `--yes` was given.
-pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
+/// `--yes` was given. It also [surveys](discovery::survey) the cluster.
+pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.is_attached() {
         return Ok(());
     }
@@ -58,8 +58,29 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     }
     let runtime = runtime()?;
     let signalled = check(plan, &runtime).map_err(refuse)?;
+    if !plan.target.has_pods() {
+        survey(plan, &runtime)?;
+    }
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
+    if !is_unattended {
+        confirm(plan, faults, &runtime)?;
+    }
+    // Pods are reached through their agents, which require consent.
+    if plan.target.has_pods() { survey(plan, &runtime) } else { Ok(()) }
+}
+
+fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
+    runtime.block_on(discovery::survey(&mut plan.target)).map_err(refuse)?;
+    let fatal = plan.missing_voters().map(|reason| format!("the run cannot pass: {reason}"));
+    for warning in fatal.into_iter().chain(plan.survey_warnings()) {
+        say(format!("splitbrain: warning: {warning}"));
+    }
+    Ok(())
+}
+
+/// Asks on the terminal, unless the user has confirmed these nodes before.
+fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit> {
     let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
@@ -68,7 +89,7 @@ pub fn ask(plan: &RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     let is_known = |file: &PathBuf| {
         fs::read_to_string(file).is_ok_and(|lines| lines.lines().any(|line| line == nodes))
     };
-    if is_unattended || agreed.as_ref().is_some_and(is_known) {
+    if agreed.as_ref().is_some_and(is_known) {
         return Ok(());
     }
     // Without a prompt, the run itself reports this.

@@ -1,28 +1,36 @@
 //! `splitbrain doctor`: checks prerequisites on this host or an existing cluster and
 //! suggests fixes.
 
-use super::loading::existing_cluster;
-use super::{fault, runtime};
-use crate::backend::attach;
+mod target_file;
+
+use super::loading::{self, existing_cluster};
+use super::{discover, fault, refuse, runtime};
+use crate::backend::attach::{self, discovery};
 use crate::backend::doctor::{Check, Status, examine, render};
-use crate::cli::{TargetArgs, TargetUse};
+use crate::cli::{Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::doctor;
-use crate::spec::TargetSpec;
+use crate::spec::{TargetRef, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
 pub(crate) fn execute(target: &TargetArgs, json: bool) -> Exit {
-    let checks = existing_cluster(target, TargetUse::Doctor)
-        .and_then(|cluster| cluster.as_ref().map_or_else(of_this_host, of_a_cluster));
-    let checks = match checks {
-        Ok(checks) => checks,
+    let examined = match target.discovers() {
+        true => discovered(target).map(|(checks, file)| (checks, Some(file))),
+        false => as_listed(target).map(|checks| (checks, None)),
+    };
+    let (mut checks, file) = match examined {
+        Ok(examined) => examined,
         Err(exit) => return exit,
     };
     if json {
+        checks.extend(file.map(|text| Check::ok("target file", text)));
         match serde_json::to_string_pretty(&checks) {
             Ok(text) => println!("{text}"),
             Err(error) => return fault(error),
         }
+    } else if let Some(file) = file {
+        eprint!("{}", render(&checks, Screen::stderr().columns));
+        print!("{file}");
     } else {
         print!("{}", render(&checks, Screen::stdout().columns));
     }
@@ -33,6 +41,41 @@ pub(crate) fn execute(target: &TargetArgs, json: bool) -> Exit {
     }
 }
 
+fn as_listed(flags: &TargetArgs) -> Result<Vec<Check>, Exit> {
+    let Some(target) = existing_cluster(flags, TargetUse::Doctor)? else { return of_this_host() };
+    let named = flags.select(TargetUse::Doctor).map_err(refuse)?.target;
+    of_a_cluster(&named.unwrap_or_default(), target)
+}
+
+/// The checks and the target file.
+fn discovered(flags: &TargetArgs) -> Result<(Vec<Check>, String), Exit> {
+    let Selection { target, set } = flags.select(TargetUse::Doctor).map_err(refuse)?;
+    let listed = target.as_ref().map(|named| loading::target(named, &set)).transpose()?;
+    let listed = listed.filter(|it| it.is_attached() && !it.is_containerized());
+    let Some((named, listed)) = target.zip(listed) else {
+        return Err(refuse(
+            "`--discover` requires `--attach`, or a target file with `access: local`, `namespace` or `ssh`",
+        ));
+    };
+    let members = discover::members(&listed)?;
+    let named_all = discover::with_members(&named, &listed, &members);
+    let checks = of_a_cluster(&named_all, loading::target(&named_all, &set)?)?;
+    Ok((checks, target_file::target_file(&named, &listed, &members)))
+}
+
+/// `None` if the nodes are all members, as far as the driver can tell.
+fn of_members(named: &TargetRef, target: &TargetSpec) -> Option<Check> {
+    let survey = &target.survey;
+    let remedy =
+        survey.remedy(named, |it, flag| format!("splitbrain doctor {}{flag}", it.arguments()));
+    let found = match survey.missing_voters() {
+        Some(reason) => format!("a run with partitions cannot pass: {reason}"),
+        None => survey.missing_others().or(survey.refused())?,
+    };
+    let fix = if survey.missing.is_empty() { "check that every member is listed" } else { &remedy };
+    Some(Check::not(Status::Warn, "members", found, fix))
+}
+
 fn of_this_host() -> Result<Vec<Check>, Exit> {
     // First of all: it may start no thread before.
     let mut checks = examine();
@@ -40,11 +83,16 @@ fn of_this_host() -> Result<Vec<Check>, Exit> {
     Ok(checks)
 }
 
-fn of_a_cluster(target: &TargetSpec) -> Result<Vec<Check>, Exit> {
+fn of_a_cluster(named: &TargetRef, mut target: TargetSpec) -> Result<Vec<Check>, Exit> {
     let runtime = runtime()?;
-    let mut checks = runtime.block_on(attach::examine_cluster(target)).map_err(fault)?;
+    // A survey would add agents to pods.
     if !target.has_pods() {
-        checks.extend(runtime.block_on(attach::links::support::examine(target)));
+        runtime.block_on(discovery::survey(&mut target)).map_err(refuse)?;
+    }
+    let mut checks = runtime.block_on(attach::examine_cluster(&target)).map_err(fault)?;
+    checks.extend(of_members(named, &target));
+    if !target.has_pods() {
+        checks.extend(runtime.block_on(attach::links::support::examine(&target)));
     }
     Ok(checks)
 }

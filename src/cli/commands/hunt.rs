@@ -15,7 +15,7 @@ use std::io;
 
 use super::consent::{self, Faults};
 use super::loading::{programs_present, registry, require_one_version, with_registry};
-use super::{command, fault, print_plan, refuse, unwritable};
+use super::{command, discover, fault, print_plan, refuse, unwritable};
 use crate::backend::attach;
 use crate::campaign::control::Controls;
 use crate::campaign::hunt::{
@@ -57,7 +57,8 @@ fn hunted(
     arguments: &HuntArguments,
     options: &HuntOptions,
 ) -> Result<Exit, Exit> {
-    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    discover::require_consent(target, options.yes)?;
+    let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let mut given = RunRequest { target: target.unwrap_or_default(), set, ..RunRequest::default() };
     options.overrides.apply(&mut given);
     let is_planned = arguments.planning.plan.is_some();
@@ -118,14 +119,14 @@ fn hunted(
     }
     let explorer = explorer();
     if input.plan().target.is_attached() {
-        let (plan, faults) = match &explorer {
+        let (mut plan, faults) = match &explorer {
             Some(explorer) => (explorer.examples(), Faults::Drawn),
             None => (input.plan().clone(), Faults::Repeated),
         };
         if let Some(why) = explorer.is_none().then(|| host(&plan)).flatten() {
             return Err(refuse(why));
         }
-        consent::ask(&plan, faults, options.yes)?;
+        consent::ask(&mut plan, faults, options.yes)?;
         attach::preflight(&plan).map_err(refuse)?;
     }
     let clusters = &Clusters::of(planner, input.plan(), explorer.is_some());

@@ -11,7 +11,7 @@ use splitbrain_injectors::{clock, disk};
 use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 
-use super::{again, command, images, refuse};
+use super::{again, command, discover, images, refuse};
 use crate::backend::access::docker;
 use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
@@ -40,7 +40,7 @@ pub struct Planned {
 
 /// The request of `run` or `plan`. An error has been printed to standard error.
 pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequest, Exit> {
-    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     Ok(RunRequest {
         workload: arguments.workload.clone(),
         target: target.unwrap_or_default(),
@@ -95,7 +95,7 @@ pub fn target(target: &TargetRef, set: &[String]) -> Result<TargetSpec, Exit> {
 /// The existing cluster that `doctor` or `heal` works on. `None` stands for this host. An error has
 /// been printed to standard error.
 pub fn existing_cluster(flags: &TargetArgs, usage: TargetUse) -> Result<Option<TargetSpec>, Exit> {
-    let Selection { target: file, set } = flags.select(usage).map_err(refuse)?;
+    let Selection { target: file, set } = discover::select(flags, usage)?;
     let Some(file) = file else {
         return match set.is_empty() {
             true => Ok(None),

@@ -13,6 +13,7 @@ mod consent;
 pub mod control;
 pub mod cost;
 pub mod demo;
+mod discover;
 pub mod disk;
 pub mod doctor;
 pub mod driver_test;

@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
 use super::outlook::{outlook, target_warnings};
-use super::{again, command, consent, fault, images, refuse, unwritable};
+use super::{again, command, consent, discover, fault, images, refuse, unwritable};
 use crate::analysis::{PURPOSE, Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
@@ -74,6 +74,7 @@ pub(crate) fn test(
     options: &RunOptions,
     verbose: u8,
 ) -> Result<Conclusion, Exit> {
+    discover::require_consent(target, arguments.yes)?;
     let planned = planned_with(&request(target, &arguments.plan)?, options)?;
     command::check(&planned.plan, &arguments.plan.workload, options)?;
     let mut planned = planned.with_mode(options)?;
@@ -91,7 +92,6 @@ pub(super) fn play(
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
     let resources = prepare(&mut plan, console.as_ref()).map_err(refuse)?;
-    let prepared = Console::prepared(console.as_ref(), &plan);
     let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
     for told in if is_interactive { target_warnings(&plan.target) } else { outlook(&plan) } {
         screen::say(format!("splitbrain: {told}"));
@@ -101,10 +101,12 @@ pub(super) fn play(
         Some(_) => Faults::PlannedOrInjected,
         None => Faults::Planned,
     };
-    consent::ask(&prepared, faults, settings.yes)?;
+    let mut prepared = Console::prepared(console.as_ref(), &plan);
+    consent::ask(&mut prepared, faults, settings.yes)?;
     if plan.request.target.attaches() || plan.target.has_pods() {
         attach::preflight(&prepared).map_err(refuse)?;
     }
+    (plan.target.nodes, plan.target.survey) = (prepared.target.nodes, prepared.target.survey);
     let folder = RunFolder::for_run(settings.results, &plan)
         .map_err(|error| refuse(unwritable(settings.results, &error)))?;
     if purpose != Purpose::Test {

@@ -8,7 +8,7 @@ use splitbrain_injectors::{clock, disk};
 
 use super::loading::{Planned, with_registry};
 use super::run::{RunSettings, play, say};
-use super::{command, control, refuse};
+use super::{command, control, discover, refuse};
 use crate::analysis::Purpose;
 use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments, UpOptions};
 pub use crate::compat::cli::commands::up;
@@ -45,7 +45,8 @@ fn session(
     verbose: u8,
 ) -> Result<Exit, Exit> {
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
-    let Selection { target, set } = target.select(TargetUse::Run).map_err(refuse)?;
+    discover::require_consent(target, arguments.yes)?;
+    let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let request = RunRequest {
         workload: arguments.workload.clone().unwrap_or_else(|| WORKLOAD.into()),
         target: target.unwrap_or_else(|| default_target.into()),

@@ -35,6 +35,8 @@ impl From<&Plan> for RunSpec {
             no_primary: _,
             services: _,
             containers: _,
+            survey: _,
+            applications: _,
             stack: _,
             errors: _,
             hooks: _,
@@ -217,6 +219,8 @@ impl From<&Target> for TargetSpec {
             no_primary,
             services,
             containers,
+            survey,
+            applications,
             stack,
             errors,
             hooks,
@@ -227,10 +231,10 @@ impl From<&Target> for TargetSpec {
         } = Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
-                Some(NodeExtras { role, roles, service, pod, api_server }) => {
+                Some(NodeExtras { role, roles, service, beside, pod, api_server }) => {
                     let site = pod.map(Site::Pod).or(api_server.map(Site::ApiServer));
                     let site = site.unwrap_or_else(|| (&stored.site).into());
-                    NodeSpec { role, roles, service, site, ..stored.into() }
+                    NodeSpec { role, roles, service, beside, site, ..stored.into() }
                 }
                 None => stored.into(),
             };
@@ -276,6 +280,8 @@ impl From<&Target> for TargetSpec {
             sysctl,
             driver_config: driver_section(target),
             nodes: nodes.iter().map(node).collect(),
+            survey,
+            applications,
             stack,
             errors,
             hooks,
@@ -318,6 +324,8 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         needs,
         admin,
         no_primary,
+        survey,
+        applications,
         stack,
         errors,
         hooks,
@@ -348,6 +356,8 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
             no_primary,
             services,
             containers,
+            survey,
+            applications,
             stack,
             errors,
             hooks,
@@ -364,14 +374,16 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
 }
 
 fn node_extras(
-    NodeSpec { name, role, roles, service, site, .. }: &NodeSpec,
+    NodeSpec { name, role, roles, service, beside, site, .. }: &NodeSpec,
 ) -> Option<(Name, NodeExtras)> {
-    let is_plain = *role == NodeRole::Database && roles.is_none() && service.is_none();
+    let is_plain =
+        *role == NodeRole::Database && roles.is_none() && service.is_none() && beside.is_empty();
     let api_server = if let Site::ApiServer(site) = site { Some(site.clone()) } else { None };
     let extras = NodeExtras {
         role: *role,
         roles: *roles,
         service: service.clone(),
+        beside: beside.clone(),
         pod: site.pod().cloned(),
         api_server,
     };
@@ -386,7 +398,7 @@ impl From<&NodePlan> for NodeSpec {
 
 impl From<&NodeSpec> for NodePlan {
     fn from(
-        NodeSpec { name, ip, port, site, role: _, roles: _, service: _ }: &NodeSpec,
+        NodeSpec { name, ip, port, site, role: _, roles: _, service: _, beside: _ }: &NodeSpec,
     ) -> NodePlan {
         NodePlan { name: name.clone(), ip: *ip, port: *port, site: site.into() }
     }

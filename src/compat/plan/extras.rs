@@ -19,7 +19,7 @@ use crate::spec::hooks::Hooks;
 use crate::spec::versions::Versions;
 use crate::spec::{
     ApiServerSite, ContainerSpec, Decisions, LogErrors, NodeRole, Overrides, PodSite, Replication,
-    Service, Stack, Tolerance, Traits,
+    Service, Stack, Survey, Tolerance, Traits,
 };
 use crate::workload::sql::Script;
 
@@ -64,6 +64,10 @@ pub(super) struct Extras {
     #[serde(skip_serializing_if = "is_default")]
     pub containers: BTreeMap<Name, ContainerSpec>,
     #[serde(skip_serializing_if = "is_default")]
+    pub survey: Survey,
+    #[serde(skip_serializing_if = "is_default")]
+    pub applications: Vec<String>,
+    #[serde(skip_serializing_if = "is_default")]
     pub stack: Stack,
     #[serde(skip_serializing_if = "is_default")]
     pub errors: LogErrors,
@@ -90,6 +94,8 @@ pub(super) struct NodeExtras {
     pub roles: Option<Roles>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub service: Option<Service>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub beside: Vec<u16>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub pod: Option<PodSite>,
     #[serde(default, skip_serializing_if = "is_default")]

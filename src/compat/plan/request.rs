@@ -95,12 +95,8 @@ impl From<&str> for TargetRef {
             let (base, value) = text.split_once(&format!(" {flag} "))?;
             Some(TargetRef::new(base, source(value.into())))
         };
-        let sources: [fn(String) -> TargetSource; 4] = [
-            TargetSource::Attach,
-            TargetSource::Compose,
-            TargetSource::Node,
-            TargetSource::Without,
-        ];
+        let sources: [fn(String) -> TargetSource; 4] =
+            [attach, TargetSource::Compose, TargetSource::Node, TargetSource::Without];
         let first = sources
             .into_iter()
             .filter_map(split)
@@ -111,6 +107,15 @@ impl From<&str> for TargetRef {
         (alone.map(|source| TargetRef::new("", source)).or(first))
             .filter(|_| !Path::new(text).is_file())
             .unwrap_or_else(|| TargetRef::new(text, TargetSource::Recipe))
+    }
+}
+
+/// Reads `a:1,b:2 --supporting c:3`.
+fn attach(value: String) -> TargetSource {
+    let mut values = value.split(" --supporting ").map(str::to_string);
+    TargetSource::Attach {
+        addresses: values.next().unwrap_or_default(),
+        supporting: values.collect(),
     }
 }
 
@@ -150,9 +155,15 @@ mod tests {
     #[test]
     fn a_reference_survives_printing_and_parsing() {
         use TargetSource::{Attach, Compose, Node, Recipe, Without};
+        let (addresses, supporting) = ("a:1".into(), vec!["x=b:2,c:3".into(), "d:4".into()]);
         for (base, source, arguments) in [
+            (
+                "etcd",
+                Attach { addresses, supporting },
+                "--target etcd --attach a:1 --supporting x=b:2,c:3 --supporting d:4",
+            ),
             ("etcd", Recipe, "--target etcd"),
-            ("etcd", Attach("a:1,b:2".into()), "--target etcd --attach a:1,b:2"),
+            ("etcd", attach("a:1,b:2".into()), "--target etcd --attach a:1,b:2"),
             ("my db.yaml", Compose("kv".into()), "--target 'my db.yaml' --compose kv"),
             ("app", Without("a,b".into()), "--target app --without a,b"),
             ("m", Node("a --attach b".into()), "--target m --node 'a --attach b'"),

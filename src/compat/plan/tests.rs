@@ -120,7 +120,7 @@ fn every_field_that_a_plan_encodes_survives() {
     assert_round_trip(&sql);
 
     let attached = planned("register", "etcd --attach 127.0.0.1:1,127.0.0.1:2", &[]).unwrap();
-    assert!(matches!(attached.request.target.source, TargetSource::Attach(_)));
+    assert!(matches!(attached.request.target.source, TargetSource::Attach { .. }));
     assert_round_trip(&attached);
 
     let keyless = planned("g-set", "maelstrom --node /bin/sh", &[]).unwrap();

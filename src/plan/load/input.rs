@@ -164,7 +164,9 @@ pub fn read_recipe(
         match &target.source {
             TargetSource::Kube(selection) => flag.kube(reader, selection, &mut recipe),
             TargetSource::Recipe if has_pods => flag.pods_of_file(reader, &mut recipe),
-            TargetSource::Attach(addresses) => flag.attach(addresses, &mut recipe),
+            TargetSource::Attach { addresses, supporting } => {
+                flag.attach(reader, addresses, supporting, &mut recipe);
+            }
             TargetSource::Compose(selection) => {
                 let project = flag.compose(selection, &mut recipe);
                 if target.has_no_driver() {

@@ -351,6 +351,9 @@ fn node_lines(page: &mut Page, node: &NodeSpec, deployment: Option<&Deployment>)
         Site::ApiServer(site) => format!("the API server of the context {}", site.cluster),
     };
     line(page, "  runs", &runs);
+    for port in &node.beside {
+        line(page, "  beside", &format!("the process that listens on port {port}"));
+    }
 }
 
 /// `admin@db1, port 2222, through bastion`.

@@ -109,6 +109,8 @@ pub struct Recipe {
     /// The driver's own section.
     pub section: Option<Entry>,
     pub base: Layer,
+    /// Of an existing cluster.
+    pub applications: Vec<String>,
     pub services: Services,
     pub(crate) roles: StatedRoles,
     /// What settings change, in the order of the file.

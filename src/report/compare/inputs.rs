@@ -214,6 +214,8 @@ impl Inputs {
             driver_config,
             no_primary,
             nodes,
+            survey: _,
+            applications,
             stack,
             errors,
             second_ip,
@@ -256,6 +258,7 @@ impl Inputs {
             "repair-time": replication.repair_time.map(duration::format),
             "replica-reads": replication.replica_reads,
             "failover": traits.failover,
+            "applications": Some(applications).filter(|it| !it.is_empty()),
             "observe-failed-cas": traits.observe_failed_cas,
             "private-tmp": traits.private_tmp,
             "warm-up": duration::format(*warm_up),
@@ -268,7 +271,8 @@ impl Inputs {
         let mut fields = std::collections::BTreeMap::<String, Vec<Value>>::new();
         let (mut services, mut known_roles) = (Vec::new(), Vec::new());
         // `addresses` has the rest.
-        for NodeSpec { site, name, role, roles, service, ip: _, port: _ } in nodes.all() {
+        for NodeSpec { site, name, role, roles, service, ip: _, port: _, beside: _ } in nodes.all()
+        {
             services.extend(service.as_ref().map(|service| (name, &service.name, role)));
             known_roles.extend(roles.filter(|it| *it != Roles::ALL).map(|roles| (name, roles)));
             let container = portable(target, site.container());

@@ -35,8 +35,12 @@ impl LocalFilter {
 
     /// Protocol and ports of a node, as many as fit into a rule.
     fn ports(&self, member: usize) -> Vec<(Protocol, String)> {
-        let ports = self.members[member].server.ports.iter();
+        let mut ports = self.members[member].server.ports.clone();
+        if self.members[member].plan.port.is_none() {
+            ports.entry(Protocol::Tcp).or_default().insert(self.tested_port(member));
+        }
         ports
+            .iter()
             .flat_map(|(protocol, ports)| {
                 let ports: Vec<String> = ports.iter().map(u16::to_string).collect();
                 let rules = ports.chunks(PORTS).map(|ports| (*protocol, ports.join(",")));

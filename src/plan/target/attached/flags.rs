@@ -6,6 +6,7 @@ use std::path::Path;
 
 use super::compose::{self, DriverPort};
 use super::nodes::DOCKER;
+use super::supporting::{FIELD as SUPPORTING, SENTINEL, replicas};
 use super::values::address_of;
 use super::{Access, Attached, FIELDS, Rejection, clients, kube, read_nodes};
 use crate::document::{Entry, Kind, Node};
@@ -36,34 +37,70 @@ pub fn driver_only(name: &str, bytes: &Range<usize>) -> Node {
 }
 
 impl Flag<'_> {
-    /// Addresses of this host are `access: local`. Any others must be in its network namespaces.
-    pub fn attach(&self, list: &str, recipe: &mut Recipe) {
-        let mut start = self.bytes.start;
-        let item = |item: &str| {
-            let bytes = start..start + item.len();
-            start = bytes.end + 1;
-            let node = text(item.trim(), &bytes);
-            Some((self.address(&node)?, node))
-        };
+    /// Addresses of this host are `access: local`. Any others must be in its network namespaces. `supporting` has
+    /// the values of that flag, which add to the field of the target file, whose errors go to `file`.
+    pub fn attach(&self, file: &Reader, list: &str, supporting: &[String], recipe: &mut Recipe) {
+        let nodes = items(list, self.bytes.start);
         // Collected first, so that every invalid address is reported.
-        let nodes: Vec<_> = list.split(',').map(item).collect();
-        let Some(nodes) = nodes.into_iter().collect::<Option<Vec<_>>>() else { return };
-        let (own, other): (Vec<_>, Vec<_>) =
-            nodes.into_iter().partition(|(address, _)| netns::is_own((*address.ip()).into()));
-        match (own.first(), other.first()) {
-            (_, None) => self.read("local", own.into_iter().map(|(_, node)| node), recipe),
-            (None, _) => {
-                let nodes: Vec<_> = other.into_iter().map(|it| self.in_namespace(it)).collect();
-                if let Some(nodes) = nodes.into_iter().collect::<Option<Vec<_>>>() {
-                    self.read("namespace", nodes, recipe);
-                }
-            }
-            (Some((own, _)), Some((other, node))) => self.line.refuse(
-                &node.bytes,
-                format!("{own} is an address of this host, but {other} is not"),
-                "use only addresses of this host, or only addresses in its network namespaces",
-            ),
+        let addresses = Vec::from_iter(nodes.iter().map(|node| self.address(node)));
+        let Some(addresses) = addresses.into_iter().collect::<Option<Vec<_>>>() else { return };
+        let place = |node: Node| self.placed(node, addresses[0]);
+        let nodes = Vec::from_iter(nodes.into_iter().map(place));
+        let mut services = self.services(file, supporting, recipe);
+        let mut is_valid = true;
+        for service in &mut services {
+            let placed = Vec::from_iter(replicas(&service.value).iter().cloned().map(place));
+            is_valid &= placed.iter().all(Option::is_some);
+            service.value.kind = Kind::List(placed.into_iter().flatten().collect());
         }
+        if let Some(nodes) = nodes.into_iter().collect::<Option<Vec<_>>>().filter(|_| is_valid) {
+            let is_local = netns::is_own((*addresses[0].ip()).into());
+            self.read(if is_local { "local" } else { "namespace" }, nodes, services, recipe);
+        }
+    }
+
+    /// The node as a target file has it. It must be of the same kind as the `first` one.
+    fn placed(&self, node: Node, first: SocketAddrV4) -> Option<Node> {
+        if node.as_text().is_none() {
+            return Some(node);
+        }
+        let address = self.address(&node)?;
+        let (own, other) = match [first, address].map(|it| netns::is_own((*it.ip()).into())) {
+            [true, true] => return Some(node),
+            [false, false] => return self.in_namespace((address, node)),
+            [true, false] => (first, address),
+            [false, true] => (address, first),
+        };
+        self.line.refuse(
+            &node.bytes,
+            format!("{own} is an address of this host, but {other} is not"),
+            "use only addresses of this host, or only addresses in its network namespaces",
+        );
+        None
+    }
+
+    /// The supporting services of the target file, with those of each `[SERVICE=]NODE,...` in `flags`.
+    fn services(&self, file: &Reader, flags: &[String], recipe: &Recipe) -> Vec<Entry> {
+        let field = self.file.entry(SUPPORTING.0);
+        let written = field.and_then(|it| file.entries(&it.value, SUPPORTING.0, &["SERVICE"]));
+        let mut services = written.unwrap_or_default().to_vec();
+        services.iter_mut().for_each(|service| service.place_at(&self.bytes));
+        let unnamed = if recipe.driver == "redis-sentinel" { SENTINEL } else { SUPPORTING.0 };
+        let mut end = self.bytes.end;
+        for flag in flags {
+            end += " --supporting ".len() + flag.len();
+            let (name, list) = flag.split_once('=').unwrap_or((unnamed, flag));
+            let process = |node: Node| match node.as_text().map(str::parse::<u32>) {
+                Some(Ok(process)) => Node { kind: Kind::Number(process.into()), ..node },
+                _ => node,
+            };
+            let earlier = services.extract_if(.., |service| service.key == name).next();
+            let earlier = earlier.iter().flat_map(|service| replicas(&service.value)).cloned();
+            let nodes = earlier.chain(items(list, end - list.len()).into_iter().map(process));
+            let bytes = end - flag.len()..end;
+            services.push(entry(name, Node { bytes, kind: Kind::List(nodes.collect()) }));
+        }
+        services
     }
 
     /// `selection` is a path, `PROJECT` or `PROJECT/SERVICE[:PORT],...`. Returns the project's name.
@@ -177,12 +214,15 @@ impl Flag<'_> {
     }
 
     /// Names the nodes n1, n2, ... and reads them with the file's fields that affect them.
-    fn read(&self, access: &str, nodes: impl IntoIterator<Item = Node>, recipe: &mut Recipe) {
+    fn read(&self, access: &str, nodes: Vec<Node>, services: Vec<Entry>, recipe: &mut Recipe) {
         let nodes = (1..).zip(nodes).map(|(number, node)| entry(&format!("n{number}"), node));
         let mut entries = vec![
             entry("access", text(access, &self.bytes)),
             entry("nodes", map(nodes.collect(), &self.bytes)),
         ];
+        entries.extend(
+            (!services.is_empty()).then(|| entry(SUPPORTING.0, map(services, &self.bytes))),
+        );
         entries.extend(["clients", storage::FIELD.0].into_iter().filter_map(|it| self.kept(it)));
         let (root, schema) =
             (map(entries, &self.bytes), Schema { what: "a target", fields: &FIELDS });
@@ -209,4 +249,14 @@ fn map(entries: Vec<Entry>, bytes: &Range<usize>) -> Node {
 
 fn entry(key: &str, value: Node) -> Entry {
     Entry { key: key.into(), key_bytes: value.bytes.clone(), value }
+}
+
+/// The items of a list with commas that begins at `start`.
+fn items(list: &str, mut start: usize) -> Vec<Node> {
+    let item = |item: &str| {
+        let bytes = start..start + item.len();
+        start = bytes.end + 1;
+        text(item.trim(), &bytes)
+    };
+    list.split(',').map(item).collect()
 }

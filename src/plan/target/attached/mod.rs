@@ -8,6 +8,7 @@ mod compose;
 mod flags;
 pub(crate) mod kube;
 mod nodes;
+mod supporting;
 mod values;
 
 use super::recipe::{self, Recipe};
@@ -27,7 +28,7 @@ use nodes::Nodes;
 pub(crate) use values::at_home;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 28] = [
+pub const FIELDS: [Field; 30] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -36,6 +37,8 @@ pub const FIELDS: [Field; 28] = [
     ("ssh", "{ user: admin, key: ~/.ssh/id_ed25519 }", Shape::Fields(&values::SSH)),
     ("docker", "{ socket: /var/run/docker.sock }", Shape::Fields(&nodes::DOCKER)),
     kube::FIELD,
+    supporting::FIELD,
+    APPLICATIONS,
     ("operations", "[read, write, cas]", Shape::List(&Shape::Text)),
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
@@ -57,6 +60,7 @@ pub const FIELDS: [Field; 28] = [
     login::FIELDS[1],
     login::FIELDS[2],
 ];
+const APPLICATIONS: Field = ("applications", "[shop, backup.py]", Shape::List(&Shape::Text));
 const ACCESS: [(&str, Access); 5] = [
     ("local", Access::Local),
     ("namespace", Access::Namespace),
@@ -172,6 +176,10 @@ fn read_fields(
     recipe.override_with(own);
     recipe.read_measured(reader, &fields);
     recipe.roles = StatedRoles::read(reader, &fields);
+    if let Some(entry) = fields.get(APPLICATIONS.0) {
+        let names = recipe::texts(reader, &entry.value, APPLICATIONS.0, APPLICATIONS.1);
+        recipe.applications = names.into_iter().map(|(name, _)| name).collect();
+    }
     // A built-in target may have nodes of its own.
     recipe.attached = None;
     nodes(&fields, &mut recipe);
@@ -263,6 +271,10 @@ fn attached(
                 message,
                 "select the pods with `kubernetes: { pods: ... }`",
             );
+        }
+        if let Some(entry) = fields.get(supporting::FIELD.0) {
+            let message = "`access: kubernetes` does not support `supporting` at the top level";
+            reader.refuse(&entry.key_bytes, message, "move it into the section `kubernetes`");
         }
         // `Flag::pods_of_file` finds them, because it knows the nodes of a session.
         fields.require(kube::FIELD.0);

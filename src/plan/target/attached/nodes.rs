@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use splitbrain_checkers::history::Name;
 
 use super::Access;
+use super::supporting::replicas;
 use super::values::{address_of, ip_of, port_of, process_of, ssh};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
@@ -14,6 +15,9 @@ use crate::spec::{NodeSpec, Site};
 
 pub(super) const DOCKER: Schema =
     Schema { what: "`docker`", fields: &[("socket", "/var/run/docker.sock", Shape::Text)] };
+const ADDRESS: Field = ("address", "127.0.0.1:7001", Shape::Text);
+const PROCESS: Field = ("process", "4711", Shape::Count);
+const BESIDE: Field = ("beside", "[8008]", Shape::List(&Shape::Count));
 /// Marks of connections tell so many nodes of one host apart.
 const MOST_LOCAL_NODES: usize = 15;
 
@@ -36,26 +40,30 @@ impl Nodes<'_> {
                 "a map such as `{ n1: 127.0.0.1:7001, ... }`",
             );
         }
-        if self.access == Access::Local && entries.len() > MOST_LOCAL_NODES {
-            let message = format!("too many nodes on one host: {}", entries.len());
-            let accepted = format!("at most {MOST_LOCAL_NODES} with `access: local`");
-            self.reader.refuse(&entry.key_bytes, message, accepted);
-        }
         let mut nodes: Vec<NodeSpec> = Vec::new();
         let mut complete = true;
         for entry in entries {
-            match self.node(entry) {
+            match valid_name(self.reader, entry).then(|| self.located(entry)).flatten() {
                 Some(node) if self.is_new(entry, &node, &nodes) => nodes.push(node),
                 _ => complete = false,
             }
+        }
+        complete &= self.add_supporting(&mut nodes);
+        let count = nodes.len().max(entries.len());
+        if self.access == Access::Local && count > MOST_LOCAL_NODES {
+            let message = format!("too many nodes on one host: {count}");
+            let accepted = format!("at most {MOST_LOCAL_NODES} with `access: local`");
+            self.reader.refuse(&entry.key_bytes, message, accepted);
         }
         complete.then_some(nodes)
     }
 
     /// Whether no earlier node is the same; if one is, that is a mistake.
-    fn is_new(&self, entry: &Entry, node: &NodeSpec, earlier: &[NodeSpec]) -> bool {
+    pub fn is_new(&self, entry: &Entry, node: &NodeSpec, earlier: &[NodeSpec]) -> bool {
         let shared = |other: &&NodeSpec| {
-            other.ip == node.ip && (self.access != Access::Local || other.port == node.port)
+            let is_same =
+                other.port == node.port && (node.port.is_some() || other.site == node.site);
+            other.ip == node.ip && (self.access != Access::Local || is_same)
         };
         let Some(other) = earlier.iter().find(shared) else { return true };
         let (message, accepted) = match self.access {
@@ -71,20 +79,8 @@ impl Nodes<'_> {
         false
     }
 
-    fn node(&self, entry: &Entry) -> Option<NodeSpec> {
-        let name = &entry.key;
-        let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        if name.len() > 32
-            || !name.starts_with(|c: char| c.is_ascii_lowercase())
-            || !name.chars().all(letters)
-        {
-            self.reader.refuse(
-                &entry.key_bytes,
-                format!("invalid node name `{name}`"),
-                "up to 32 characters from a-z, 0-9 and `-`, starting with a letter, such as `n1`",
-            );
-            return None;
-        }
+    /// A database node with the entry's name, at the place that its value describes.
+    pub fn located(&self, entry: &Entry) -> Option<NodeSpec> {
         let (address, fields) = match &entry.value.kind {
             Kind::Map(_) => (None, Some(&entry.value)),
             _ => (Some(&entry.value), None),
@@ -106,7 +102,8 @@ impl Nodes<'_> {
             Access::Ssh => {
                 &[("address", "10.0.0.1:2379", Shape::Text), ("ssh", "{ host: db1 }", Shape::Any)]
             }
-            _ => &[("address", "127.0.0.1:7001", Shape::Text), ("process", "4711", Shape::Count)],
+            Access::Local => &[ADDRESS, PROCESS, BESIDE],
+            _ => &[ADDRESS, PROCESS],
         };
         let schema = Schema { what: "a node", fields: known };
         let fields = match map {
@@ -144,9 +141,11 @@ impl Nodes<'_> {
                 }
             },
         };
-        let (_, address) = address?;
+        let beside = get(BESIDE.0).map_or(&[][..], |entry| replicas(&entry.value));
+        let beside = Vec::from_iter(beside.iter().map(|port| port_of(self.reader, port)));
+        let ((_, address), beside) = (address?, beside.into_iter().collect::<Option<_>>()?);
         let (ip, port) = (*address.ip(), Some(address.port()));
-        Some(NodeSpec::database(Name::from(&*entry.key), ip, port, site?))
+        Some(NodeSpec { beside, ..NodeSpec::database(Name::from(&*entry.key), ip, port, site?) })
     }
 
     /// A container, which is looked up.
@@ -223,4 +222,21 @@ impl Nodes<'_> {
             None => Some(None),
         }
     }
+}
+
+/// Whether the entry's key can name a node or a service. If not, that is an error.
+pub(super) fn valid_name(reader: &Reader, entry: &Entry) -> bool {
+    let name = &entry.key;
+    let letters = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    let is_valid = name.len() <= 32
+        && name.starts_with(|c: char| c.is_ascii_lowercase())
+        && name.chars().all(letters);
+    if !is_valid {
+        reader.refuse(
+            &entry.key_bytes,
+            format!("invalid node name `{name}`"),
+            "up to 32 characters from a-z, 0-9 and `-`, starting with a letter, such as `n1`",
+        );
+    }
+    is_valid
 }

@@ -160,6 +160,8 @@ impl Recipe {
             admin: Commands::new(),
             hooks: Hooks::default(),
             nodes: Nodes::new(Vec::new()),
+            survey: Default::default(),
+            applications: self.applications.clone(),
             stack: Stack { warnings: self.warnings.clone(), ..Stack::default() },
             second_ip: false,
             clients: Clients::Beside,

@@ -88,6 +88,7 @@ impl Recipe {
                 name,
                 role,
                 roles: None,
+                beside: Vec::new(),
                 service,
                 ip,
                 port,

@@ -82,6 +82,7 @@ fn node(
             _ => NodeRole::Supporting,
         },
         roles: None,
+        beside: Vec::new(),
         ip: running.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
         port: selected.map(|it| it.port).or(ports.first().copied()),
         service: Some(Service {

@@ -1,0 +1,79 @@
+//! Asks the servers of an existing cluster for its members.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use splitbrain_targets::driver::{Cluster, Node};
+use splitbrain_targets::members::Member;
+use tokio::net::lookup_host;
+use tokio::time::timeout;
+
+use super::patroni::Patroni;
+use crate::backend::attach::examine::PATIENCE;
+use crate::backend::attach::host::Host;
+use crate::drivers;
+use crate::spec::{NodeSpec, TargetSpec};
+use crate::support::netns;
+
+const LOOKUP_WITHIN: Duration = Duration::from_secs(2);
+
+pub struct Inquiry<'a> {
+    pub target: &'a TargetSpec,
+    /// Empty unless the nodes are local processes and we have root privileges.
+    pub host: Host,
+    pub patroni: Patroni,
+}
+
+impl<'a> Inquiry<'a> {
+    pub async fn new(target: &'a TargetSpec) -> Inquiry<'a> {
+        let mut host = Host::default();
+        if target.is_local() {
+            // The run reports missing privileges.
+            host = Host::read().await.unwrap_or_default();
+        }
+        let patroni = match target.has_driver("postgres") {
+            true => Patroni::find(&host).await,
+            false => Patroni::default(),
+        };
+        Inquiry { target, host, patroni }
+    }
+
+    /// The members that `node` knows of. `None` if the driver cannot ask.
+    pub async fn ask(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        // Drivers keep connections by the name of the node, which is not unique during a discovery.
+        let driver = match drivers::driver(self.target) {
+            Ok(driver) => driver,
+            Err(error) => return Some(Err(error)),
+        };
+        let late = || Some(Err(format!("no response within {} s", PATIENCE.as_secs())));
+        timeout(PATIENCE, driver.members(cluster, node)).await.unwrap_or_else(|_| late())
+    }
+}
+
+/// The addresses of a member's host, as `reporter` means them: loopback is its own host.
+pub async fn addresses(member: &Member, reporter: &NodeSpec) -> BTreeSet<IpAddr> {
+    let host = member.host.trim_matches(['[', ']']);
+    // This host's resolver does not know the names of containers and pods.
+    if reporter.site.is_containerized() && host != "localhost" && host.parse::<IpAddr>().is_err() {
+        return BTreeSet::new();
+    }
+    let reporter = reporter.ip;
+    let found =
+        timeout(LOOKUP_WITHIN, lookup_host((host, 0))).await.into_iter().flatten().flatten();
+    let meant = |ip: IpAddr| {
+        let is_local = ip.is_ipv4() && ip.is_loopback() && netns::is_own(reporter.into());
+        if !is_local && (ip.is_loopback() || ip.is_unspecified()) { reporter.into() } else { ip }
+    };
+    let mut addresses: BTreeSet<IpAddr> = found.map(|it| meant(it.ip().to_canonical())).collect();
+    addresses.extend(host.is_empty().then_some(IpAddr::from(reporter)));
+    addresses
+}
+
+/// `HOST:PORT`, or the host alone.
+pub fn advertised(member: &Member) -> String {
+    match member.port {
+        Some(port) => format!("{}:{port}", member.host),
+        None => member.host.clone(),
+    }
+}

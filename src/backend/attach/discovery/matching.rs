@@ -1,0 +1,175 @@
+//! Which node each reported member is, and which members are no node. Pure.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use splitbrain_targets::members::Member;
+
+/// How a node can be recognised.
+#[derive(Debug, Default)]
+pub struct Identity {
+    pub is_supporting: bool,
+    /// What it reported of itself.
+    pub own: Option<Member>,
+    pub addresses: BTreeSet<IpAddr>,
+    /// The names of its container, service or pod.
+    pub hosts: Vec<String>,
+    /// The ports of this host that lead to it: those of a local process, or those that a container publishes.
+    pub host_ports: BTreeSet<u16>,
+}
+
+/// A member as another node reported it.
+#[derive(Debug, Clone)]
+pub struct Reported {
+    pub member: Member,
+    /// Empty if its name does not resolve.
+    pub addresses: BTreeSet<IpAddr>,
+    /// Whether one of them belongs to this host.
+    pub is_here: bool,
+}
+
+impl Reported {
+    pub fn ports(&self) -> impl Iterator<Item = u16> {
+        self.member.port.into_iter().chain(self.member.other_ports.iter().copied())
+    }
+
+    /// Whether two reports are of one server.
+    pub fn is_same(&self, other: &Reported) -> bool {
+        if let (Some(id), Some(other)) = (&self.member.id, &other.member.id) {
+            return id == other;
+        }
+        let is_same_host = self.member.host == other.member.host
+            || !self.addresses.is_disjoint(&other.addresses)
+            || self.is_here && other.is_here;
+        is_same_host && self.ports().any(|port| other.ports().any(|it| it == port))
+    }
+}
+
+impl Identity {
+    fn id(&self) -> Option<&String> {
+        self.own.as_ref()?.id.as_ref()
+    }
+
+    /// Whether the member is this node, or shares its faults, as a sentinel on its host does.
+    pub fn includes(&self, reported: &Reported) -> bool {
+        let Reported { member, addresses, is_here } = reported;
+        if let (Some(id), Some(own), false) = (&member.id, self.id(), member.is_supporting) {
+            return id == own;
+        }
+        if self.own.as_ref().is_some_and(|own| own.is_supporting) && !member.is_supporting {
+            return false;
+        }
+        let is_advertised = |own: &Member| {
+            member.port.is_some() && (&own.host, own.port) == (&member.host, member.port)
+        };
+        // A pod is known as POD.SERVICE.NAMESPACE, and a container also as NAME.NETWORK.
+        let label =
+            member.host.split('.').next().filter(|_| member.host.parse::<IpAddr>().is_err());
+        let is_named = |host: &String| {
+            [Some(&*member.host), label].iter().flatten().any(|it| host.eq_ignore_ascii_case(it))
+        };
+        let may_be_here = *is_here || addresses.is_empty();
+        self.own.as_ref().is_some_and(is_advertised)
+            || !self.addresses.is_disjoint(addresses)
+            || self.hosts.iter().any(is_named)
+            || may_be_here && reported.ports().any(|port| self.host_ports.contains(&port))
+    }
+}
+
+/// The members that are no node, each once.
+///
+/// Behind NAT, or under a name that does not resolve here, a node is reported with an address that we do not
+/// know. So members are not missing if there are enough nodes that nothing else accounts for.
+pub fn missing<'a>(nodes: &[Identity], reports: &'a [Reported]) -> Vec<&'a Reported> {
+    let mut unmatched: Vec<&Reported> = Vec::new();
+    for report in reports.iter().filter(|it| !nodes.iter().any(|node| node.includes(it))) {
+        if !unmatched.iter().any(|earlier| earlier.is_same(report)) {
+            unmatched.push(report);
+        }
+    }
+    for is_supporting in [false, true] {
+        let is_of_class = |it: &Reported| it.member.is_supporting == is_supporting;
+        let is_spare = |node: &&Identity| {
+            node.is_supporting == is_supporting
+                && node.id().is_none()
+                && !reports.iter().any(|it| is_of_class(it) && node.includes(it))
+        };
+        // An address of this host would have matched, and so would that of a supporting node.
+        let is_ambiguous = |it: &&Reported| {
+            is_of_class(it) && !it.is_here && (!is_supporting || it.addresses.is_empty())
+        };
+        // A primary that only reports its standbys is accounted for by itself.
+        let spare = nodes.iter().filter(is_spare).count();
+        let reporters = usize::from(!is_supporting && spare == nodes.len());
+        if unmatched.iter().copied().filter(is_ambiguous).count() + reporters <= spare {
+            unmatched.retain(|it| !is_ambiguous(it));
+        }
+    }
+    unmatched
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_targets::members::Roles;
+
+    use super::*;
+
+    /// `HOST:PORT`, optionally followed by `=ID`. Sentinels have a port from 26379 on.
+    fn report(text: &str) -> Reported {
+        let (address, id) = text.split_once('=').map_or((text, None), |(it, id)| (it, Some(id)));
+        let (host, port) = address.split_once(':').unwrap();
+        let mut member = Member::new("member", Roles::ALL, host, port.parse().ok());
+        (member.id, member.is_supporting) = (id.map(Into::into), member.port >= Some(26379));
+        let addresses = BTreeSet::from_iter(host.parse().ok());
+        Reported { member, is_here: addresses.iter().any(IpAddr::is_loopback), addresses }
+    }
+
+    fn host(ip: &str, own: Option<&str>) -> Identity {
+        let own = own.map(|text| report(text).member);
+        Identity { addresses: [ip.parse().unwrap()].into(), own, ..Identity::default() }
+    }
+
+    fn local(port: u16) -> Identity {
+        Identity { host_ports: [port].into(), ..Identity::default() }
+    }
+
+    fn found(nodes: &[Identity], reports: &str) -> String {
+        let reports = Vec::from_iter(reports.split(' ').map(report));
+        let text = |it: &Reported| super::super::inquiry::advertised(&it.member);
+        Vec::from_iter(missing(nodes, &reports).into_iter().map(text)).join(" ")
+    }
+
+    #[test]
+    fn identities_decide_whatever_the_addresses_are() {
+        let nodes = [host("192.0.2.1", Some("a:1=a")), host("192.0.2.2", Some("b:1=b"))];
+        assert_eq!(found(&nodes, "198.51.100.1:1=a x:1=b"), "");
+        assert_eq!(found(&nodes, "a:1=a b:1=b 192.0.2.2:2=c c:2=c"), "192.0.2.2:2");
+    }
+
+    #[test]
+    fn local_processes_are_told_apart_by_their_ports() {
+        let nodes = [local(6379), local(6380)];
+        let reports = "127.0.0.1:6380 127.0.0.1:6381 127.0.0.1:26379=s 127.0.0.1:26379=s";
+        assert_eq!(found(&nodes, reports), "127.0.0.1:6381 127.0.0.1:26379");
+        assert_eq!(
+            found(&nodes, "127.0.0.1:6380 192.0.2.1:6379 192.0.2.2:6379"),
+            "192.0.2.1:6379 192.0.2.2:6379"
+        );
+    }
+
+    #[test]
+    fn a_sentinel_belongs_to_the_host_or_pod_that_it_is_on() {
+        let pod = Identity { hosts: vec!["redis-0".into()], ..host("192.0.2.1", Some("a:1=a")) };
+        let reports = "192.0.2.1:26379=s redis-0.redis.test.svc:26379=t 192.0.2.9:26379=u";
+        assert_eq!(found(&[pod], reports), "192.0.2.9:26379");
+    }
+
+    #[test]
+    fn unknown_addresses_are_missing_only_if_there_are_too_many() {
+        let nodes = [1, 2, 3].map(|it| host(&format!("192.0.2.{it}"), None));
+        assert_eq!(found(&nodes, "a:1 b:1"), "");
+        assert_eq!(found(&nodes, "192.0.2.1:1 a:1 b:1"), "");
+        assert_eq!(found(&nodes, "192.0.2.1:1 192.0.2.2:1 192.0.2.3:1 a:1"), "a:1");
+        assert_eq!(found(&nodes[..1], "a:1"), "a:1");
+    }
+}

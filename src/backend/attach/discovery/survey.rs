@@ -1,0 +1,137 @@
+//! Compares the nodes that the user listed with the members that they report.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use futures::future::join_all;
+use splitbrain_targets::members::{Member, Roles};
+
+use super::inquiry::{Inquiry, addresses, advertised};
+use super::matching::{self, Identity, Reported};
+use super::patroni::COORDINATOR;
+use crate::backend::attach::{addresses as interfaces, open_machines, pods, processes};
+use crate::drivers;
+use crate::spec::{MissingMember, NodeRole, NodeSpec, Reach, Site, Survey, TargetSpec};
+use crate::support::netns;
+
+/// Sets the target's [`Survey`], and gives its nodes the roles that the target file does not state. It changes
+/// nothing in the cluster, except that pods get their agents.
+///
+/// # Errors
+/// If a database node turns out to be a supporting one, or the pods cannot be reached.
+pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
+    if target.has_pods() {
+        pods::connect(target).await.map_err(|error| error.to_string())?;
+    }
+    let (inquiry, cluster) = (Inquiry::new(target).await, drivers::cluster(target));
+    let responses = join_all(cluster.nodes.iter().map(|node| inquiry.ask(&cluster, node))).await;
+    let mut nodes = target.nodes.all().to_vec();
+    let (mut own, mut reports, mut refusal) = (vec![None; nodes.len()], Vec::new(), None);
+    for ((node, own), response) in nodes.iter_mut().zip(&mut own).zip(responses) {
+        let mut members = response.unwrap_or(Ok(Vec::new())).unwrap_or_else(|error| {
+            refusal.get_or_insert(format!("{}: {error}", node.name));
+            Vec::new()
+        });
+        if let Some(port) = node.port {
+            let patroni = inquiry.patroni.beside(&inquiry.host, port);
+            node.beside.extend(patroni.filter(|it| !node.beside.contains(it)));
+            members.extend(inquiry.patroni.members(&inquiry.host, port));
+        }
+        *own = members.extract_if(.., |member| member.is_self).next();
+        if let Some(Member { kind, is_supporting: true, .. }) = own {
+            return Err(format!(
+                "{} ({}) is a {kind}, not a database node. Add `--discover` to find the nodes from it",
+                node.name,
+                node.address()
+            ));
+        }
+        reports.extend(join_all(members.into_iter().map(|member| report(member, node))).await);
+    }
+    let mut identities = Vec::from_iter(nodes.iter().zip(own).map(|it| identity(&inquiry, it)));
+    if target.is_remote() && !matching::missing(&identities, &reports).is_empty() {
+        add_interfaces(target, &mut identities).await;
+    }
+    for (node, identity) in nodes.iter_mut().zip(&identities) {
+        node.roles = node.roles.or_else(|| roles(identity, &reports));
+    }
+    let missing = matching::missing(&identities, &reports);
+    let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
+    target.nodes = nodes.into_iter().collect();
+    target.survey = Survey { missing, refusal };
+    Ok(())
+}
+
+/// A member as `reporter` named it.
+pub(super) async fn report(member: Member, reporter: &NodeSpec) -> Reported {
+    let addresses = addresses(&member, reporter).await;
+    Reported { is_here: addresses.iter().any(|ip| netns::is_own(*ip)), member, addresses }
+}
+
+pub(super) fn identity(inquiry: &Inquiry, (node, own): (&NodeSpec, Option<Member>)) -> Identity {
+    let mut identity =
+        Identity { is_supporting: node.role != NodeRole::Database, own, ..Identity::default() };
+    match &node.site {
+        Site::Local { .. } => {
+            let (host, alone) = (&inquiry.host, std::slice::from_ref(node));
+            let servers = processes::find(alone, &host.sockets, &host.parents);
+            let ports = servers.iter().flatten().flat_map(|it| host.ports_of(&it.processes));
+            identity.host_ports = ports.chain(node.port).collect();
+            return identity;
+        }
+        Site::Docker { container: name, .. } => identity.hosts.push(name.clone()),
+        Site::Pod(pod) => identity.hosts.push(pod.name.clone()),
+        Site::Ssh(ssh) => identity.hosts.push(ssh.host.clone()),
+        Site::Sandbox(_) | Site::Namespace { .. } | Site::ApiServer(_) => {}
+    }
+    let of_namespace = node.site.namespace_process().into_iter().flat_map(netns::addresses);
+    identity.addresses = of_namespace.chain([node.ip.into()]).collect();
+    if let Some(service) = node.service.as_ref().filter(|_| node.site.is_containerized()) {
+        identity.hosts.extend(service.aliases.iter().cloned().chain([service.name.to_string()]));
+        identity.host_ports.extend(service.published.iter().map(|(port, _)| *port));
+    }
+    identity
+}
+
+/// Hosts often replicate over another network than that of their clients.
+async fn add_interfaces(target: &TargetSpec, identities: &mut [Identity]) {
+    for (identity, machine) in identities.iter_mut().zip(open_machines(target).await) {
+        if let Ok(machine) = machine {
+            identity.addresses.extend(interfaces::of_machine(&*machine).await);
+        }
+    }
+}
+
+/// `None` for a node with the default roles, or that nothing is known of.
+fn roles(node: &Identity, reports: &[Reported]) -> Option<Roles> {
+    // A sentinel beside a database node gives it no vote, so that it counts as in the sandbox.
+    let is_it =
+        |it: &&Reported| (node.is_supporting || !it.member.is_supporting) && node.includes(it);
+    let roles = node.own.as_ref().or_else(|| Some(&reports.iter().find(is_it)?.member))?.roles;
+    match node.is_supporting {
+        true => roles.votes.then_some(Roles::VOTER),
+        false => (roles != Roles::ALL).then_some(roles),
+    }
+}
+
+/// Whether `--attach` can use this address together with the target's nodes.
+pub(super) fn is_accessible(target: &TargetSpec, ip: IpAddr) -> bool {
+    match target.nodes.all().first().map(|node| &node.site) {
+        Some(Site::Local { .. }) => netns::is_own(ip),
+        Some(Site::Namespace { .. }) => {
+            let others = netns::namespaces().filter(|process| !netns::is_ours(*process));
+            BTreeSet::from_iter(others.flat_map(netns::addresses)).contains(&ip)
+        }
+        _ => false,
+    }
+}
+
+fn missing_member(target: &TargetSpec, reported: &Reported) -> MissingMember {
+    let Reported { member, addresses, .. } = reported;
+    let reach = match addresses.iter().any(|ip| is_accessible(target, *ip)) {
+        true if member.kind == COORDINATOR => Reach::Shared,
+        true => Reach::Discoverable,
+        false => Reach::Elsewhere,
+    };
+    let (kind, votes) = (member.kind.clone(), member.roles.votes);
+    MissingMember { kind, address: advertised(member), votes, reach }
+}

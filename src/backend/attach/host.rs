@@ -1,0 +1,170 @@
+//! The processes of this host and their sockets, at one instant.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::path::Path;
+
+use super::keeper::{self, KeeperError};
+use super::processes;
+use super::sockets::{End, Protocol, Socket};
+use crate::backend::access::local::LocalMachine;
+
+#[derive(Debug, Default)]
+pub struct Host {
+    pub sockets: Vec<Socket>,
+    pub parents: BTreeMap<u32, u32>,
+    /// The kernel's name of each process, which has at most 15 bytes.
+    programs: BTreeMap<u32, String>,
+}
+
+/// An established TCP connection, seen from one end.
+pub struct Connection<'a> {
+    pub process: u32,
+    pub socket: &'a Socket,
+    /// The process at the other end, if that is in this network namespace.
+    pub peer: Option<u32>,
+}
+
+impl Host {
+    /// # Errors
+    /// Without root privileges, which reveal the owners of the sockets.
+    pub async fn read() -> Result<Host, KeeperError> {
+        let sockets = keeper::sockets(&LocalMachine::new()).await?;
+        let parents = processes::parents();
+        let program = |process: &u32| {
+            let name = fs::read_to_string(format!("/proc/{process}/comm")).ok()?;
+            Some((*process, name.trim_end().to_string()))
+        };
+        Ok(Host { programs: parents.keys().filter_map(program).collect(), sockets, parents })
+    }
+
+    pub fn program(&self, process: u32) -> &str {
+        self.programs.get(&process).map_or("", String::as_str)
+    }
+
+    /// The file names of its program and, for an interpreter, of its script or module.
+    pub fn names(&self, process: u32) -> Vec<String> {
+        let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
+        let line = String::from_utf8_lossy(&line);
+        let words = line.split('\0').filter(|word| !word.starts_with('-')).take(2);
+        let files = words.filter_map(|word| Path::new(word).file_name()?.to_str());
+        files.chain([self.program(process)]).map(str::to_string).collect()
+    }
+
+    /// The process, followed by its ancestors for as long as they run the same program.
+    pub fn lineage(&self, process: u32) -> impl Iterator<Item = u32> {
+        std::iter::successors(Some(process), move |child| {
+            let parent = *self.parents.get(child)?;
+            (self.programs.get(&parent)? == self.program(process)).then_some(parent)
+        })
+    }
+
+    fn tcp(&self) -> impl Iterator<Item = &Socket> {
+        self.sockets.iter().filter(|socket| socket.protocol == Protocol::Tcp)
+    }
+
+    /// The processes that accept TCP connections.
+    pub fn servers(&self) -> BTreeSet<u32> {
+        self.tcp().filter(|socket| socket.takes_connections()).filter_map(owner).collect()
+    }
+
+    /// The IPv4 addresses at which it accepts connections, by port.
+    pub fn listening(&self, process: u32) -> Vec<SocketAddrV4> {
+        let address = |socket: &Socket| {
+            let ip = match socket.local.ip {
+                None => Ipv4Addr::LOCALHOST,
+                Some(ip) => ipv4(ip)?,
+            };
+            Some(SocketAddrV4::new(ip, socket.local.port?))
+        };
+        let own = self.tcp().filter(|it| it.takes_connections() && it.is_of(&[process]));
+        let mut addresses: Vec<SocketAddrV4> = own.filter_map(address).collect();
+        addresses.sort_by_key(|address| (address.port(), !address.ip().is_loopback()));
+        addresses.dedup_by_key(|address| address.port());
+        addresses
+    }
+
+    /// The server that has a socket on this port: the owner, or the ancestor that listens for it.
+    pub fn server_with(&self, port: u16) -> Option<u32> {
+        let owners = self.tcp().filter(|socket| socket.local.port == Some(port)).filter_map(owner);
+        owners.flat_map(|it| self.lineage(it)).find(|it| !self.listening(*it).is_empty())
+    }
+
+    /// The local ports of all TCP sockets of these processes.
+    pub fn ports_of(&self, processes: &[u32]) -> BTreeSet<u16> {
+        self.tcp().filter(|it| it.is_of(processes)).filter_map(|it| it.local.port).collect()
+    }
+
+    pub fn connections(&self) -> Vec<Connection<'_>> {
+        let open = || self.tcp().filter(|socket| socket.state == "ESTAB");
+        let owners: BTreeMap<(End, End), u32> =
+            open().filter_map(|it| Some(((it.local, it.peer), owner(it)?))).collect();
+        let connection = |socket| {
+            let process = owner(socket)?;
+            let peer = owners.get(&(socket.peer, socket.local)).copied();
+            Some(Connection { process, socket, peer })
+        };
+        open().filter_map(connection).collect()
+    }
+}
+
+fn owner(socket: &Socket) -> Option<u32> {
+    // With socket activation, systemd holds a copy.
+    socket.processes.iter().map(|(_, process)| *process).filter(|process| *process != 1).min()
+}
+
+fn ipv4(ip: std::net::IpAddr) -> Option<Ipv4Addr> {
+    if let std::net::IpAddr::V4(ip) = ip { Some(ip) } else { None }
+}
+
+#[cfg(test)]
+impl Host {
+    /// From processes as `(ID, PARENT, PROGRAM)`, listeners as `(PROCESS, PORT)`, and connections over
+    /// loopback as `(CLIENT, ITS PORT, SERVER, ITS PORT)`.
+    pub fn of(
+        processes: &[(u32, u32, &str)],
+        listeners: &[(u32, u16)],
+        connections: &[(u32, u16, u32, u16)],
+    ) -> Host {
+        let line = |state: &str, process: u32, port: u16, peer: String| {
+            format!("tcp {state} 0 0 127.0.0.1:{port} {peer} users:((\"a\",pid={process},fd=1))\n")
+        };
+        let mut table = String::new();
+        for (process, port) in listeners {
+            table += &line("LISTEN", *process, *port, "0.0.0.0:*".into());
+        }
+        for (client, source, server, port) in connections {
+            table += &line("ESTAB", *client, *source, format!("127.0.0.1:{port}"));
+            table += &line("ESTAB", *server, *port, format!("127.0.0.1:{source}"));
+        }
+        Host {
+            sockets: super::sockets::parse(&table).unwrap(),
+            parents: processes.iter().map(|(id, parent, _)| (*id, *parent)).collect(),
+            programs: processes.iter().map(|(id, _, name)| (*id, name.to_string())).collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_source_port_leads_to_the_server_of_its_process_but_not_to_another_program() {
+        let processes = [
+            (2, 1, "sshd"),
+            (10, 2, "postgres"),
+            (20, 2, "postgres"),
+            (21, 20, "postgres"),
+            (30, 2, "psql"),
+        ];
+        let connections = [(21, 40_001, 10, 5432), (30, 40_002, 10, 5432)];
+        let host = Host::of(&processes, &[(2, 22), (10, 5432), (20, 5433)], &connections);
+        assert_eq!(
+            [40_001, 40_002, 5432].map(|it| host.server_with(it)),
+            [Some(20), None, Some(10)]
+        );
+        assert_eq!(host.listening(20), ["127.0.0.1:5433".parse().unwrap()]);
+    }
+}

@@ -1,0 +1,95 @@
+//! `--discover`: replaces the addresses of `--attach` with those of all members. Plans, replays and the runs
+//! of a campaign thus have the nodes that the user confirmed.
+
+use std::collections::BTreeMap;
+use std::io::{self, IsTerminal};
+
+use super::{loading, refuse, runtime};
+use crate::backend::attach::discovery::{self, Discovered, Place};
+use crate::cli::{Selection, TargetArgs, TargetUse};
+use crate::spec::{TargetRef, TargetSource, TargetSpec};
+use crate::support::exit::Exit;
+use crate::support::screen::say;
+
+/// For a command that injects faults.
+pub fn require_consent(flags: &TargetArgs, yes: bool) -> Result<(), Exit> {
+    if flags.discovers() && !yes && !io::stdin().is_terminal() {
+        return Err(refuse(
+            "without a terminal, `--discover` requires `--yes`, because faults apply to every member that it \
+             finds. To see them first, run `splitbrain doctor` with the same target and `--discover`",
+        ));
+    }
+    Ok(())
+}
+
+/// The target that the flags select, with the members that `--discover` finds. An error has been printed.
+pub fn select(flags: &TargetArgs, usage: TargetUse) -> Result<Selection, Exit> {
+    let mut selection = flags.select(usage).map_err(refuse)?;
+    if !flags.discovers() {
+        return Ok(selection);
+    }
+    let is_attach = |it: &TargetRef| matches!(it.source, TargetSource::Attach { .. });
+    let Some(target) = selection.target.filter(is_attach) else {
+        return Err(refuse(
+            "`--discover` requires `--attach`. To complete a target file, run `splitbrain doctor --target FILE \
+             --discover`",
+        ));
+    };
+    let listed = loading::target(&target, &selection.set)?;
+    let members = members(&listed)?;
+    let target = with_members(&target, &listed, &members);
+    let is_unknown = |it: &&Discovered| matches!(it.place, Place::Unknown(_));
+    if let Some(unknown) = members.iter().find(is_unknown).and_then(omission) {
+        return Err(refuse(format!(
+            "{unknown}. Start it, or replace `--discover` with the address of every node. These were found: {}",
+            target.arguments()
+        )));
+    }
+    say(format!("splitbrain: discovered the nodes: {}", target.arguments()));
+    members.iter().filter_map(omission).for_each(|note| say(format!("splitbrain: note: {note}")));
+    selection.target = Some(target);
+    Ok(selection)
+}
+
+/// An error has been printed.
+pub fn members(listed: &TargetSpec) -> Result<Vec<Discovered>, Exit> {
+    runtime()?.block_on(discovery::discover(listed)).map_err(refuse)
+}
+
+/// Why the member does not become a node of this host's cluster, if so.
+pub fn omission(Discovered { member, place }: &Discovered) -> Option<String> {
+    let kind = &member.kind;
+    Some(match place {
+        Place::Listed(_) | Place::At(_) => return None,
+        Place::Shared(address) => format!(
+            "the {kind} {address} is left out, because other clusters may depend on it. To include it, add \
+             `--supporting {kind}={address}`"
+        ),
+        Place::Elsewhere(address) => format!(
+            "the {kind} {address} is not on this host, and was not contacted. To include it, use a target \
+             file with `access: ssh`, or `--compose` for containers"
+        ),
+        Place::Unknown(why) => format!("cannot find a {kind} on {}: {why}", member.host),
+    })
+}
+
+/// The target with `--attach` and `--supporting` for all members on this host.
+pub fn with_members(target: &TargetRef, listed: &TargetSpec, members: &[Discovered]) -> TargetRef {
+    let TargetSource::Attach { supporting, .. } = &target.source else { return target.clone() };
+    let (mut addresses, mut services) = (Vec::new(), BTreeMap::<&str, Vec<String>>::new());
+    for Discovered { member, place } in members {
+        let address = match place {
+            Place::Listed(index) => listed.nodes.all()[*index].address(),
+            Place::At(address) => address.to_string(),
+            Place::Shared(_) | Place::Elsewhere(_) | Place::Unknown(_) => continue,
+        };
+        match member.is_supporting {
+            true => services.entry(&member.kind).or_default().push(address),
+            false => addresses.push(address),
+        }
+    }
+    let services = services.iter().map(|(name, nodes)| format!("{name}={}", nodes.join(",")));
+    let supporting = supporting.iter().cloned().chain(services).collect();
+    let source = TargetSource::Attach { addresses: addresses.join(","), supporting };
+    TargetRef { source, ..target.clone() }
+}

@@ -1,0 +1,154 @@
+//! The target file that `doctor --discover` prints.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddrV4;
+
+use serde_json::{Map, Value, json};
+use splitbrain_targets::members::Roles;
+
+use crate::backend::attach::discovery::{Discovered, Place};
+use crate::cli::commands::discover::omission;
+use crate::spec::{NodeRole, NodeSpec, ROLE_NAMES, Site, TargetRef, TargetSource, TargetSpec};
+use crate::support::{netns, screen};
+
+/// The fields that are printed first, and those that are printed last.
+const FIRST: [&str; 2] = ["driver", "access"];
+const LAST: [&str; 3] = ["nodes", "supporting", "roles"];
+
+/// The fields of the user's own file, with the `members` as its nodes. Comments name those that it lacks.
+pub fn target_file(named: &TargetRef, listed: &TargetSpec, members: &[Discovered]) -> String {
+    let (mut file, mut notes) = own_fields(named, listed);
+    let site = &listed.nodes.all()[0].site;
+    let access = match site {
+        Site::Ssh(_) => "ssh",
+        Site::Namespace { .. } => "namespace",
+        _ => "local",
+    };
+    file.insert("access".into(), access.into());
+    // With `--attach`, the flags have replaced the nodes of the file.
+    let is_written = named.source == TargetSource::Recipe;
+    let written = file.remove("nodes").filter(|_| is_written).unwrap_or_default();
+    let (mut nodes, mut services) = (Vec::new(), BTreeMap::<String, Vec<Value>>::new());
+    let mut roles = file.get("roles").and_then(Value::as_object).cloned().unwrap_or_default();
+    match file.remove("supporting").filter(|_| is_written) {
+        Some(Value::Object(own)) => services.extend(
+            own.into_iter()
+                .map(|(name, it)| (name, if let Value::Array(all) = it { all } else { vec![it] })),
+        ),
+        _ => {
+            listed.nodes.all().iter().filter(|it| it.role != NodeRole::Database).for_each(|node| {
+                let name = node.service.as_ref().map_or(&node.name, |service| &service.name);
+                services.entry(name.to_string()).or_default().push(of_node(node));
+            })
+        }
+    }
+    let mut free = (1..).map(|it| format!("n{it}")).filter(|it| written.get(it).is_none());
+    for found @ Discovered { member, place } in members {
+        let (name, node) = match place {
+            Place::Listed(index) => {
+                let node = &listed.nodes.all()[*index];
+                let own = written.get(&*node.name).cloned();
+                (own.as_ref().map(|_| node.name.to_string()), own.unwrap_or_else(|| of_node(node)))
+            }
+            Place::At(address) => (None, at(site, *address)),
+            Place::Elsewhere(address) if site.is_remote() => {
+                let guess =
+                    format!("Check the port of {address}, which the cluster does not report.");
+                notes.extend(member.port.is_none().then_some(guess));
+                (None, address.as_str().into())
+            }
+            _ => {
+                notes.extend(omission(found).map(|note| format!("Not included: {note}.")));
+                continue;
+            }
+        };
+        let name = match member.is_supporting {
+            true => member.kind.clone(),
+            false => name.or_else(|| free.next()).unwrap_or_default(),
+        };
+        if member.roles != Roles::ALL {
+            let Roles { votes, data, clients, .. } = member.roles;
+            let all = ROLE_NAMES.into_iter().zip([votes, data, clients]);
+            roles.entry(&name).or_insert(all.filter(|it| it.1).map(|it| it.0).collect());
+        }
+        match member.is_supporting {
+            true => services.entry(name).or_default().push(node),
+            false => nodes.push((name, node)),
+        }
+    }
+    file.remove("roles");
+    let notes = notes.iter().flat_map(|note| screen::wrap(note, screen::COLUMNS - 2));
+    let mut text: String = notes.map(|line| format!("# {line}\n")).collect();
+    let first = FIRST.iter().filter_map(|name| file.remove_entry(*name));
+    for (name, value) in Vec::from_iter(first).into_iter().chain(file) {
+        text += &serde_yaml::to_string(&json!({ name: value })).unwrap_or_default();
+    }
+    let services = services.into_iter().map(|(name, nodes)| (name, nodes.into())).collect();
+    for (field, entries) in LAST.into_iter().zip([nodes, services, Vec::from_iter(roles)]) {
+        text.extend((!entries.is_empty()).then(|| format!("{field}:\n")));
+        text.extend(entries.iter().map(|(name, value)| format!("  {name}: {}\n", flow(value))));
+    }
+    text
+}
+
+/// The fields of the target file that was named, without literal passwords, and notes for the user.
+fn own_fields(named: &TargetRef, listed: &TargetSpec) -> (Map<String, Value>, Vec<String>) {
+    let with_driver = |name: &str| Map::from_iter([("driver".into(), name.into())]);
+    if listed.folder.is_none() {
+        return (with_driver(&named.base), Vec::new());
+    }
+    let text = std::fs::read_to_string(&named.base).unwrap_or_default();
+    let fields = serde_yaml::from_str::<Map<String, Value>>(&text).ok();
+    let Some(mut fields) =
+        fields.filter(|it| !it.contains_key("start") && !it.contains_key("extends"))
+    else {
+        let note = format!("Add the login and the driver's section of {}.", named.base);
+        return (with_driver(listed.driver_name()), vec![note]);
+    };
+    let mut notes = vec![format!("Relative paths start in the directory of {}.", named.base)];
+    if replace_passwords(&mut fields) {
+        notes.push("Set DB_PASSWORD to the password.".into());
+    }
+    (fields, notes)
+}
+
+/// Returns whether there was a literal one.
+fn replace_passwords(fields: &mut Map<String, Value>) -> bool {
+    let replace = |(name, value): (&String, &mut Value)| match value {
+        Value::String(_) | Value::Number(_) if name == "password" => {
+            *value = json!({ "env": "DB_PASSWORD" });
+            true
+        }
+        Value::Object(section) => replace_passwords(section),
+        _ => false,
+    };
+    fields.iter_mut().map(replace).filter(|is_replaced| *is_replaced).count() > 0
+}
+
+fn of_node(node: &NodeSpec) -> Value {
+    match (&node.site, node.port) {
+        (Site::Local { process: Some(process) }, None) => (*process).into(),
+        (site, port) => at(site, SocketAddrV4::new(node.ip, port.unwrap_or_default())),
+    }
+}
+
+fn at(site: &Site, address: SocketAddrV4) -> Value {
+    let is_namespace = matches!(site, Site::Namespace { .. });
+    match is_namespace.then(|| netns::namespace_of(address)) {
+        Some(Ok(Some(process))) => json!({ "address": address.to_string(), "process": process }),
+        _ => address.to_string().into(),
+    }
+}
+
+/// YAML on one line.
+fn flow(value: &Value) -> String {
+    match value {
+        Value::String(word) if ROLE_NAMES.contains(&&**word) => word.clone(),
+        Value::Array(items) => format!("[{}]", Vec::from_iter(items.iter().map(flow)).join(", ")),
+        Value::Object(fields) => {
+            let fields = fields.iter().map(|(name, value)| format!("{name}: {}", flow(value)));
+            format!("{{ {} }}", Vec::from_iter(fields).join(", "))
+        }
+        other => other.to_string(),
+    }
+}

@@ -1,0 +1,136 @@
+//! What an existing cluster reported about its members before a run.
+
+use serde::{Deserialize, Serialize};
+
+use super::command::with_command;
+use super::request::command;
+use super::{Adaptation, PhaseSpec, RunRequest, RunSpec, TargetRef, TargetSource};
+use crate::support::text;
+
+/// Empty for the sandbox, for a driver that cannot ask, and in the plans up to 84dd4ceb.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Survey {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing: Vec<MissingMember>,
+    /// The first error of a node that did not report the members.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
+}
+
+/// A member of the cluster that is not a node, so that no fault applies to it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MissingMember {
+    /// The vendor's term, such as `sentinel`.
+    pub kind: String,
+    /// As the cluster advertises it.
+    pub address: String,
+    /// It votes, or decides failovers.
+    pub votes: bool,
+    pub reach: Reach,
+}
+
+/// How a missing member becomes a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Reach {
+    /// With `--discover`.
+    Discoverable,
+    /// The user must name it, because other clusters may depend on it.
+    Shared,
+    /// The user must give access to its host, container or pod.
+    Elsewhere,
+}
+
+impl Survey {
+    /// `the sentinels A and B, and the replica C`. `None` if no such member is missing.
+    fn members(&self, votes: bool) -> Option<String> {
+        let mut missing = Vec::from_iter(self.missing.iter().filter(|it| it.votes == votes));
+        missing.sort_by_key(|it| (&it.kind, &it.address));
+        let kinds = missing.chunk_by(|one, other| one.kind == other.kind).map(|members| {
+            let addresses = Vec::from_iter(members.iter().map(|it| &it.address));
+            let plural = if members.len() > 1 { "s" } else { "" };
+            format!("the {}{plural} {}", members[0].kind, text::list(&addresses))
+        });
+        Some(Vec::from_iter(kinds).join(", and ")).filter(|it| !it.is_empty())
+    }
+
+    /// Why partitions of the nodes show nothing about the cluster, if a voter is missing.
+    pub fn missing_voters(&self) -> Option<String> {
+        Some(format!("the nodes do not include {}, on which failovers depend", self.members(true)?))
+    }
+
+    /// The next step for the user of `target`. `line` gives their command line for another target, with
+    /// further arguments.
+    pub fn remedy(&self, target: &TargetRef, line: impl Fn(TargetRef, &str) -> String) -> String {
+        let with = |reach| self.missing.iter().filter(move |it| it.reach == reach);
+        let doctor = || format!("splitbrain doctor {} --discover", target.arguments());
+        match &target.source {
+            TargetSource::Attach { addresses, supporting }
+                if with(Reach::Elsewhere).next().is_none() =>
+            {
+                let mut supporting = supporting.clone();
+                supporting
+                    .extend(with(Reach::Shared).map(|it| format!("{}={}", it.kind, it.address)));
+                let source = TargetSource::Attach { addresses: addresses.clone(), supporting };
+                let flag = with(Reach::Discoverable).next().map_or("", |_| " --discover");
+                let caveat = match with(Reach::Shared).next() {
+                    Some(_) => ", if nothing else depends on the coordinator",
+                    None => "",
+                };
+                format!(
+                    "To include them{caveat}: {}",
+                    line(TargetRef { source, ..target.clone() }, flag)
+                )
+            }
+            TargetSource::Compose(_) => "Add them to the Compose project".into(),
+            TargetSource::Kube(_) => "Select their pods with `--kube` or `--supporting`".into(),
+            _ => format!("This prints a target file with them: {}", doctor()),
+        }
+    }
+
+    /// The missing members that do not vote, as a clause.
+    pub fn missing_others(&self) -> Option<String> {
+        Some(format!(
+            "the nodes do not include {}, which no fault or check covers",
+            self.members(false)?
+        ))
+    }
+
+    /// The refusal, as a clause.
+    pub fn refused(&self) -> Option<String> {
+        let error = self.refusal.as_ref()?;
+        Some(format!("it is unknown whether every member of the cluster is a node ({error})"))
+    }
+}
+
+impl RunSpec {
+    /// The [remedy](Survey::remedy) for its missing members, with the command line of this run.
+    fn members_remedy(&self) -> String {
+        self.target.survey.remedy(&self.request.target, |target, flag| {
+            let request = RunRequest { target, seed: None, ..self.request.clone() };
+            with_command(command(&request.words()) + flag, self.command.as_ref())
+        })
+    }
+
+    /// Why the run cannot pass, if a voter is missing and the workload has partitions, or lost them because
+    /// only one node was listed.
+    pub fn missing_voters(&self) -> Option<String> {
+        let has_partitions = self.workload.phases.iter().any(PhaseSpec::has_partition)
+            || self.decisions.adaptations.contains(&Adaptation::SingleNode);
+        let reason = self.target.survey.missing_voters().filter(|_| has_partitions)?;
+        Some(format!("{reason}. {}", self.members_remedy()))
+    }
+
+    /// What else the survey found, as sentences.
+    pub fn survey_warnings(&self) -> Vec<String> {
+        let survey = &self.target.survey;
+        let missing = match self.missing_voters() {
+            Some(_) => survey.missing_others().map(|clause| clause + "."),
+            None => (survey.missing_voters().or(survey.missing_others()))
+                .map(|clause| format!("{clause}. {}", self.members_remedy())),
+        };
+        missing.into_iter().chain(survey.refused().map(|clause| clause + ".")).collect()
+    }
+}

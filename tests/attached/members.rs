@@ -1,0 +1,167 @@
+//! Members and other processes that are not nodes, `--discover`, and supporting nodes outside Compose.
+
+use std::fs;
+
+use crate::access::on_hosts;
+use crate::flags::Shell;
+use crate::groups::Groups;
+use crate::hosts::Hosts;
+use crate::namespace::{Namespace, Network};
+use crate::scene::{Footprint, Run, Scene, light};
+use crate::servers::{Server, etcd_in_namespaces, etcd_on_loopback, home, redis_replication};
+use crate::support::{ask, need};
+
+const ISOLATE_LEADER: [&str; 3] =
+    ["healthy: 1s", "{ partition: { isolate: leader }, for: 3s }", "healthy: 1s"];
+
+fn shell(namespace: &Namespace) -> Shell {
+    Shell::new(vec![format!("--net=/proc/{}/ns/net", namespace.process())])
+}
+
+fn reasons(run: &Run) -> String {
+    run.verdict["outcome"]["reasons"].to_string()
+}
+
+fn responds(namespace: &Namespace, address: &str, command: &str, text: &str) -> bool {
+    ask(namespace, address, &format!("{command}\r\nQUIT\r\n")).is_some_and(|it| it.contains(text))
+}
+
+/// A Redis primary on port 6379, and a replica on 6380.
+fn local_replication(namespace: &Namespace) -> [Server; 2] {
+    need("redis-server", "redis-server");
+    let mut servers = ["6379", "6380"].map(|port| {
+        let mut command = namespace.command("redis-server");
+        command.args(["--port", port, "--save", "", "--repl-diskless-sync-delay", "0"]);
+        command.args(["--replicaof", "127.0.0.1", "6379"].iter().filter(|_| port != "6379"));
+        Server::start("redis", &home(namespace, port), &mut command)
+    });
+    servers[1]
+        .wait_until(|| responds(namespace, "127.0.0.1:6380", "INFO", "master_link_status:up"));
+    servers
+}
+
+/// A script that keeps a connection open to each `IP/PORT`.
+fn watcher(namespace: &Namespace, servers: &[String]) -> Server {
+    let home = home(namespace, "watcher");
+    let script =
+        "for server; do exec {open}</dev/tcp/$server; done; echo open; read -rt 300 <&$open";
+    fs::write(home.join("watch.sh"), script).unwrap();
+    let mut command = namespace.command("bash");
+    let mut watcher = Server::start("watcher", &home, command.arg("watch.sh").args(servers));
+    watcher.wait_until(|| fs::read_to_string(home.join("log")).is_ok_and(|it| it.contains("open")));
+    watcher
+}
+
+/// A sentinel of the primary at `primary`, which calls it down after a second.
+fn sentinel(namespace: &Namespace, primary: &str) -> Server {
+    let home = home(namespace, "sentinel");
+    let settings = format!(
+        "port 5000\nprotected-mode no\nsentinel monitor group {primary} 6379 2\n\
+         sentinel down-after-milliseconds group 1000\nsentinel failover-timeout group 3000\n"
+    );
+    fs::write(home.join("sentinel.conf"), settings).unwrap();
+    let mut command = namespace.command("redis-server");
+    Server::start("sentinel", &home, command.args(["sentinel.conf", "--sentinel"]))
+}
+
+#[test]
+fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
+    let (_groups, namespace) = (Groups::new(), Namespace::new());
+    let (cluster, shell) = (etcd_on_loopback(&namespace), shell(&namespace));
+    let [first, second, third] = &cluster.addresses[..] else { panic!("three members") };
+    let workload =
+        light(&["healthy: 1s", "{ partition: { isolate: n1 }, for: 2s }", "healthy: 2s"]);
+    let run = shell.run(&workload, &format!("-t etcd --attach {first},{second}"));
+    assert_eq!((run.exit, run.kind()), (2, "inconclusive"), "{}", run.story());
+    let advice = format!("--target etcd --attach {first},{second} --discover");
+    let page = fs::read_to_string(run.folder.join("report.html")).unwrap();
+    for text in [reasons(&run), page] {
+        assert!(text.contains(third) && text.contains(&advice), "{}", run.story());
+    }
+
+    shell.rejects(&format!("run register -t etcd --attach {second} --discover"), "`--yes`");
+    let file = shell.succeed(&format!("splitbrain doctor -t etcd --attach {second} --discover"));
+    let nodes = format!("nodes:\n  n1: \"{second}\"\n  n2: \"{first}\"\n  n3: \"{third}\"\n");
+    assert_eq!(file, format!("driver: etcd\naccess: local\n{nodes}"));
+    shell.write("cluster.yaml", &file);
+    assert!(!shell.succeed("splitbrain doctor -t cluster.yaml").contains("members"));
+}
+
+#[test]
+fn a_process_at_both_sides_prevents_a_pass_unless_it_is_named() {
+    let (_groups, namespace) = (Groups::new(), Namespace::new());
+    let (_servers, shell) = (local_replication(&namespace), shell(&namespace));
+    let watcher = watcher(&namespace, &["127.0.0.1/6379".into(), "127.0.0.1/6380".into()]);
+    let run = |fields: &str, flags: &str| {
+        shell.write("cluster.yaml", &format!("driver: redis-replication\n{fields}"));
+        let target = format!("-t cluster.yaml --attach 127.0.0.1:6379,127.0.0.1:6380 {flags}");
+        shell.run(&light(&ISOLATE_LEADER), &target)
+    };
+    let unnamed = run("", "");
+    assert_eq!(unnamed.exit, 2, "{}", unnamed.story());
+    let name = format!("connected to bash (process {})", watcher.process());
+    assert!(reasons(&unnamed).contains(&name), "{}", unnamed.story());
+
+    let application = run("applications: [watch.sh]", "");
+    assert_eq!(application.exit, 0, "{}", application.story());
+    let before = Footprint::of(&namespace, &[watcher.process()]);
+    let node = run("", &format!("--supporting watcher={}", watcher.process()));
+    assert_eq!(node.exit, 0, "{}", node.story());
+    node.assert_cuts(1);
+    assert_eq!(node.partitions()[0]["cut"].as_array().unwrap().len(), 4, "{}", node.story());
+    assert_eq!(Footprint::of(&namespace, &[watcher.process()]), before);
+}
+
+#[test]
+fn members_are_found_in_other_network_namespaces() {
+    let network = Network::of(3);
+    let (cluster, shell) = (etcd_in_namespaces(&network), shell(network.controller()));
+    let plan =
+        format!("splitbrain plan register -t etcd --attach {} --discover", cluster.addresses[0]);
+    let plan = shell.succeed(&plan);
+    assert!(cluster.addresses.iter().all(|address| plan.contains(address)), "{plan}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn another_host_at_both_sides_prevents_a_pass_unless_it_is_named() {
+    let hosts = Hosts::new(2);
+    let (cluster, outside) = (redis_replication(hosts.network()), hosts.network().neighbour());
+    let servers = Vec::from_iter(cluster.addresses.iter().map(|it| it.replace(':', "/")));
+    let _watcher = watcher(&outside, &servers);
+    let address = hosts.ip(2);
+    for (fields, exit) in [(String::new(), 2), (format!("applications: [{address}]\n"), 0)] {
+        let target = on_hosts("redis-replication", &hosts, &cluster) + &fields;
+        let run =
+            Scene::new(hosts.network().controller(), &target, &light(&ISOLATE_LEADER)).run(&[]);
+        assert_eq!(run.exit, exit, "{}", run.story());
+        assert_eq!(reasons(&run).contains(&address), exit == 2, "{}", run.story());
+    }
+}
+
+/// One sentinel is on a replica's host, and two have hosts of their own.
+#[test]
+#[ignore = "long: make test-all"]
+fn sentinels_on_other_hosts_are_discovered_and_partitioned() {
+    let hosts = Hosts::new(4);
+    let (network, primary) = (hosts.network(), hosts.ip(0));
+    let mut cluster = redis_replication(network);
+    cluster.servers.truncate(2);
+    cluster.addresses.truncate(1);
+    let mut sentinels = [1, 2, 3].map(|index| sentinel(network.node(index), &primary));
+    for (index, sentinel) in (1..).zip(&mut sentinels) {
+        let address = format!("{}:5000", hosts.ip(index));
+        sentinel.wait_until(|| responds(network.controller(), &address, "INFO", "sentinels=3"));
+    }
+    let shell = shell(network.controller());
+    shell.write("one.yaml", &on_hosts("redis-sentinel", &hosts, &cluster));
+    // Its checks fail, because the sentinels are not listed yet.
+    let file =
+        String::from_utf8(shell.output("splitbrain doctor -t one.yaml --discover").stdout).unwrap();
+    assert_eq!((file.matches(":6379").count(), file.matches(":5000").count()), (2, 3), "{file}");
+
+    let phases = ["healthy: 1s", "{ partition: { isolate: leader }, for: 12s }", "healthy: 2s"];
+    let run = Scene::new(network.controller(), &file, &light(&phases)).run(&[]);
+    assert_eq!((run.exit, &*run.finding("linearizable")), (1, "invalid"), "{}", run.story());
+    run.assert_cuts(1);
+}
