@@ -102,7 +102,7 @@ impl MysqlDriver {
 
 impl MysqlDriver {
     async fn schema(&self, cluster: &Cluster, node: &Node) -> Result<Schema<'_>, String> {
-        let connection = self.schema_routes.open(cluster, node).await?;
+        let (_, connection) = self.schema_routes.open(cluster, node).await?;
         Ok(Schema { connection, database: &self.routes.account.database })
     }
 
@@ -115,6 +115,7 @@ impl MysqlDriver {
             schema: None,
             own: None,
             writable: None,
+            writable_node: node.name.clone(),
         }
     }
 }
@@ -227,6 +228,7 @@ struct MysqlClient {
     own: Option<Conn>,
     /// To a server that accepts writes.
     writable: Option<Conn>,
+    writable_node: Name,
 }
 
 #[async_trait]
@@ -326,10 +328,13 @@ impl MysqlClient {
     }
 
     async fn writable(&mut self) -> Result<&mut Conn, String> {
-        let connection = match self.writable.take() {
+        // The firewall does not end the connection of a client that runs outside the nodes.
+        let is_partitioned = self.cluster.barrier.is_between(&self.node.name, &self.writable_node);
+        let connection = match self.writable.take().filter(|_| !is_partitioned) {
             Some(connection) => connection,
             None => {
-                let opened = self.routes.open(&self.cluster, &self.node).await?;
+                let (node, opened) = self.routes.open(&self.cluster, &self.node).await?;
+                self.writable_node = node;
                 self.admit(opened).await?
             }
         };

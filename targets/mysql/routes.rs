@@ -32,8 +32,12 @@ impl Routes {
 
     /// A connection to the node itself if that accepts writes, else to another that does. Where it
     /// is known it is asked for again beside the connecting, so that a failover is noticed though
-    /// the old primary does not answer.
-    pub async fn open(self: &Arc<Self>, cluster: &Cluster, own: &Node) -> Result<Conn, String> {
+    /// the old primary does not answer. Returns it with the name of its node.
+    pub async fn open(
+        self: &Arc<Self>,
+        cluster: &Cluster,
+        own: &Node,
+    ) -> Result<(Name, Conn), String> {
         let time = cluster.surroundings.time_to_connect();
         let (name, fresh) = match self.known_from(own) {
             Some(known) => known,
@@ -45,7 +49,7 @@ impl Routes {
         }
         match cluster.nodes.iter().find(|node| node.name == name) {
             Some(node) if !cluster.barrier.is_between(&own.name, &name) => {
-                self.account.open(node, time).await
+                Ok((name, self.account.open(node, time).await?))
             }
             _ => Err(format!("the primary {name} is partitioned from {}", own.name)),
         }

@@ -30,6 +30,18 @@ async fn a_register() {
     assert!(replies.iter().all(|reply| *reply == Reply::Ok(Value::Int(5))), "{replies:?}");
 }
 
+#[tokio::test]
+async fn a_client_leaves_a_primary_on_the_other_side_of_a_partition() {
+    let running = start("mariadb", &[]).await;
+    let mut client = running.client(1).await;
+    assert_eq!(client.request(&write("x", 1)).await, Reply::Ok(Value::Nil));
+    running.cluster.barrier.set([("n1".into(), "n2".into())]);
+    let reply = client.request(&write("x", 2)).await;
+    assert!(matches!(reply, Reply::Fail(_)), "{reply:?}");
+    running.cluster.barrier.set([]);
+    assert_eq!(client.request(&read("x")).await, Reply::Ok(Value::Int(1)));
+}
+
 /// Without their primary the replicas still read, and accept no write.
 #[tokio::test]
 async fn a_primary_dies() {
