@@ -17,6 +17,8 @@ pub fn resolve(
     command: Option<UserCommand>,
 ) -> Result<Loaded, Mistakes> {
     let rotates = workload.as_ref().is_some_and(|read| read.value.unrotated.is_some());
+    let may_await_recovery =
+        workload.as_ref().is_some_and(|read| read.value.entry("await-recovery").is_none());
     let workload = workload.map(|read| read.finish(&mut mistakes).workload);
     let recipe = recipe.map(|read| read.finish(&mut mistakes).1);
     mistakes.extend(line.into_mistakes());
@@ -33,8 +35,8 @@ pub fn resolve(
     if !workload.needs().members && written.is_none() {
         target.forget_members();
     }
-    if features.is_some() && !target.stack.compose_files.is_empty() {
-        allow_for_backoff(&mut workload);
+    if features.is_some() {
+        allow_for_backoff(&mut workload, &target, may_await_recovery);
     }
     draw::draw(&mut workload.phases, target.nodes.topology().selectable(), seed);
     let mut plan = RunSpec {

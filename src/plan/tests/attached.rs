@@ -291,3 +291,22 @@ fn link_faults_require_nodes_on_this_host_and_exclude_the_clients() {
         assert!(message.contains(reason), "{message}");
     }
 }
+
+#[test]
+fn an_adaptive_workload_awaits_recovery_unless_it_declines() {
+    let target = with(LOCAL, "driver: store", "driver: http\nhttp: { read: { method: GET } }");
+    let phases = "phases: [healthy: 3s, { partition: { isolate: n1 }, for: 12s }, healthy: 4s]";
+    for (fields, expected) in [
+        ("adapt: true\ncheck: [linearizable, available]", true),
+        ("adapt: true\ncheck: [linearizable, available]\nawait-recovery: false", false),
+        ("adapt: true\ncheck: [linearizable]", false),
+        ("check: [linearizable, available]", false),
+    ] {
+        let workload = format!("type: register\n{phases}\n{fields}\n");
+        assert_eq!(
+            plan(&workload, &target, &[], None).workload.await_recovery,
+            expected,
+            "{fields}"
+        );
+    }
+}

@@ -17,7 +17,7 @@ use splitbrain_checkers::history::{Function, Name};
 use super::Draft;
 use crate::faults::{Choice, FaultSpec, FaultTarget, Roles};
 use crate::plan::rules::{Cluster, Subject};
-use crate::spec::{Check, Partition, PhaseSpec, WorkloadSpec};
+use crate::spec::{Check, Partition, PhaseSpec, TargetSpec, WorkloadSpec};
 
 const REMOVE: &str = "remove";
 
@@ -79,15 +79,22 @@ pub fn durability(draft: &mut Draft, replaced: bool) {
     }
 }
 
-/// For nodes with the default TCP settings, whose connections can stall for as long again as a partition lasted.
-/// The next partition would be blamed for that, and the final reads would take it for divergence.
-pub(crate) fn allow_for_backoff(workload: &mut WorkloadSpec) {
-    if !workload.wants_cap_verdict() {
+/// Existing clusters and Compose projects have the default TCP settings, with which a connection can stall for
+/// as long again as a partition lasted. The next partition would be blamed for that, and the final reads would
+/// take it for divergence.
+pub(crate) fn allow_for_backoff(
+    workload: &mut WorkloadSpec,
+    target: &TargetSpec,
+    may_await_recovery: bool,
+) {
+    let is_compose = !target.stack.compose_files.is_empty();
+    if !workload.wants_cap_verdict() || !(is_compose || target.is_attached()) {
         return;
     }
-    workload.await_recovery = true;
+    workload.await_recovery |= may_await_recovery;
     let backoff = workload.tcp_backoff();
-    if let Some(PhaseSpec::Settle { limit }) = workload.phases.last_mut() {
+    // On an existing cluster, `RunSpec::settle_extension` has it.
+    if is_compose && let Some(PhaseSpec::Settle { limit }) = workload.phases.last_mut() {
         *limit += backoff;
     }
 }
