@@ -144,7 +144,7 @@ fn missing_side(inputs: &Inputs, partition: &Partition) -> Option<String> {
     Some(format!("the side of {lost} is unknown"))
 }
 
-fn cap_silent(sides: &Sides, cells: &Cells) -> Option<String> {
+pub(super) fn cap_silent(sides: &Sides, cells: &Cells) -> Option<String> {
     if let Some(split) = &cells.split {
         let reason =
             "the storage nodes were not split into sides that the front ends could observe";

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Served;
 use super::cells::Cells;
+use super::exercise::cap_silent;
 use super::probes::Sides;
 use crate::availability::{Class, Level, Standard};
 use crate::history::Operation;
@@ -45,6 +46,85 @@ pub enum Missing {
     SteadyState,
 }
 
+/// What the run so far implies for its CAP verdict. The default is a run without earlier partitions or a
+/// violation.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Outlook {
+    /// No verdict is possible any more, as after an unverified partition.
+    pub is_void: bool,
+    /// The history so far is not linearizable. No later operation can change that.
+    pub is_refuted: bool,
+    /// The run may pass although it is not linearizable, so it still has to test what a failover does to the
+    /// data.
+    pub is_excused: bool,
+    /// A node was unavailable for reads in an earlier partition.
+    had_unavailable_reads: bool,
+}
+
+impl Outlook {
+    /// Adds a partition that has healed and that the verdict must cover. The arguments are those of
+    /// [`missing`].
+    pub fn add(&mut self, operations: &[Operation], partition: &Partition, standard: &Standard) {
+        let cells = cells(operations, partition, standard);
+        if cap_silent(&Sides::of(partition), &cells).is_none() {
+            self.is_void |= cells.iter().any(|cell| cell.whole.level == Level::TooFew);
+            self.had_unavailable_reads |= has_unavailable_reads(&cells);
+        }
+    }
+
+    /// As [`missing`], but a verdict that is impossible or final lacks nothing.
+    pub fn missing(
+        &self,
+        operations: &[Operation],
+        partition: &Partition,
+        standard: &Standard,
+        failover: Option<Failover>,
+    ) -> Option<Missing> {
+        if self.is_void && failover.is_some() {
+            return None;
+        }
+        let cells = cells(operations, partition, standard);
+        let levels = || cells.iter().flat_map(|cell| [cell.whole.level, cell.last.level]);
+        let is_rated = levels().next().is_some() && levels().all(|level| level != Level::TooFew);
+        let is_violated =
+            cells.iter().any(|it| it.whole.is_settled && it.whole.level != Level::Available);
+        if !is_rated || !is_violated && cells.iter().any(|cell| !cell.whole.is_settled) {
+            return Some(Missing::Operations);
+        }
+        let failover =
+            failover.filter(|_| Sides::of(partition).any_apart() && !standard.is_unhealthy)?;
+        let (is_neither, may_fail_over) = (self.is_neither(&cells), failover.may_follow(partition));
+        if may_fail_over && cells.awaits_failover() && (!is_neither || self.is_excused) {
+            return Some(Missing::Failover);
+        }
+        if is_neither {
+            return None;
+        }
+        // Each side of a sharded store serves its own keys for as long as the partition lasts.
+        let is_final =
+            cells.writing_sides().len() > 1 && (cells.is_majority_served() || !may_fail_over);
+        // Beside a node that serves, another may still be catching up after the previous partition.
+        let is_catching_up = cells.served() == Served::Nobody
+            && standard.nodes.chunks(1).any(|node| cells.is_served(node));
+        if cells.served() == Served::Undecided && !is_final || is_catching_up {
+            return Some(Missing::SteadyState);
+        }
+        // `mixed` depends on the reads of every node.
+        let reads = || cells.of_class(Class::Read).map(|cell| cell.whole);
+        let may_all_read = reads().all(|it| it.level == Level::Available || !it.is_settled);
+        (may_all_read && reads().any(|it| !it.is_settled)).then_some(Missing::Operations)
+    }
+
+    /// Whether the verdict is `neither`, whatever follows: unavailable reads exclude AP and `mixed`. A
+    /// partition in which no side serves may not count, because a busy host can explain that.
+    fn is_neither(&self, cells: &Cells) -> bool {
+        self.is_refuted
+            && (self.had_unavailable_reads || has_unavailable_reads(cells))
+            && cells.served() != Served::Nobody
+    }
+}
+
 /// What would be missing if the partition were healed at its `heal_commanded`.
 ///
 /// `operations` are in the order of their invocation, have unique indexes, and include those in flight.
@@ -55,31 +135,13 @@ pub fn missing(
     standard: &Standard,
     failover: Option<Failover>,
 ) -> Option<Missing> {
-    let cells = Cells::of(operations, partition, standard, &Class::used_by(operations), &[]);
-    let levels = || cells.iter().flat_map(|cell| [cell.whole.level, cell.last.level]);
-    let is_rated = levels().next().is_some() && levels().all(|level| level != Level::TooFew);
-    let is_violated =
-        cells.iter().any(|it| it.whole.is_settled && it.whole.level != Level::Available);
-    if !is_rated || !is_violated && cells.iter().any(|cell| !cell.whole.is_settled) {
-        return Some(Missing::Operations);
-    }
-    let failover =
-        failover.filter(|_| Sides::of(partition).any_apart() && !standard.is_unhealthy)?;
-    let may_fail_over = failover.may_follow(partition);
-    if may_fail_over && cells.awaits_failover() {
-        return Some(Missing::Failover);
-    }
-    // Each side of a sharded store serves its own keys for as long as the partition lasts.
-    let is_final =
-        cells.writing_sides().len() > 1 && (cells.is_majority_served() || !may_fail_over);
-    // Beside a node that serves, another may still be catching up after the previous partition.
-    let is_catching_up = cells.served() == Served::Nobody
-        && standard.nodes.chunks(1).any(|node| cells.is_served(node));
-    if cells.served() == Served::Undecided && !is_final || is_catching_up {
-        return Some(Missing::SteadyState);
-    }
-    // `mixed` depends on the reads of every node.
-    let reads = || cells.of_class(Class::Read).map(|cell| cell.whole);
-    let may_all_read = reads().all(|it| it.level == Level::Available || !it.is_settled);
-    (may_all_read && reads().any(|it| !it.is_settled)).then_some(Missing::Operations)
+    Outlook::default().missing(operations, partition, standard, failover)
+}
+
+fn cells(operations: &[Operation], partition: &Partition, standard: &Standard) -> Cells {
+    Cells::of(operations, partition, standard, &Class::used_by(operations), &[])
+}
+
+fn has_unavailable_reads(cells: &Cells) -> bool {
+    cells.at_level(Level::Unavailable).any(|cell| cell.class == Class::Read)
 }

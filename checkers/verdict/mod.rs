@@ -75,7 +75,7 @@ pub use bypass::{Bypass, suspected_bypass};
 pub use classify::Served;
 pub use exercise::{Exercise, PartitionVerdict};
 pub use kind::{Kind, UnknownKind};
-pub use missing::{Failover, Missing, missing};
+pub use missing::{Failover, Missing, Outlook, missing};
 
 /// All that a verdict is made of.
 #[derive(Debug, Clone, Copy)]

@@ -20,7 +20,7 @@ use crate::store::recovery::Recovery;
 
 /// How many steps the check of a key may take. Our workloads write unique values, which takes no
 /// search.
-const CHECK_STEPS: u64 = 1_000_000;
+pub(super) const CHECK_STEPS: u64 = 1_000_000;
 
 /// What a run recorded about its servers and the user's command.
 pub(crate) struct Processes {

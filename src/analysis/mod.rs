@@ -88,7 +88,7 @@ pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
 pub(crate) use outcome::unexcused_if;
 pub use outcome::{Excused, Outcome, Reason, Source, Status};
-pub(crate) use prefix::violated_model;
+pub(crate) use prefix::{violated_model, violates_linearizability};
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
 pub use stale::{longest_use, stale};

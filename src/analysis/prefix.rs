@@ -1,7 +1,13 @@
 //! Checks the models of a run that is still being recorded.
 
-use super::checks::{self, CheckResult};
-use super::context::{Context, Processes};
+use std::time::Duration;
+
+use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::limits::Limits;
+
+use super::check;
+use super::checks::{self, CheckResult, linearizable};
+use super::context::{CHECK_STEPS, Context, Processes};
 use crate::spec::RunSpec;
 use crate::store::RunFolder;
 
@@ -20,4 +26,15 @@ pub(crate) fn violated_model(
     let processes = Processes::read(folder, &recorded)?;
     let results = checks::run_all(&models, &Context::new(&recorded, &processes, &models));
     Ok(results.into_iter().find(|result| result.validity.is_invalid()))
+}
+
+/// Whether the history so far violates `linearizable`. False if it cannot be read, which the final check
+/// reports.
+pub(crate) fn violates_linearizability(folder: &RunFolder, plan: &RunSpec) -> bool {
+    let limits = Limits { steps: CHECK_STEPS, ..Limits::default() };
+    let (checker, options) =
+        (linearizable::checker(plan), Options { limits, ..Options::default() });
+    check::read(&folder.history()).is_ok_and(|reading| {
+        check::run(checker, &reading, &options, Duration::MAX).validity.is_invalid()
+    })
 }

@@ -316,8 +316,9 @@ impl<'a> Timeline<'a> {
         let session = self.session;
         let schedule = Schedule::new(session, (number, phase), self.recovery, stop);
         let most = phase.length() + extension(phase);
-        self.controller.faults_begin(most > phase.length());
-        let awaited = |controller: &Controller| {
+        let may_be_extended = most > phase.length();
+        self.controller.faults_begin(may_be_extended);
+        let awaited = |controller: &mut Controller| {
             controller.missing().map(|missing| match missing {
                 Missing::Failover => "waiting for a failover",
                 Missing::SteadyState => "waiting for a steady state",
@@ -340,7 +341,11 @@ impl<'a> Timeline<'a> {
             self.controller.faults_end()?;
             schedule.close().await
         };
-        futures::future::try_join(schedule.play(), duration).await.map(drop)
+        futures::future::try_join(schedule.play(), duration).await?;
+        if may_be_extended {
+            self.controller.partition_healed();
+        }
+        Ok(())
     }
 
     /// Ends early when `stop` turns true: what was read until then refutes no agreement.
@@ -368,7 +373,7 @@ impl<'a> Timeline<'a> {
     async fn wait(
         &mut self,
         Stretch { purpose, least, most }: Stretch,
-        awaited: impl Fn(&Controller) -> Option<&'static str>,
+        awaited: impl Fn(&mut Controller) -> Option<&'static str>,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
@@ -377,7 +382,8 @@ impl<'a> Timeline<'a> {
         self.controller.update()?;
         while !*stop.borrow() {
             if Instant::now() >= until {
-                self.awaited = (until < began + most).then(|| awaited(&self.controller)).flatten();
+                self.awaited =
+                    (until < began + most).then(|| awaited(&mut self.controller)).flatten();
                 if self.awaited.is_none() {
                     break;
                 }

@@ -7,11 +7,13 @@
 //! - `load`: the mean rate, for reports and replays
 //! - `health`: the success rates before the first fault and after the last
 //!
-//! A partition is rated by [`verdict::missing`], with the code that later judges the history.
+//! A partition is rated by [`Outlook::missing`], with the code that later judges the history. `refutation`
+//! checks the recorded history if a violation would make the verdict final.
 
 mod health;
 mod load;
 mod rate;
+mod refutation;
 mod sample;
 mod seen;
 
@@ -20,12 +22,13 @@ use std::time::Duration;
 use splitbrain_checkers::availability::{Class, Standard, bound};
 use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time, Value};
 use splitbrain_checkers::partition::Partition;
-use splitbrain_checkers::verdict::{self, Missing};
+use splitbrain_checkers::verdict::{Missing, Outlook};
 use tokio::time::{Instant, sleep};
 
 use self::health::Health;
 use self::load::Load;
 use self::rate::RateControl;
+use self::refutation::Refutation;
 pub use self::seen::Seen;
 use super::clients::NodeClients;
 use super::recovery::Response;
@@ -61,8 +64,10 @@ pub(super) struct Controller<'a> {
     load: Load,
     stage: Stage,
     health: Health,
-    /// `None` before the first fault.
+    /// `None` until the baseline has ended.
     standard: Option<Standard>,
+    outlook: Outlook,
+    refutation: Refutation,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -92,6 +97,8 @@ impl<'a> Controller<'a> {
 
     pub fn with_fixed_rate(plan: &'a RunSpec, session: &'a Session) -> Controller<'a> {
         let (log, control, applied, search_ends, load, health, standard) = Default::default();
+        let mut outlook = Outlook::default();
+        outlook.is_excused = plan.workload.weak_verdict().is_some();
         Controller {
             plan,
             session,
@@ -103,6 +110,8 @@ impl<'a> Controller<'a> {
             stage: Stage::Unrecorded,
             health,
             standard,
+            outlook,
+            refutation: Refutation::default(),
         }
     }
 
@@ -219,35 +228,74 @@ impl<'a> Controller<'a> {
     }
 
     pub fn faults_begin(&mut self, may_be_extended: bool) {
-        if self.standard.is_none() {
-            let (operations, nodes) = (&self.log.operations, self.session.topology.database());
-            let (bound, allowance) = (self.latency_bound(), self.plan.target.failover_allowance);
-            let standard = Standard::new(operations, self.now(), nodes, bound, allowance);
-            self.standard = Some(standard.with_storage(&self.session.topology.storage()));
-            if !operations.is_empty() {
-                self.health = Health::of(operations, self.now());
-            }
+        if self.standard.is_none() && !self.log.operations.is_empty() {
+            self.health = Health::of(&self.log.operations, self.now());
+        }
+        // The baseline of a partition lasts until its rules are commanded, which may be seconds later.
+        if !may_be_extended {
+            self.end_baseline(&[]);
         }
         (self.stage, self.search_ends) = (Stage::Faults { may_be_extended }, None);
         self.control.iter_mut().for_each(RateControl::fault_begins);
+    }
+
+    /// Sets the standard, once: as of the first partition, or else as of now.
+    fn end_baseline(&mut self, partitions: &[Partition]) {
+        if self.standard.is_none() {
+            let end = partitions.first().map_or(self.now(), |it| it.commanded);
+            let bound = bound::of_run(&self.log, partitions, self.plan.workload.timeout);
+            let (topology, allowance) =
+                (&self.session.topology, self.plan.target.failover_allowance);
+            let standard =
+                Standard::new(&self.log.operations, end, topology.database(), bound, allowance);
+            self.standard = Some(standard.with_storage(&topology.storage()));
+        }
     }
 
     /// Call before the heal.
     pub fn faults_end(&mut self) -> Result<(), HarnessFault> {
         let now = self.now();
         self.control.iter_mut().for_each(|control| control.fault_ends(now));
+        // First, so that the log keeps the operations of the partition until it has healed.
+        self.update()?;
         self.stage = Stage::Healthy;
-        self.update()
+        Ok(())
+    }
+
+    /// Call after the heal of a partition that could be extended, before the next update.
+    pub fn partition_healed(&mut self) {
+        let seen = &self.session.shared.tally.seen;
+        seen.collect(&mut self.log.operations);
+        let partition = seen.latest_partition();
+        self.end_baseline(partition.as_slice());
+        if let Some((partition, standard)) = partition.zip(self.standard.as_ref()) {
+            self.outlook.add(&self.log.operations, &partition, standard);
+        }
     }
 
     /// What the current partition has yet to show.
-    pub fn missing(&self) -> Option<Missing> {
-        let (partition, standard) =
-            self.session.shared.tally.seen.latest_partition().zip(self.standard.as_ref())?;
-        let failover = self.plan.workload.wants_cap_verdict().then(|| self.plan.failover());
+    pub fn missing(&mut self) -> Option<Missing> {
+        let (session, now) = (self.session, self.applied.1);
+        let partition = session.shared.tally.seen.latest_partition()?;
+        self.end_baseline(std::slice::from_ref(&partition));
+        self.outlook.is_void |= session.shared.tally.seen.has_unverified_partition();
+        let missing = self.missing_with(self.outlook, &partition)?;
+        let mut refuted = self.outlook;
+        refuted.is_refuted = true;
+        let is_final = !self.outlook.is_refuted
+            && self.missing_with(refuted, &partition).is_none()
+            && self.refutation.poll(self.plan, &session.folder, partition.began, now);
+        self.outlook.is_refuted |= is_final;
+        (!is_final).then_some(missing)
+    }
+
+    fn missing_with(&self, outlook: Outlook, partition: &Partition) -> Option<Missing> {
+        let (workload, standard) = (&self.plan.workload, self.standard.as_ref()?);
+        let may_get_verdict = workload.wants_cap_verdict() && !workload.load.routing.moves();
+        let failover = may_get_verdict.then(|| self.plan.failover());
         [self.applied.1, self.applied.1 + HEAL_DELAY].into_iter().find_map(|heal_commanded| {
             let partition = Partition { heal_commanded, ..partition.clone() };
-            verdict::missing(&self.log.operations, &partition, standard, failover)
+            outlook.missing(&self.log.operations, &partition, standard, failover)
         })
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use splitbrain_checkers::availability::{Answered, Class};
 use splitbrain_checkers::history::{Kind, MISMATCH, Name, Operation, Outcome, Time, Value};
-use splitbrain_checkers::partition::Partition;
+use splitbrain_checkers::partition::{Partition, Proof};
 
 use crate::run::record::Entry;
 use crate::run::recovery::Services;
@@ -24,6 +24,7 @@ struct State {
     next_index: u64,
     totals: BTreeMap<Name, Answered>,
     partition: Option<Partition>,
+    has_unverified_partition: bool,
 }
 
 #[derive(Debug)]
@@ -96,9 +97,15 @@ impl Seen {
         self.state().reports = None;
     }
 
-    /// Reports a partition that has taken effect.
+    /// Reports a partition that has taken effect, and again when it has healed.
     pub(in crate::run) fn partitioned(&self, partition: Partition) {
-        self.state().partition = Some(partition);
+        let mut state = self.state();
+        state.has_unverified_partition |= partition.proof != Proof::Confirmed;
+        state.partition = Some(partition);
+    }
+
+    pub(super) fn has_unverified_partition(&self) -> bool {
+        self.state().has_unverified_partition
     }
 
     pub(super) fn latest_partition(&self) -> Option<Partition> {

@@ -151,7 +151,7 @@ impl<'a> Timeline<'a> {
     ) -> Result<(), HarnessFault> {
         // The command's time limit comes first.
         let (least, most) = (Duration::ZERO, 2 * duration::LONGEST);
-        let awaited = |_: &Controller| (!command.has_ended()).then_some(AWAITING_COMMAND);
+        let awaited = |_: &mut Controller| (!command.has_ended()).then_some(AWAITING_COMMAND);
         self.wait(Stretch { purpose: Purpose::Command, least, most }, awaited, progress, stop).await
     }
 }

@@ -107,7 +107,7 @@ impl Timeline<'_> {
             () = hopeless => false,
         };
         let is_over = || !is_ready || is_hopeless() || recovery::serves_clients(session);
-        let awaited = |_: &Controller| (!is_over()).then_some(RECOVERY);
+        let awaited = |_: &mut Controller| (!is_over()).then_some(RECOVERY);
         let stretch = Stretch { purpose: Purpose::Healthy, least: length, most: length + half };
         self.wait(stretch, awaited, progress, stop).await?;
         if !half.is_zero() && !is_over() && !*stop.borrow() {
