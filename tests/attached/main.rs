@@ -35,6 +35,7 @@ mod scene;
 mod servers;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod slowness;
 mod support;
 mod tables;
 mod verdicts;

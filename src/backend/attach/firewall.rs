@@ -14,6 +14,7 @@ use super::peers::{self, Peers};
 use super::routes::Routes;
 use crate::backend::access::Machine;
 use crate::backend::access::namespace::NamespaceMachine;
+use crate::faults::partition::Confinement;
 use crate::faults::partition::partitioner::Findings;
 use crate::faults::partition::ruleset::Ruleset;
 use crate::sandbox::hosts::CLIENTS;
@@ -185,13 +186,16 @@ impl Firewall {
     ///
     /// # Errors
     /// If a rule is refused; some may be in effect then.
-    pub async fn switch(&self, next: &Ruleset, clock: Clock) -> Result<(Time, Time), KeeperError> {
+    pub async fn switch(
+        &self,
+        next: &Ruleset,
+        clients: &Confinement,
+        clock: Clock,
+    ) -> Result<(Time, Time), KeeperError> {
         let mut state = self.state.lock().await;
         state.blocked.clone_from(next);
         state.findings = Findings::default();
-        let began = clock.now();
-        self.apply(&mut state).await?;
-        Ok((began, clock.now()))
+        clients.switch(clock, self.apply(&mut state)).await
     }
 
     /// Puts servers that were started again where the rules see them. Returns a sentence for each.

@@ -21,7 +21,7 @@ use super::verify::{Observation, doubts, healed, unimpaired};
 use super::{follow, newcomers};
 use crate::faults::partition::partitioner::{Findings, Switch};
 use crate::faults::partition::ruleset::Ruleset;
-use crate::faults::partition::{Active, Cut, Partitioner, verify};
+use crate::faults::partition::{Active, Confinement, Cut, Partitioner, verify};
 use crate::sandbox::TICK;
 use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
@@ -31,10 +31,9 @@ use crate::support::error::HarnessFault;
 const READY_LIMIT: Duration = Duration::from_secs(3);
 /// How long to wait after a heal until all nodes can connect again.
 const HEAL_LIMIT: Duration = Duration::from_secs(5);
-/// How long a change may wait until the ruleset before it has been tested.
-const TEST_LIMIT: Duration = Duration::from_secs(5);
-/// How far back to look for the round that preceded a partition.
-const BEFORE: Duration = Duration::from_secs(5);
+/// How long a change may wait until the ruleset before it has been tested. An ssh host may take as long to
+/// respond.
+const TEST_LIMIT: Duration = Duration::from_secs(20);
 
 /// The nemesis of an attached cluster.
 pub struct AttachedNemesis {
@@ -55,6 +54,8 @@ struct Installed {
     rules: Ruleset,
     /// Its closed links, and its times.
     active: Active,
+    /// The start of the rounds that preceded it.
+    prepared: Time,
     /// The closed links of the ruleset that it replaced, if any.
     closed_before: Option<BTreeSet<Link>>,
     /// Makes rounds meanwhile.
@@ -74,27 +75,27 @@ impl AttachedNemesis {
         AttachedNemesis { clock, nodes, firewall, rounds, probes, recorder, installed }
     }
 
-    async fn try_to_switch(&self, next: Ruleset) -> anyhow::Result<Switch> {
+    async fn try_to_switch(&self, next: Ruleset, clients: &Confinement) -> anyhow::Result<Switch> {
         let mut installed = self.installed.lock().await;
-        let mut old = installed.take();
+        let (mut old, prepared) = (installed.take(), self.clock.now());
         let routed = self.routed(&next).await;
         let mut focus = routed.links();
         focus.extend(old.iter().flat_map(|old| old.rules.links()));
         let findings = match &mut old {
-            Some(old) => self.collect_evidence(old, !next.is_empty()).await?,
+            Some(old) => self.collect_evidence(old).await?,
             None => self.check_ready(&focus).await.map(|()| Findings::default())?,
         };
         let observed = match self.recorder.as_ref().filter(|_| old.is_some()) {
             Some(recorder) => Some((recorder, recorder.observe(&self.firewall, self.clock).await?)),
             None => None,
         };
-        let (commanded, applied) = self.firewall.switch(&next, self.clock).await?;
+        let (commanded, applied) = self.firewall.switch(&next, clients, self.clock).await?;
         self.rounds.expect(&next);
         self.rounds.focus_on(&focus);
         let mut switch = Switch { commanded, applied, healed: Some(applied), findings };
         if next.is_empty() {
             self.probes.iter().for_each(Probes::hurry);
-            self.rounds.make_until_whole(applied + HEAL_LIMIT).await?;
+            self.rounds.make_until_whole(HEAL_LIMIT).await?;
             if let Some(old) = &old {
                 self.wait_for_probes(&old.active.cut, commanded, applied + HEAL_LIMIT).await?;
             }
@@ -103,6 +104,7 @@ impl AttachedNemesis {
             *installed = Some(Installed {
                 active: switch.started(Cut { name: String::new(), links: routed.closed_links() }),
                 rules: routed,
+                prepared,
                 closed_before: old.as_ref().map(|old| old.active.cut.links.clone()),
                 testing: tokio::spawn(async move { rounds.go_on().await }),
             });
@@ -139,26 +141,18 @@ impl AttachedNemesis {
         self.rounds.focus_on(links);
         follow(&self.firewall, &self.rounds, self.clock).await?;
         self.firewall.refresh().await?;
-        self.rounds.make_until_whole(self.clock.now() + READY_LIMIT).await
+        self.rounds.make_until_whole(READY_LIMIT).await
     }
 
     /// Ends the rounds, and reads the counters.
-    async fn collect_evidence(
-        &self,
-        old: &mut Installed,
-        is_replaced: bool,
-    ) -> anyhow::Result<Findings> {
-        // Two changes may be due within moments. The ruleset between them still has to be tested. So
-        // has one under a link fault, which audit schedules end right after the failover.
-        let is_impaired = !self.rounds.impaired_since(old.active.applied).is_empty();
-        if is_replaced || is_impaired || old.closed_before.is_some() {
-            let deadline = self.clock.now() + TEST_LIMIT;
-            while !self.is_tested(old.active.applied).await?
-                && !old.testing.is_finished()
-                && self.clock.now() < deadline
-            {
-                tokio::time::sleep(TICK).await;
-            }
+    async fn collect_evidence(&self, old: &mut Installed) -> anyhow::Result<Findings> {
+        // A round may take longer than the ruleset was meant to last.
+        let deadline = self.clock.now() + TEST_LIMIT;
+        while !self.is_tested(old.active.applied).await?
+            && !old.testing.is_finished()
+            && self.clock.now() < deadline
+        {
+            tokio::time::sleep(TICK).await;
         }
         old.testing.abort();
         if let Ok(error) = (&mut old.testing).await {
@@ -216,7 +210,7 @@ impl AttachedNemesis {
             rules: &old.rules,
             closed_before: old.closed_before.as_ref(),
             dropped: &found.counters.blocked,
-            rounds: &self.rounds.since(since - BEFORE),
+            rounds: &self.rounds.since(old.prepared),
             ports: &self.rounds.ports(),
             probes: probes.as_ref(),
             impaired: &self.rounds.impaired_since(since - verify::BEFORE),
@@ -235,7 +229,9 @@ impl Partitioner for AttachedNemesis {
         self.probes.iter().for_each(|probes| probes.discard_before(time));
     }
 
-    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
-        self.try_to_switch(next).await.map_err(|error| HarnessFault::Sandbox(error.to_string()))
+    async fn switch(&self, next: Ruleset, clients: &Confinement) -> Result<Switch, HarnessFault> {
+        self.try_to_switch(next, clients)
+            .await
+            .map_err(|error| HarnessFault::Sandbox(error.to_string()))
     }
 }

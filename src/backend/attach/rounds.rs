@@ -212,14 +212,19 @@ impl Rounds {
         Ok(round)
     }
 
-    /// Makes rounds until one is whole; none begins at `until` or later, except for the first. An
-    /// attempt may be in vain just because a machine is busy.
+    /// Makes rounds until one is whole, for at most `limit`. An attempt may fail just because a machine is
+    /// busy, so a slow round uses up no more of the limit than its attempts may take.
     ///
     /// # Errors
     /// As [`Rounds::make`].
-    pub async fn make_until_whole(&self, until: Time) -> Result<(), KeeperError> {
-        while !self.make().await?.is_whole() && self.clock.now() < until {}
-        Ok(())
+    pub async fn make_until_whole(&self, mut limit: Duration) -> Result<(), KeeperError> {
+        loop {
+            let round = self.make().await?;
+            limit = limit.saturating_sub(round.ended.since(round.began).min(CONNECT_LIMIT));
+            if round.is_whole() || limit.is_zero() {
+                return Ok(());
+            }
+        }
     }
 
     /// Makes rounds until it is dropped; returns only if a machine cannot try.
@@ -281,7 +286,7 @@ mod tests {
     use super::*;
     use crate::backend::access::{AccessError, Machine, Output};
 
-    /// Connects only from the third attempt on.
+    /// Takes 5 s to connect, and succeeds only from the third attempt on.
     #[derive(Default)]
     struct Busy {
         attempts: AtomicUsize,
@@ -294,6 +299,9 @@ mod tests {
         }
 
         async fn run(&self, command: &[&str], _: &[u8]) -> Result<Output, AccessError> {
+            if command[4] == "connect" {
+                tokio::time::sleep(Duration::from_secs(5)).await;
+            }
             let said = match command[4] {
                 "connect" if self.attempts.fetch_add(1, Ordering::Relaxed) < 2 => "n1 n2 no",
                 "connect" => "n1 n2 yes",
@@ -320,18 +328,18 @@ mod tests {
         rounds.since(Time(0)).iter().map(Round::is_whole).collect()
     }
 
-    #[tokio::test]
-    async fn rounds_in_vain_are_made_again_until_there_is_no_time_left() {
+    #[tokio::test(start_paused = true)]
+    async fn a_failed_round_is_retried_however_slow_it_was() {
         let busy = rounds().await;
-        busy.make_until_whole(busy.clock.now() + Duration::from_secs(60)).await.unwrap();
+        busy.make_until_whole(3 * CONNECT_LIMIT).await.unwrap();
         assert_eq!(whole(&busy), [false, false, true]);
 
         let hurried = rounds().await;
-        hurried.make_until_whole(Time(0)).await.unwrap();
-        assert_eq!(whole(&hurried), [false]);
+        hurried.make_until_whole(2 * CONNECT_LIMIT).await.unwrap();
+        assert_eq!(whole(&hurried), [false, false]);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_supporting_node_is_tested_only_for_a_partition_that_affects_it() {
         let rounds = Rounds { database: vec!["n1".into()], ..rounds().await };
         assert!(rounds.make().await.unwrap().reached.is_empty());
@@ -339,7 +347,7 @@ mod tests {
         assert_eq!(rounds.make().await.unwrap().reached.len(), 1);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn an_impaired_pair_is_tested_only_while_a_partition_blocks_it() {
         let rounds = rounds().await;
         let back = BTreeSet::from([Link { from: "n2".into(), to: "n1".into() }]);

@@ -8,10 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use splitbrain_checkers::partition::{Link, Partition};
+use splitbrain_targets::driver::Barrier;
 
 use super::partitioner::{Findings, Partitioner};
 use super::ruleset::{Block, Mode, Ruleset, Ticket};
-use super::{Active, Cut, union};
+use super::{Active, Confinement, Cut, union};
 use crate::faults::Options;
 use crate::support::error::HarnessFault;
 
@@ -20,14 +21,14 @@ pub(crate) enum Change<'a> {
     Injecting(&'a Cut),
     InEffect(&'a Active),
     Healing(&'a Cut),
-    /// `true` if no other record follows at once.
-    Ended(Partition, bool),
+    Ended(Partition),
 }
 
 pub(crate) type Observer = Box<dyn Fn(Change) -> Result<(), HarnessFault> + Send + Sync>;
 
 pub(crate) struct ActivePartitions {
     firewall: Arc<dyn Partitioner>,
+    barrier: Barrier,
     observe: Observer,
     wanted: Mutex<Wanted>,
     applied: tokio::sync::Mutex<Applied>,
@@ -49,9 +50,14 @@ struct Applied {
 }
 
 impl ActivePartitions {
-    pub fn new(firewall: Arc<dyn Partitioner>, observe: Observer) -> ActivePartitions {
+    /// `barrier` is that of the clients, if they can reach every node.
+    pub fn new(
+        firewall: Arc<dyn Partitioner>,
+        barrier: Barrier,
+        observe: Observer,
+    ) -> ActivePartitions {
         let (wanted, applied) = Default::default();
-        ActivePartitions { firewall, observe, wanted, applied }
+        ActivePartitions { firewall, barrier, observe, wanted, applied }
     }
 
     /// Returns once the partition is in effect.
@@ -90,6 +96,11 @@ impl ActivePartitions {
         if rules == applied.rules {
             return Ok(());
         }
+        let clients = Confinement {
+            barrier: self.barrier.clone(),
+            before: applied.record.iter().flat_map(|(it, _)| it.cut.links.clone()).collect(),
+            after: next.iter().flat_map(|cut| cut.links.clone()).collect(),
+        };
         let is_same_record = complete(&rules).eq(complete(&applied.rules));
         let ending = applied.record.take_if(|_| !is_same_record);
         let starting = next.filter(|_| !is_same_record);
@@ -99,7 +110,7 @@ impl ActivePartitions {
         if let Some(cut) = &starting {
             (self.observe)(Change::Injecting(cut))?;
         }
-        let switch = self.firewall.switch(rules.clone()).await?;
+        let switch = self.firewall.switch(rules.clone(), &clients).await?;
         let replaced = std::mem::replace(&mut applied.rules, rules);
         for ticket in replaced.0.iter().filter_map(|block| block.partial) {
             let findings = applied.partial.entry(ticket).or_default();
@@ -113,7 +124,7 @@ impl ActivePartitions {
         }
         if let Some((active, findings)) = ending {
             let record = switch.ended(&active, &self.firewall.nodes(), findings);
-            (self.observe)(Change::Ended(record, starting.is_none()))?;
+            (self.observe)(Change::Ended(record))?;
         }
         if let Some(cut) = starting {
             let (active, _) = applied.record.insert((switch.started(cut), Findings::default()));
@@ -161,10 +172,23 @@ mod tests {
     use crate::faults::partition::cut_links;
     use crate::faults::partition::partitioner::{Counters, Switch};
     use crate::faults::partition::shape::Partition as Shape;
+    use crate::support::clock::Clock;
 
     /// Counts one packet per link and ruleset, and has a doubt about each ruleset with port 666.
     #[derive(Default)]
-    struct Mock(Mutex<Ruleset>);
+    struct Mock {
+        rules: Mutex<Ruleset>,
+        barrier: Barrier,
+        /// The nodes that the clients of n3 avoid before, during and after each change.
+        avoided: Mutex<Vec<String>>,
+    }
+
+    impl Mock {
+        fn avoided(&self) -> String {
+            let is_avoided = |node: &Name| self.barrier.is_between(&"n3".into(), node);
+            Vec::from_iter(self.nodes().into_iter().filter(is_avoided)).join("+")
+        }
+    }
 
     #[async_trait]
     impl Partitioner for Mock {
@@ -172,8 +196,19 @@ mod tests {
             ["n1", "n2", "n3"].map(Name::from).into()
         }
 
-        async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
-            let old = std::mem::replace(&mut *self.0.lock().unwrap(), next);
+        async fn switch(
+            &self,
+            next: Ruleset,
+            clients: &Confinement,
+        ) -> Result<Switch, HarnessFault> {
+            let (before, mut during) = (self.avoided(), String::new());
+            let command = async {
+                during = self.avoided();
+                Ok::<(), HarnessFault>(())
+            };
+            clients.switch(Clock::start(), command).await?;
+            self.avoided.lock().unwrap().push(format!("{before}/{during}/{}", self.avoided()));
+            let old = std::mem::replace(&mut *self.rules.lock().unwrap(), next);
             let blocked = old.links().into_iter().map(|link| (link, 1)).collect();
             let leaky = old.0.iter().filter(|block| block.ports.contains(&666));
             let findings = Findings {
@@ -186,6 +221,7 @@ mod tests {
 
     struct Scene {
         partitions: ActivePartitions,
+        firewall: Arc<Mock>,
         records: Arc<Mutex<Vec<Partition>>>,
     }
 
@@ -194,12 +230,15 @@ mod tests {
             let records = Arc::new(Mutex::new(Vec::new()));
             let kept = Arc::clone(&records);
             let observe: Observer = Box::new(move |change| {
-                if let Change::Ended(record, _) = change {
+                if let Change::Ended(record) = change {
                     kept.lock().unwrap().push(record);
                 }
                 Ok(())
             });
-            Scene { partitions: ActivePartitions::new(Arc::new(Mock::default()), observe), records }
+            let firewall = Arc::new(Mock::default());
+            let partitions =
+                ActivePartitions::new(firewall.clone(), firewall.barrier.clone(), observe);
+            Scene { partitions, firewall, records }
         }
 
         async fn isolate(&self, node: &str, options: Value) -> Ticket {
@@ -232,6 +271,18 @@ mod tests {
             scene.names(),
             ["isolate n1: 4", "isolate n1 and isolate n2: 6", "isolate n2: 4"]
         );
+    }
+
+    #[tokio::test]
+    async fn clients_avoid_a_link_exactly_while_it_may_be_blocked() {
+        let scene = Scene::new();
+        let first = scene.isolate("n1", json!({})).await;
+        let (_, second) = tokio::join!(scene.heal(first), scene.isolate("n2", json!({})));
+        let port = scene.isolate("n1", json!({ "port": 80 })).await;
+        scene.heal(second).await;
+        scene.heal(port).await;
+        let avoided = scene.firewall.avoided.lock().unwrap();
+        assert_eq!(*avoided, ["/n1/n1", "n1/n1+n2/n2", "n2/n2/n2", "n2/n2/", "//"]);
     }
 
     #[tokio::test]

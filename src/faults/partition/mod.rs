@@ -7,6 +7,7 @@
 mod active;
 pub mod apply;
 mod components;
+mod confinement;
 pub mod cut;
 mod handshakes;
 mod injector;
@@ -26,6 +27,7 @@ use splitbrain_checkers::partition::Partition;
 pub(crate) use active::{ActivePartitions, Change};
 pub use apply::{ApplyError, restore_command};
 pub use components::{are_apart, components};
+pub(crate) use confinement::Confinement;
 pub use cut::{Cut, CutError, cut_links, union};
 pub use injector::PARTITION;
 pub(crate) use options::REJECT_SUFFIX;

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Link, Partition};
 
 use super::ruleset::{Meter, Ruleset};
-use super::{Active, Cut, Nemesis};
+use super::{Active, Confinement, Cut, Nemesis};
 use crate::support::error::HarnessFault;
 
 #[async_trait]
@@ -18,9 +18,11 @@ pub(crate) trait Partitioner: Send + Sync {
     /// Blocks `next` and nothing else, and verifies the ruleset that it replaces. What stays blocked is not
     /// opened in between. If `next` is empty, waits until the links are up.
     ///
+    /// A backend whose clients can reach every node changes its rules through [`Confinement::switch`].
+    ///
     /// # Errors
     /// If rules could not be applied or read. Some may be in effect then, so the run has to end.
-    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault>;
+    async fn switch(&self, next: Ruleset, clients: &Confinement) -> Result<Switch, HarnessFault>;
 
     /// Frees the probes from before `time`. No fault may be verified with them any more.
     fn discard_probes(&self, _time: Time) {}
@@ -91,11 +93,11 @@ impl Switch {
 impl<T: Partitioner> Nemesis for T {
     async fn cut(&self, cut: Cut) -> Result<Active, HarnessFault> {
         let rules = Ruleset::dropping(&cut.links);
-        Ok(self.switch(rules).await?.started(cut))
+        Ok(self.switch(rules, &Confinement::default()).await?.started(cut))
     }
 
     async fn heal(&self, active: Active) -> Result<Partition, HarnessFault> {
-        let switch = self.switch(Ruleset::default()).await?;
+        let switch = self.switch(Ruleset::default(), &Confinement::default()).await?;
         Ok(switch.ended(&active, &self.nodes(), Findings::default()))
     }
 }

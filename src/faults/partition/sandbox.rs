@@ -15,7 +15,7 @@ use super::handshakes::{self, Handshake};
 use super::partitioner::{Counters, Findings, Partitioner, Switch};
 use super::ruleset::Ruleset;
 use super::verify::{self, Circumstances, Observation};
-use super::{Active, rules};
+use super::{Active, Confinement, rules};
 use crate::sandbox::hosts::node_of_client_host;
 use crate::sandbox::{Family, Network, ProbeLog, Prober, Stream, ask_for_short_slices};
 use crate::support::clock::Clock;
@@ -232,7 +232,7 @@ impl Partitioner for SandboxNemesis {
         self.prober.discard_before(time);
     }
 
-    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
+    async fn switch(&self, next: Ruleset, _: &Confinement) -> Result<Switch, HarnessFault> {
         let nemesis = self.clone();
         tokio::task::spawn_blocking(move || nemesis.switch_blocking(&next))
             .await

@@ -1,5 +1,5 @@
 //! A simulated store with three nodes and a leader. Its properties are independent, and determine its
-//! true CAP verdict. It is its own driver and firewall.
+//! true CAP verdict. It is its own driver and firewall, as in the sandbox or as an [`Existing`] cluster.
 
 use std::future::pending;
 use std::sync::{Arc, Mutex};
@@ -11,10 +11,11 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Function, Name, Time};
 use splitbrain_checkers::verdict::Kind;
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::driver::{Barrier, Client, Cluster, Driver, Node, Reply, Request};
 use tokio::time::sleep;
 
 use super::store::{LATENCY, Rows};
+use crate::faults::partition::Confinement;
 use crate::faults::partition::partitioner::{Partitioner, Switch};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::support::clock::Clock;
@@ -34,10 +35,14 @@ pub struct Design {
     pub has_fencing: bool,
     /// Whether a node without a leader reads its own replica.
     pub has_stale_reads: bool,
+    /// For how long after the start of a partition it does, if not throughout.
+    pub stale_reads_end: Option<Duration>,
     /// Whether such a node lets other requests time out, instead of rejecting them.
     pub hangs: bool,
     /// The share of all requests that it rejects.
     pub errors: f64,
+    /// The share that it rejects in addition during a partition, as on an overloaded host.
+    pub errors_in_partition: f64,
     /// The time of each request in its single queue.
     pub service_time: Duration,
     /// For how long a follower rejects writes after a heal.
@@ -55,6 +60,20 @@ pub enum Damage {
     UnreadableKey,
 }
 
+/// An existing cluster: its clients connect to the leader unless their barrier forbids that, and each
+/// injection and heal takes time.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Existing {
+    /// The connection tests before and after each change of the rules.
+    pub tests: Duration,
+    /// The command that changes the rules, before and after they take effect.
+    pub command: (Duration, Duration),
+    /// Whether the store rejects every request during the connection tests.
+    pub fails_in_tests: bool,
+    /// Whether no partition can be verified.
+    pub leaks: bool,
+}
+
 impl Design {
     pub fn draw(random: &mut impl Rng) -> Design {
         let damages = [Damage::DeadConnections, Damage::RetryStorm, Damage::UnreadableKey];
@@ -70,6 +89,7 @@ impl Design {
             service_time: Duration::from_millis(*[0, 0, 10, 20].choose(random).unwrap()),
             catch_up: Duration::from_secs(*[0, 0, 3, 20].choose(random).unwrap()),
             damage: damages.choose(random).copied().filter(|_| random.random_bool(0.15)),
+            ..Design::default()
         }
     }
 
@@ -77,6 +97,7 @@ impl Design {
         match (self.failover.is_some(), self.has_fencing, self.has_stale_reads) {
             (true, false, _) | (false, true, true) => Kind::Neither,
             (false, true, false) => Kind::CHalts,
+            (_, _, true) if self.stale_reads_end.is_some() => Kind::Neither,
             (_, _, true) => Kind::Mixed,
             (_, _, false) => Kind::CP,
         }
@@ -91,6 +112,10 @@ pub struct SimulatedCluster {
 
 struct State {
     design: Design,
+    existing: Option<Existing>,
+    step: Step,
+    /// The requests that crossed a partition, or that were kept from the leader without one.
+    misrouted: usize,
     random: ChaCha8Rng,
     leader: usize,
     rows: Rows,
@@ -98,6 +123,14 @@ struct State {
     partitions_left: usize,
     caught_up: [Time; 3],
     queue_ends: Time,
+}
+
+/// What the firewall is doing.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Step {
+    Idle,
+    Tests,
+    Command,
 }
 
 struct Isolation {
@@ -110,11 +143,20 @@ struct Isolation {
 
 impl SimulatedCluster {
     /// `partitions` is how many the run has.
-    pub fn new(design: Design, partitions: usize, seed: u64, clock: Clock) -> SimulatedCluster {
+    pub fn new(
+        design: Design,
+        existing: Option<Existing>,
+        partitions: usize,
+        seed: u64,
+        clock: Clock,
+    ) -> SimulatedCluster {
         let (rows, isolation, caught_up, queue_ends) = Default::default();
         let (random, leader) = (ChaCha8Rng::seed_from_u64(seed), design.first_leader);
         let state = State {
             design,
+            existing,
+            step: Step::Idle,
+            misrouted: 0,
             random,
             leader,
             rows,
@@ -125,19 +167,48 @@ impl SimulatedCluster {
         };
         SimulatedCluster { clock, state: Arc::new(Mutex::new(state)) }
     }
+
+    pub fn misrouted(&self) -> usize {
+        self.state.lock().unwrap().misrouted
+    }
+
+    async fn spend(&self, step: Step, time: Duration) {
+        if !time.is_zero() {
+            self.state.lock().unwrap().step = step;
+            sleep(time).await;
+            self.state.lock().unwrap().step = Step::Idle;
+        }
+    }
 }
 
 impl State {
     /// The reply and its delay. `None` if there is no response.
-    fn serve(&mut self, node: usize, request: &Request, now: Time) -> Option<(Reply, Duration)> {
+    fn serve(
+        &mut self,
+        node: usize,
+        barrier: &Barrier,
+        request: &Request,
+        now: Time,
+    ) -> Option<(Reply, Duration)> {
         let (design, is_read) =
             (self.design, matches!(request.f, Function::Read | Function::ReplicaRead));
         let rejection = (Reply::Fail("503 Service Unavailable".into()), Duration::ZERO);
         let is_behind = !is_read && node != self.leader && now < self.caught_up[node];
-        if self.is_damaged(node, request) || is_behind || self.random.random_bool(design.errors) {
+        let errors = match self.existing {
+            Some(existing) if existing.fails_in_tests && self.step == Step::Tests => 1.0,
+            _ if self.isolation.is_some() => design.errors + design.errors_in_partition,
+            _ => design.errors,
+        };
+        if self.is_damaged(node, request) || is_behind || self.random.random_bool(errors) {
             return Some(rejection);
         }
-        let Some(rows) = self.rows_for(node, is_read, now) else {
+        let is_local = request.f == Function::ReplicaRead || is_read && design.has_stale_reads;
+        let server = match self.existing.is_none() || is_local {
+            true => Some(node),
+            false => self.route(node, barrier),
+        };
+        let Some(server) = server else { return Some(rejection) };
+        let Some(rows) = self.rows_for(server, is_read, now) else {
             return (!design.hangs).then_some(rejection);
         };
         let reply = rows.apply(&REGISTER, request);
@@ -145,8 +216,30 @@ impl State {
         Some((reply, self.queue_ends.since(now)))
     }
 
+    /// The node to which a client outside the nodes sends a request for the leader, if it finds one.
+    fn route(&mut self, own: usize, barrier: &Barrier) -> Option<usize> {
+        let is_isolated = |node| self.isolation.as_ref().is_some_and(|it| it.node == node);
+        let is_blocked = is_isolated(own) != is_isolated(self.leader);
+        let is_confined = barrier.is_between(&NODES[own].into(), &NODES[self.leader].into());
+        let is_needless = is_confined && !is_blocked && self.step != Step::Command;
+        self.misrouted += usize::from(is_needless || is_blocked && !is_confined);
+        if is_confined { is_blocked.then_some(own) } else { Some(self.leader) }
+    }
+
+    fn block(&mut self, next: &Ruleset, now: Time) {
+        if let Some(healed) = self.isolation.take() {
+            self.caught_up[healed.node] = now + self.design.catch_up;
+            self.partitions_left -= 1;
+        }
+        let is_isolated =
+            |node: &&str| next.links().iter().filter(|link| *link.from == **node).count() == 2;
+        let isolate =
+            |node| Isolation { node, since: now, rows: self.rows.clone(), is_deposed: false };
+        self.isolation = NODES.iter().position(is_isolated).map(isolate);
+    }
+
     fn rows_for(&mut self, node: usize, is_read: bool, now: Time) -> Option<&mut Rows> {
-        let Design { failover, has_fencing, has_stale_reads, .. } = self.design;
+        let Design { failover, has_fencing, has_stale_reads, stale_reads_end, .. } = self.design;
         let Some(isolation) = &mut self.isolation else { return Some(&mut self.rows) };
         let elapsed = now.since(isolation.since);
         if self.leader == isolation.node && failover.is_some_and(|time| elapsed >= time) {
@@ -161,6 +254,7 @@ impl State {
         if is_isolated == (self.leader == isolation.node) && !has_stepped_down {
             return Some(&mut self.rows);
         }
+        let has_stale_reads = has_stale_reads && stale_reads_end.is_none_or(|end| elapsed < end);
         (isolation.is_deposed && !has_fencing || is_read && has_stale_reads)
             .then_some(&mut isolation.rows)
     }
@@ -183,14 +277,15 @@ impl State {
     }
 }
 
-struct Connection(SimulatedCluster, usize);
+struct Connection(SimulatedCluster, usize, Barrier);
 
 #[async_trait]
 impl Client for Connection {
     async fn request(&mut self, request: &Request) -> Reply {
-        let Connection(cluster, node) = self;
+        let Connection(cluster, node, barrier) = self;
         sleep(LATENCY).await;
-        let served = cluster.state.lock().unwrap().serve(*node, request, cluster.clock.now());
+        let served =
+            cluster.state.lock().unwrap().serve(*node, barrier, request, cluster.clock.now());
         let Some((reply, delay)) = served else { return pending().await };
         sleep(delay + LATENCY).await;
         reply
@@ -199,8 +294,8 @@ impl Client for Connection {
 
 #[async_trait]
 impl Driver for SimulatedCluster {
-    async fn connect(&self, _: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
-        Ok(Box::new(Connection(self.clone(), node.index - 1)))
+    async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
+        Ok(Box::new(Connection(self.clone(), node.index - 1, cluster.barrier.clone())))
     }
 
     async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
@@ -214,17 +309,22 @@ impl Partitioner for SimulatedCluster {
         NODES.map(Name::from).into()
     }
 
-    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
-        let (now, state) = (self.clock.now(), &mut *self.state.lock().unwrap());
-        if let Some(healed) = state.isolation.take() {
-            state.caught_up[healed.node] = now + state.design.catch_up;
-            state.partitions_left -= 1;
+    async fn switch(&self, next: Ruleset, clients: &Confinement) -> Result<Switch, HarnessFault> {
+        let Existing { tests, command: (before, after), leaks, .. } =
+            self.state.lock().unwrap().existing.unwrap_or_default();
+        self.spend(Step::Tests, tests).await;
+        let command = async {
+            self.spend(Step::Command, before).await;
+            self.state.lock().unwrap().block(&next, self.clock.now());
+            self.spend(Step::Command, after).await;
+            Ok::<(), HarnessFault>(())
+        };
+        let (commanded, applied) = clients.switch(self.clock, command).await?;
+        let mut switch = Switch { commanded, applied, ..Switch::default() };
+        if next.is_empty() {
+            self.spend(Step::Tests, tests).await;
+            switch.findings.doubts.extend(leaks.then(|| "a probe crossed it".into()));
         }
-        let is_isolated =
-            |node: &&str| next.links().iter().filter(|link| *link.from == **node).count() == 2;
-        let isolate =
-            |node| Isolation { node, since: now, rows: state.rows.clone(), is_deposed: false };
-        state.isolation = NODES.iter().position(is_isolated).map(isolate);
-        Ok(Switch { commanded: now, applied: now, healed: Some(now), ..Switch::default() })
+        Ok(Switch { healed: Some(self.clock.now()), ..switch })
     }
 }

@@ -83,12 +83,12 @@ pub fn load(workload: &str, target: &str, finds_leader: bool, seed: u64) -> RunS
         primary: finds_leader,
     };
     let registry = Registry {
-        targets: &[("memory", target)],
+        targets: &[("simulated", target)],
         drivers: &["memory"],
         check_section: &|_, _, _| Ok(able()),
         find_container: &|_, _| Err("no containers".into()),
     };
-    let (workload, target) = (workload.into(), "memory".into());
+    let (workload, target) = (workload.into(), "simulated".into());
     let request = RunRequest { workload, target, seed: Some(seed), ..RunRequest::default() };
     plan::load_spec(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"))
 }

@@ -10,7 +10,7 @@ use splitbrain_checkers::verdict::Kind;
 use tokio::sync::watch;
 use tokio::task::LocalSet;
 
-use super::cluster::{Damage, Design, SimulatedCluster};
+use super::cluster::{Damage, Design, Existing, SimulatedCluster};
 use super::harness;
 use crate::analysis::{RunData, Status, judge_run};
 use crate::backend::Handles;
@@ -20,6 +20,7 @@ use crate::run::controller::Controller;
 use crate::run::session::Session;
 use crate::run::timeline::Timeline;
 use crate::spec::RunSpec;
+use crate::spec::expect::Expectation;
 use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::progress::Progress;
@@ -34,18 +35,29 @@ fn plan(design: Design, seed: u64, more: &str) -> RunSpec {
     harness::load("register", &target, !design.hides_leader, seed)
 }
 
+/// As [`plan`], for an existing cluster.
+fn attached_plan(design: Design, seed: u64, more: &str) -> RunSpec {
+    let nodes = "{ n1: '127.0.0.1:1', n2: '127.0.0.1:2', n3: '127.0.0.1:3' }";
+    let target = format!("driver: memory\naccess: local\nnodes: {nodes}\nrate: 120/s\n{more}");
+    harness::load("register", &target, !design.hides_leader, seed)
+}
+
 async fn run(plan: &RunSpec, design: Design) -> RunData {
+    run_on(plan, design, None).await
+}
+
+async fn run_on(plan: &RunSpec, design: Design, existing: Option<Existing>) -> RunData {
     let (results, clock) = (tempfile::tempdir().unwrap(), Clock::start());
     let folder = RunFolder::for_run(results.path(), plan).unwrap();
-    let cluster =
-        Arc::new(SimulatedCluster::new(design, plan.workload.faults().count(), plan.seed, clock));
+    let partitions = plan.workload.faults().count();
+    let cluster = Arc::new(SimulatedCluster::new(design, existing, partitions, plan.seed, clock));
     let play = async {
         let (shared, clients) =
             harness::clients(plan, &folder, cluster.clone(), &REGISTER, clock).await;
         let (servers, links, nodes, managed) = Default::default();
         let handles = Handles {
             capabilities: Capabilities::SANDBOX,
-            nemesis: cluster,
+            nemesis: cluster.clone(),
             servers,
             links,
             nodes,
@@ -61,15 +73,14 @@ async fn run(plan: &RunSpec, design: Design) -> RunData {
             .play(&Progress::Quiet, watch::channel(false).1)
             .await
     };
-    assert_eq!(LocalSet::new().run_until(play).await.unwrap(), Ending::Complete);
+    assert_eq!(LocalSet::new().run_until(Box::pin(play)).await.unwrap(), Ending::Complete);
+    assert_eq!(cluster.misrouted(), 0, "{design:?}, {existing:?}");
     harness::complete(&folder);
     let data = judge_run(&folder, plan.clone()).unwrap().0;
     let phases = plan.workload.phases.iter().filter(|phase| phase.is_fault());
     for (phase, length) in phases.zip(seconds(&data)) {
-        assert!(
-            (phase.length().as_secs()..=phase.longest().as_secs()).contains(&length),
-            "{length} s"
-        );
+        let longest = phase.longest() + existing.unwrap_or_default().tests;
+        assert!((phase.length().as_secs()..=longest.as_secs()).contains(&length), "{length} s");
     }
     data
 }
@@ -79,15 +90,18 @@ fn seconds(data: &RunData) -> Vec<u64> {
     data.partitions.iter().map(|it| it.heal_commanded.since(it.began).as_secs()).collect()
 }
 
-/// Prints the runs without a verdict or with a needless unknown outcome, which `--nocapture` shows.
-async fn assert_no_wrong_verdict(seeds: Range<u64>) {
+/// Prints the runs without a verdict or with a needless unknown outcome, which `--nocapture` shows. Only
+/// background errors excuse those. `existing` gives the cluster of a seed, if it is not in the sandbox.
+async fn assert_no_wrong_verdict(seeds: Range<u64>, existing: fn(u64) -> Option<Existing>) {
     let (mut wrong, mut unknown) = (Vec::new(), Vec::new());
     for seed in seeds.clone() {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let design = Design::draw(&mut random);
         let declaration =
             if design.failover.is_none() && random.random() { NO_FAILOVER } else { "" };
-        let data = run(&plan(design, seed, declaration), design).await;
+        let existing = existing(seed);
+        let plan = if existing.is_some() { attached_plan } else { plan };
+        let data = run_on(&plan(design, seed, declaration), design, existing).await;
         let (outcome, verdict) = (&data.outcome, data.verdict.kind);
         let is_status_right = match design.verdict() {
             Kind::Mixed | Kind::Neither => outcome.status == Status::Fail,
@@ -95,7 +109,7 @@ async fn assert_no_wrong_verdict(seeds: Range<u64>) {
             _ => outcome.status != Status::Fail,
         };
         let line = format!(
-            "seed {seed}, {design:?}, {:?} s: {}; {}",
+            "seed {seed}, {design:?}, {existing:?}, {:?} s: {}; {}",
             seconds(&data),
             data.verdict.sentence,
             outcome.headline
@@ -105,7 +119,8 @@ async fn assert_no_wrong_verdict(seeds: Range<u64>) {
         } else if verdict == Kind::Inconclusive
             || outcome.status == Status::Unknown && design.damage.is_none()
         {
-            unknown.push(line);
+            let list = if design.errors > 0.0 { &mut unknown } else { &mut wrong };
+            list.push(line);
         }
     }
     let runs = seeds.count();
@@ -116,13 +131,101 @@ async fn assert_no_wrong_verdict(seeds: Range<u64>) {
 
 #[tokio::test(start_paused = true)]
 async fn no_random_cluster_gets_a_wrong_verdict() {
-    assert_no_wrong_verdict(0..10).await;
+    assert_no_wrong_verdict(0..10, |_| None).await;
 }
 
 #[tokio::test(start_paused = true)]
 #[ignore = "long: make test-all"]
 async fn none_of_hundreds_of_clusters_gets_a_wrong_verdict() {
-    assert_no_wrong_verdict(10..210).await;
+    assert_no_wrong_verdict(10..210, |_| None).await;
+}
+
+/// An existing cluster on which one step of every injection and heal takes 5 s, or every step.
+fn slow(seed: u64) -> Option<Existing> {
+    let delay = |step| Duration::from_secs(if [step, 3].contains(&(seed % 4)) { 5 } else { 0 });
+    Some(Existing { tests: delay(0), command: (delay(1), delay(2)), ..Existing::default() })
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_injections_and_heals_change_no_verdict() {
+    assert_no_wrong_verdict(0..4, slow).await;
+}
+
+#[tokio::test(start_paused = true)]
+#[ignore = "long: make test-all"]
+async fn slow_injections_and_heals_change_the_verdict_of_none_of_a_hundred_clusters() {
+    assert_no_wrong_verdict(10..110, slow).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_existing_cluster_recovers_before_the_next_partition() {
+    let (failover, catch_up) = (Some(Duration::from_secs(2)), Duration::from_secs(20));
+    let design = Design { failover, catch_up, has_fencing: true, ..Design::default() };
+    let data = run_on(&attached_plan(design, 1, ""), design, Some(Existing::default())).await;
+    let pause = data.partitions[1].commanded.since(data.partitions[0].heal_commanded);
+    assert_eq!((data.verdict.kind, pause.as_secs()), (Kind::CP, catch_up.as_secs()));
+}
+
+/// The leader serves alone, so each of these runs would wait 90 s for a failover.
+#[tokio::test(start_paused = true)]
+async fn a_run_that_cannot_get_a_verdict_waits_for_no_failover() {
+    let (design, sound) = (Design::default(), Existing::default());
+    let unhealthy = Existing { tests: Duration::from_secs(5), fails_in_tests: true, ..sound };
+    let (plan, least) = (attached_plan(design, 1, ""), Duration::from_secs(12));
+    let mut unrated = plan.clone();
+    unrated.workload.phases[1].set_lengths(least, least + Duration::from_secs(1));
+    for (plan, existing, reason, longest) in [
+        (&plan, unhealthy, "before the first partition", 40),
+        (&plan, Existing { leaks: true, ..sound }, "is unverified", 12),
+        (&unrated, sound, "too few", 12),
+    ] {
+        let data = run_on(plan, design, Some(existing)).await;
+        assert_eq!(data.outcome.status, Status::Unknown, "{:?}", data.outcome);
+        assert!(data.verdict.reason.contains(reason), "{}", data.verdict.reason);
+        assert!(seconds(&data)[1] <= longest, "{reason}: {:?}", seconds(&data));
+    }
+}
+
+/// The majority serves only part of its requests, which a linearizable run has to wait out.
+#[tokio::test(start_paused = true)]
+async fn a_final_verdict_waits_for_no_steady_state() {
+    let overloaded = Design {
+        failover: Some(Duration::from_secs(2)),
+        has_fencing: true,
+        errors_in_partition: 0.3,
+        stale_reads_end: Some(Duration::from_secs(4)),
+        ..Design::default()
+    };
+    for (has_stale_reads, verdict, lengths) in
+        [(true, Kind::Neither, 12..20), (false, Kind::Inconclusive, 40..41)]
+    {
+        let design = Design { has_stale_reads, ..overloaded };
+        let mut plan = plan(design, 1, "");
+        for phase in plan.workload.phases.iter_mut().filter(|phase| phase.is_fault()) {
+            phase.set_lengths(phase.length(), Duration::from_secs(40));
+        }
+        let data = run(&plan, design).await;
+        assert_eq!(data.verdict.kind, verdict, "{}", data.verdict.sentence);
+        assert!(seconds(&data).iter().all(|it| lengths.contains(it)), "{:?}", seconds(&data));
+    }
+}
+
+/// The run has failed before the leader is isolated, unless it expects this verdict.
+#[tokio::test(start_paused = true)]
+async fn a_final_verdict_waits_for_a_failover_only_if_the_run_can_pass() {
+    let design = Design {
+        failover: Some(Duration::from_secs(40)),
+        has_stale_reads: true,
+        stale_reads_end: Some(Duration::from_secs(4)),
+        ..Design::default()
+    };
+    for (expected, length) in [(None, 12..35), (Some(Kind::Neither), 40..70)] {
+        let mut plan = plan(design, 1, "");
+        plan.workload.expect.extend(expected.map(Expectation::Verdict));
+        let data = run(&plan, design).await;
+        assert_eq!(data.verdict.kind, Kind::Neither, "{}", data.verdict.sentence);
+        assert!(length.contains(&seconds(&data)[1]), "{expected:?}: {:?}", seconds(&data));
+    }
 }
 
 #[tokio::test(start_paused = true)]

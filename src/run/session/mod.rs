@@ -17,6 +17,7 @@ use std::sync::Arc;
 use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time, Value};
 use splitbrain_checkers::partition::{Link, Pulse};
+use splitbrain_targets::driver::Barrier;
 use tokio::task::JoinHandle;
 
 use super::clients::{ClientContext, NodeClients};
@@ -31,7 +32,7 @@ use crate::faults::{
     Effect, Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState,
     Ongoing, Resolved, Roles, Spelling, Topology,
 };
-use crate::spec::RunSpec;
+use crate::spec::{Clients, RunSpec};
 use crate::store::RunFolder;
 use crate::store::exits::Exit;
 use crate::support::error::HarnessFault;
@@ -100,9 +101,13 @@ impl Session {
         heart: Heart,
     ) -> Session {
         let heart = Arc::new(heart);
-        let log =
-            partitions::PartitionLog::new(plan, folder, &shared, &heart, handles.nemesis.nodes());
+        let log = partitions::PartitionLog::new(folder, &shared, &heart, handles.nemesis.nodes());
         let observe = Box::new(move |change: Change| log.record(change));
+        let barrier = match plan.target.clients {
+            Clients::Outside => shared.cluster.barrier.clone(),
+            Clients::Beside => Barrier::default(),
+        };
+        let partitions = ActivePartitions::new(Arc::clone(&handles.nemesis), barrier, observe);
         let topology = Arc::new(plan.target.nodes.topology());
         Session {
             folder: folder.clone(),
@@ -113,7 +118,7 @@ impl Session {
                 nodes: handles.nodes.clone(),
                 shared: Arc::clone(&shared),
             }),
-            partitions: Arc::new(ActivePartitions::new(Arc::clone(&handles.nemesis), observe)),
+            partitions: Arc::new(partitions),
             handles,
             monitor,
             heart,

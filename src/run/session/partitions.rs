@@ -1,4 +1,4 @@
-//! Records each change of the blocked links, and passes it on to the clients.
+//! Records each change of the blocked links, and passes it on to the controller.
 
 use std::sync::Arc;
 
@@ -7,8 +7,6 @@ use splitbrain_checkers::history::{Name, Value};
 use super::mark;
 use crate::faults::partition::{Change, Cut};
 use crate::run::clients::ClientContext;
-
-use crate::spec::{Clients, RunSpec};
 use crate::store::RunFolder;
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
@@ -17,14 +15,11 @@ pub struct PartitionLog {
     folder: RunFolder,
     shared: Arc<ClientContext>,
     heart: Arc<Heart>,
-    /// Whether the clients reach every node throughout.
-    clients_are_outside: bool,
     nodes: Vec<Name>,
 }
 
 impl PartitionLog {
     pub fn new(
-        plan: &RunSpec,
         folder: &RunFolder,
         shared: &Arc<ClientContext>,
         heart: &Arc<Heart>,
@@ -34,7 +29,6 @@ impl PartitionLog {
             folder: folder.clone(),
             shared: Arc::clone(shared),
             heart: Arc::clone(heart),
-            clients_are_outside: plan.target.clients == Clients::Outside,
             nodes,
         }
     }
@@ -42,11 +36,7 @@ impl PartitionLog {
     pub fn record(&self, change: Change) -> Result<(), HarnessFault> {
         let shared = &*self.shared;
         match change {
-            Change::Injecting(cut) => {
-                mark(shared, "partition", history_value(cut))?;
-                self.confine_clients(Some(cut));
-                Ok(())
-            }
+            Change::Injecting(cut) => mark(shared, "partition", history_value(cut)),
             Change::InEffect(active) => {
                 let course = active.course(&self.nodes, active.applied);
                 shared.tally.seen.partitioned(course.partition(
@@ -57,23 +47,13 @@ impl PartitionLog {
                 Ok(())
             }
             Change::Healing(cut) => mark(shared, "heal", Value::Text(cut.name.as_str().into())),
-            Change::Ended(mut record, is_last) => {
+            Change::Ended(mut record) => {
                 record.pulse = Some(self.heart.between(record.began, record.heal_commanded));
-                if is_last {
-                    self.confine_clients(None);
-                }
+                shared.tally.seen.partitioned(record.clone());
                 mark(shared, "healed", Value::Text(record.name.as_str().into()))?;
                 tracing::info!(?record.proof, name = %record.name, "partition verification");
                 self.folder.append_partition(&record).map_err(HarnessFault::unwritten)
             }
-        }
-    }
-
-    /// Keeps clients that can reach every node on their own node's side.
-    fn confine_clients(&self, cut: Option<&Cut>) {
-        if self.clients_are_outside {
-            let links = cut.iter().flat_map(|cut| &cut.links);
-            self.shared.cluster.barrier.set(links.map(|link| (link.from.clone(), link.to.clone())));
         }
     }
 }

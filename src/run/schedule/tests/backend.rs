@@ -13,6 +13,7 @@ use splitbrain_targets::driver::{Client, Cluster, Driver, Node};
 use tokio::time::{Instant, sleep};
 
 use crate::backend::Handles;
+use crate::faults::partition::Confinement;
 use crate::faults::partition::partitioner::{Partitioner, Switch};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::faults::{Capabilities, Heal, Impairer, Server};
@@ -113,7 +114,7 @@ impl Partitioner for FakeBackend {
         self.nodes.clone()
     }
 
-    async fn switch(&self, next: Ruleset) -> Result<Switch, HarnessFault> {
+    async fn switch(&self, next: Ruleset, _: &Confinement) -> Result<Switch, HarnessFault> {
         let commanded = self.clock.now();
         let switched = self.call(format!("block {}", pairs(&next.links()))).await;
         switched.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
