@@ -14,6 +14,7 @@ use crate::partition::Partition;
 pub struct Standard {
     pub(crate) nodes: Vec<Name>,
     pub(crate) storage: Vec<Name>,
+    pub(crate) voters: Vec<Name>,
     latency_bound: Duration,
     failover_allowance: Duration,
     /// The last operations of each node and class before the first partition.
@@ -74,6 +75,7 @@ impl Standard {
             healthy: healthy.collect(),
             nodes: nodes.to_vec(),
             storage: Vec::new(),
+            voters: Vec::new(),
             latency_bound,
             failover_allowance,
         }
@@ -83,6 +85,12 @@ impl Standard {
     #[must_use]
     pub fn with_storage(self, storage: &[Name]) -> Standard {
         Standard { storage: storage.to_vec(), ..self }
+    }
+
+    /// Sets the [voters](crate::verdict::Context::voters).
+    #[must_use]
+    pub fn with_voters(self, voters: &[Name]) -> Standard {
+        Standard { voters: voters.to_vec(), ..self }
     }
 
     pub(crate) fn of(history: &History, partitions: &[Partition], run: &Availability) -> Standard {

@@ -15,8 +15,10 @@ use crate::words::list;
 pub(super) struct Cells {
     /// Only the nodes with clients. In a one-sided partition, its own side is the first.
     sides: Vec<Vec<Name>>,
-    /// The side with most of the storage nodes, or else most of all nodes, including those without clients.
+    /// The nodes with clients on the side with most of the voters.
     majority: Option<Vec<Name>>,
+    /// All nodes of that side. Empty if there is none.
+    quorum: Vec<Name>,
     all: Vec<Cell>,
     /// The share of the partition in which the host was short of CPU.
     busy_share: f64,
@@ -33,6 +35,24 @@ fn busy_share(partition: &Partition, overloads: &[Range<Time>]) -> f64 {
     overlaps.filter(|it| !it.is_zero()).map(|it| it.div_duration_f64(to.since(from))).sum()
 }
 
+/// The side with more than half of the [voters](super::Context::voters).
+fn quorum<'p>(partition: &'p Partition, standard: &Standard) -> Option<&'p Vec<Name>> {
+    let Standard { nodes, storage, voters, .. } = standard;
+    let compare = |side: &[Name], counts: &dyn Fn(&Name) -> bool| {
+        let total = partition.components.iter().flatten().filter(|it| counts(it)).count();
+        (2 * side.iter().filter(|it| counts(it)).count()).cmp(&total)
+    };
+    partition.components.iter().find(|side| {
+        let share = match voters.is_empty() {
+            true => compare(side, &|it| storage.is_empty() || storage.contains(it)),
+            // An arbiter among the supporting nodes may not be known as a voter.
+            false => compare(side, &|it| voters.contains(it))
+                .then_with(|| compare(side, &|it| !voters.contains(it) && !nodes.contains(it))),
+        };
+        share.is_gt()
+    })
+}
+
 impl Cells {
     pub fn of(
         operations: &[Operation],
@@ -41,25 +61,19 @@ impl Cells {
         classes: &[Class],
         overloads: &[Range<Time>],
     ) -> Cells {
-        let with_data = |side: &Vec<Name>| {
+        let with_clients = |side: &Vec<Name>| {
             let nodes =
                 Vec::from_iter(side.iter().filter(|it| standard.nodes.contains(it)).cloned());
             (!nodes.is_empty()).then_some(nodes)
         };
-        let (sides, total) = (&partition.components, partition.components.iter().flatten().count());
-        let split = Split::of(partition, standard);
-        let is_majority = |side: &&Vec<Name>| match &split {
-            Some(split) => {
-                split.majority().is_some_and(|nodes| side.iter().any(|it| nodes.contains(it)))
-            }
-            None => 2 * side.len() > total,
-        };
+        let quorum = quorum(partition, standard);
         Cells {
-            sides: sides.iter().filter_map(with_data).collect(),
-            majority: sides.iter().find(is_majority).and_then(with_data),
+            sides: partition.components.iter().filter_map(with_clients).collect(),
+            majority: quorum.and_then(with_clients),
+            quorum: quorum.cloned().unwrap_or_default(),
             all: standard.cells(operations, partition, classes),
             busy_share: busy_share(partition, overloads),
-            split,
+            split: Split::of(partition, standard),
         }
     }
 
@@ -120,12 +134,9 @@ impl Cells {
         self.majority.as_ref().is_some_and(|side| self.is_served(side))
     }
 
-    /// Whether the node, which holds data, was not part of a majority.
+    /// Whether the node was not part of a majority.
     pub fn isolates(&self, node: &Name) -> bool {
-        match &self.split {
-            Some(split) => split.majority().is_none_or(|side| !side.contains(node)),
-            None => self.majority.as_ref().is_none_or(|side| !side.contains(node)),
-        }
+        !self.quorum.contains(node)
     }
 
     pub fn served(&self) -> Served {
@@ -151,9 +162,9 @@ impl Cells {
     /// Whether a failover could still change who serves: an isolated leader serves alone, or a majority
     /// has halted. The clients show both, so no leader query is needed.
     pub fn awaits_failover(&self) -> bool {
-        if let Some(split @ Split { observed: Some(own), .. }) = &self.split {
+        if let Some(Split { observed: Some(own), .. }) = &self.split {
             let writes = self.writing_sides().contains(&&self.sides[0]);
-            return split.majority().is_none_or(|majority| writes != (majority == own));
+            return self.quorum.is_empty() || writes == own.iter().any(|it| self.isolates(it));
         }
         match self.writing_sides()[..] {
             [side] if self.majority.as_ref() != Some(side) => true,

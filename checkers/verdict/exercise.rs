@@ -77,7 +77,8 @@ pub(super) fn exercised(
 pub(super) fn partitions(inputs: &Inputs, context: &Context) -> Vec<Exercised> {
     let writers = Writers::of(inputs.history);
     let standard = Standard::of(inputs.history, inputs.partitions, inputs.availability)
-        .with_storage(context.storage);
+        .with_storage(context.storage)
+        .with_voters(context.voters);
     let one = |(index, partition): (usize, &Partition)| {
         let sides = Sides::of(partition);
         let probes = probes(inputs.history, partition, &sides, &writers);

@@ -105,8 +105,11 @@ pub struct Context<'a> {
     /// The positions of the partitions that may be left out if they cannot be judged.
     pub optional: &'a [usize],
     /// The nodes that hold the data, if those with clients are only front ends. A partition must then separate
-    /// these, and they decide which side is the majority.
+    /// these.
     pub storage: &'a [Name],
+    /// The nodes that decide which side is the majority. They need not have clients. If they are split evenly,
+    /// the other nodes without clients decide. Empty: the `storage` nodes, or else all nodes of the partition.
+    pub voters: &'a [Name],
     /// The disjoint intervals in which the host was overloaded.
     pub overloads: &'a [Range<Time>],
 }

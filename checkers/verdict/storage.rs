@@ -45,11 +45,6 @@ impl Split {
         })
     }
 
-    pub fn majority(&self) -> Option<&BTreeSet<Name>> {
-        let total = self.sides.iter().flatten().count();
-        self.sides.iter().find(|side| 2 * side.len() > total)
-    }
-
     fn is_other_side_of(&self, other: &Split) -> bool {
         self.sides == other.sides && self.observed.is_some() && self.observed != other.observed
     }

@@ -43,10 +43,11 @@ impl Topology {
 /// `ending` says why the run ended early, if it did.
 pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Verdict {
     let (leaders, optional) = (leaders(recorded), timed_partitions(recorded, inputs.partitions));
-    let storage = recorded.plan.target.nodes.topology().storage();
+    let nodes = recorded.plan.target.nodes.topology();
+    let (storage, voters) = (nodes.storage(), nodes.known_voters());
     let overloads = Vec::from_iter(recorded.topology.overloads.iter().map(|it| it.from..it.to));
     let mut context = context(recorded, &leaders);
-    (context.storage, context.overloads) = (&storage, &overloads);
+    (context.storage, context.voters, context.overloads) = (&storage, &voters, &overloads);
     (context.ending, context.optional) = (ending, &optional);
     let verdict = verdict_in(inputs, &context);
     if let Some(reason) = recorded.plan.target.survey.missing_voters() {

@@ -43,7 +43,9 @@ pub fn regions(data: &RunData) -> Vec<Region> {
     let until = fault.heal_commanded - data.plan.workload.timeout;
     let asked = |operation: &&Operation| (fault.began..until).contains(&operation.due());
     let mut regions = Vec::new();
-    for (place, node) in data.plan.target.nodes.database_names().iter().enumerate() {
+    let (nodes, serving) =
+        (data.plan.target.nodes.database_names(), data.plan.target.nodes.serving());
+    for (place, node) in nodes.iter().enumerate().filter(|(_, node)| serving.contains(node)) {
         let region = placed.of(place).unwrap_or_default();
         for f in [Function::Read, Function::Write, Function::Cas, Function::DELETE] {
             let of =

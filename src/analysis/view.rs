@@ -65,7 +65,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
 fn cost(recorded: &Recorded, judged: &Judged) -> Option<Cost> {
     let Recorded { plan, partitions, faults, reading, .. } = recorded;
     let linearizable = judged.finding(Role::LINEARIZABILITY);
-    let nodes = plan.target.nodes.database_names();
+    let nodes = plan.target.nodes.serving();
     let told = || cost::cost(&reading.history, faults, &nodes, linearizable, plan.seed);
     // The fit assumes that healthy phases have no delay.
     (partitions.is_empty() && plan.workload.network.is_empty()).then(told).flatten()
@@ -87,7 +87,7 @@ fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
         sysctl: plan.target.sysctl.clone(),
         workload: plan.workload.name.clone(),
         faults: [faults(plan), faults_of_command(folder)].concat(),
-        clients: plan.workload.clients * plan.target.nodes.database().len(),
+        clients: plan.workload.clients * plan.target.nodes.serving().len(),
         seed: plan.seed,
         date: date(&record.started),
         zero: wall_clock::zero(folder, record, recorded.reading.history.end),

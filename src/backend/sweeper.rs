@@ -135,7 +135,8 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     let cluster = &cluster;
     let beside = plan.target.clients == Clients::Beside;
     let places = plan.target.nodes.database().iter().map(|node| beside.then_some(&node.site));
-    let nodes: Vec<Place> = cluster.nodes.iter().zip(places).collect();
+    let mut nodes: Vec<Place> = cluster.nodes.iter().zip(places).collect();
+    nodes.retain(|(node, _)| plan.target.nodes.serving().contains(&node.name));
     let deleter = plan.workload.data_type.deleter(driver, plan.target.driver_name());
     let tables = match deleter.is_some() || driver.tables().is_empty() {
         true => None,

@@ -72,6 +72,7 @@ impl NodeClients {
         let context = ClientContext {
             addresses: Default::default(),
             sessions: Default::default(),
+            duties: Default::default(),
             driver: shared.driver.clone(),
             registers: shared.registers.clone(),
             cluster: shared.cluster.clone(),

@@ -131,6 +131,12 @@ pub fn cluster(target: &TargetSpec) -> Cluster {
     cluster
 }
 
+/// The nodes of the target's [`cluster`] that serve clients.
+pub fn serving<'c>(target: &TargetSpec, cluster: &'c Cluster) -> Vec<&'c Node> {
+    let serving = target.nodes.serving();
+    cluster.nodes.iter().filter(|node| serving.contains(&node.name)).collect()
+}
+
 /// `None` unless the node belongs to a service.
 fn container(node: &NodeSpec) -> Option<Container> {
     let service = node.service.as_ref()?;

@@ -16,8 +16,8 @@ pub(crate) struct Roles {
     pub primary: Option<Name>,
     /// The node that `one` and `replica` select if they can, instead of the one that the seed drew.
     pub preferred: Option<Name>,
-    /// The leaders of the other shards in a sharded cluster, which `replica` does not select.
-    pub other_leaders: Vec<Name>,
+    /// The nodes that `replica` does not select: the leaders of other shards, and nodes such as arbiters.
+    pub non_followers: Vec<Name>,
 }
 
 /// A fault that is ready to be injected.
@@ -83,9 +83,9 @@ impl FaultSpec {
     /// The node that `replica` means.
     pub(crate) fn replica(&self, cluster: &[Name], roles: &Roles) -> Option<Name> {
         let mut candidates = roles.preferred.iter().chain(&self.drawn).chain(cluster);
-        let leads =
-            |node: &Name| roles.primary.iter().chain(&roles.other_leaders).any(|it| it == node);
-        candidates.find(|node| !leads(node)).cloned()
+        let is_excluded =
+            |node: &Name| roles.primary.iter().chain(&roles.non_followers).any(|it| it == node);
+        candidates.find(|node| !is_excluded(node)).cloned()
     }
 
     fn expand(&self, word: &str, cluster: &[Name], roles: &Roles) -> Vec<Name> {

@@ -56,6 +56,21 @@ impl FaultSpec {
         spec
     }
 
+    /// The nodes that its random choices are made from.
+    pub(crate) fn candidates(&self, topology: &Topology) -> Vec<Name> {
+        match &self.target {
+            _ if self.pauses_clients() => topology.serving(),
+            FaultTarget::Nodes(Choice::Minority | Choice::Majority)
+            | FaultTarget::Links(Partition::Minority | Partition::HalvesRandom) => {
+                topology.selectable_voters()
+            }
+            FaultTarget::Links(Partition::IsolateOne | Partition::IsolateReplica) => {
+                topology.ordinary_nodes()
+            }
+            _ => topology.selectable().to_vec(),
+        }
+    }
+
     /// Whether it may select this node, whichever node leads.
     pub(crate) fn may_select(&self, node: &Name, topology: &Topology) -> bool {
         let FaultTarget::Nodes(nodes) = &self.target else { return false };

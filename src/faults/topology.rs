@@ -10,16 +10,16 @@ use splitbrain_targets::members::Roles;
 
 use super::{Choice, is_role};
 use crate::sandbox::hosts::CLIENTS;
-pub(crate) use roles::ROLE_NAMES;
+pub(crate) use roles::{ROLE_NAMES, role_list};
 
 /// Marks a name as that of a service, even if it is also a keyword or a node: `service:primary`.
 const EXPLICIT: &str = "service:";
 
-/// What a node is to the run. Clusters list their nodes in this order.
+/// What a node is to the run. Its [`Roles`] say what it is to the cluster. Clusters list their nodes in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum NodeRole {
-    /// The driver connects to it, and it has clients.
+    /// The driver connects to it.
     Database,
     /// It takes part in faults, but has neither a driver nor clients.
     Supporting,
@@ -171,18 +171,6 @@ impl Topology {
         self.up_to(NodeRole::Database)
     }
 
-    /// The supporting nodes that hold the data. If there are any, the database nodes are front ends.
-    pub fn storage(&self) -> Vec<Name> {
-        self.matching(|service| service.storage_group.is_some())
-    }
-
-    /// The [storage](Self::storage) nodes of each replica group.
-    pub fn storage_groups(&self) -> Vec<Vec<Name>> {
-        let groups = (0..self.names.len())
-            .map(|number| self.matching(|it| it.storage_group == Some(number)));
-        groups.filter(|nodes| !nodes.is_empty()).collect()
-    }
-
     /// The nodes that keywords such as `one` and `all`, and the shapes of partitions, select from: the
     /// database nodes or, without a driver, all nodes except jobs.
     pub fn selectable(&self) -> &[Name] {
@@ -190,13 +178,6 @@ impl Topology {
             [] => self.up_to(NodeRole::Supporting),
             database => database,
         }
-    }
-
-    /// The nodes that decide which side of a partition is the majority.
-    pub fn voters(&self) -> Vec<Name> {
-        Some(self.storage())
-            .filter(|nodes| !nodes.is_empty())
-            .unwrap_or_else(|| self.selectable().to_vec())
     }
 
     /// Whether the nodes are Kubernetes pods, followed by their API server.

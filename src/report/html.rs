@@ -144,7 +144,10 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         overview,
         data,
         scope: &data.scope,
-        scope_line: scope_line(&data.scope),
+        scope_line: scope_line(&data.scope)
+            .into_iter()
+            .chain(data.plan.target.nodes.topology().describe_roles().map(|it| ("roles", it)))
+            .collect(),
         ladder,
         cut_short: data.phases.iter().any(|phase| phase.name == "partition"),
         stale: measured.and_then(|measured| stale(measured, None)).unwrap_or_default(),

@@ -172,7 +172,7 @@ pub fn lane(data: &RunData) -> Vec<LaneRow> {
             steps: steps.chunk_by(|one, next| one.0 == next.0).map(|it| it[it.len() - 1]).collect(),
         }
     };
-    data.plan.target.nodes.database_names().into_iter().map(row).collect()
+    data.plan.target.nodes.replicas().into_iter().map(row).collect()
 }
 
 /// What to do if the divergence that failed the run is no bug.

@@ -47,7 +47,7 @@ pub fn rows(all: &[Spread]) -> Vec<SpreadRow> {
 
 /// Every node of the run.
 pub fn of(data: &RunData) -> Vec<Spread> {
-    spread(&data.history, &data.plan.target.nodes.database_names())
+    spread(&data.history, &data.plan.target.nodes.serving())
 }
 
 /// A line for each node; empty if there is none.

@@ -272,13 +272,20 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     lines
 }
 
-/// The path of the page, and the command that reproduces the run. Both stay whole, to be copied.
+/// The roles of the nodes, the path of the page, and the command that reproduces the run. They stay whole, to be copied.
 pub(super) fn where_and_again(data: &RunData, screen: Screen) -> Vec<String> {
     let report = format!("report     {}/report.html", text::plain(&data.scope.folder));
     let output = data.diagnosis.command.as_ref().map(|_| {
         format!("output     {}/{}", text::plain(&data.scope.folder), crate::store::command::LOG)
     });
-    output.into_iter().chain([report]).chain(reproduce(&data.scope.command, screen)).collect()
+    let roles = data.plan.target.nodes.topology().describe_roles();
+    let roles = roles.map(|roles| format!("roles      {}", text::plain(&roles)));
+    roles
+        .into_iter()
+        .chain(output)
+        .chain([report])
+        .chain(reproduce(&data.scope.command, screen))
+        .collect()
 }
 
 /// A long command continues over several lines as in a shell.

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{History, Value};
 
-use super::clients::{ClientContext, NodeClients};
+use super::clients::{ClientContext, NodeClients, settle_clients};
 use super::record::Entry;
 use crate::analysis::check;
 use crate::support::error::HarnessFault;
-use crate::workload::final_reads::{Settle, SettleClient};
+use crate::workload::final_reads::Settle;
 
 /// Sends and records the final reads, for `limit` at most. `history` is the file of the history, which must
 /// be flushed.
@@ -23,10 +23,10 @@ pub async fn final_reads(
     limit: Duration,
 ) -> Result<(), HarnessFault> {
     let data_type = shared.workload.data_type;
-    let nodes: Vec<&dyn SettleClient> = clients.iter().map(|node| node as _).collect();
     let settle = Settle {
         data_type,
-        nodes: &nodes,
+        nodes: &settle_clients(clients, |it| it.runs_workload),
+        replicas: &settle_clients(clients, |it| it.reads_replica),
         objects: &shared.objects,
         seed: shared.seed,
         limit,

@@ -21,6 +21,7 @@ mod network;
 pub mod record;
 pub(crate) mod recording;
 mod recovery;
+mod reported_roles;
 #[cfg(test)]
 mod sabotage;
 mod schedule;
@@ -33,7 +34,7 @@ mod triggers;
 mod versions;
 
 use std::fs::File;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Driver;
@@ -97,6 +98,7 @@ pub(crate) async fn run_with(
     let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
     let run = Run {
         plan,
+        with_roles: OnceLock::new(),
         started: Instant::now(),
         expanded,
         folder,
@@ -134,6 +136,8 @@ fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiv
 /// What every part of a run needs.
 struct Run<'a> {
     plan: &'a RunSpec,
+    /// The plan after the nodes of a sandbox have reported their roles.
+    with_roles: OnceLock<RunSpec>,
     started: Instant,
     expanded: &'a Expanded,
     folder: &'a RunFolder,
@@ -199,7 +203,7 @@ impl Run<'_> {
                 .set_secrets(handles.secrets().as_ref().unwrap_or(&self.expanded.secrets));
             self.console.map_or(Ok(()), |console| console.forward(plan, &*backend))?;
             let session = Session::new(
-                plan,
+                self.current_plan(),
                 folder,
                 handles,
                 Arc::clone(&self.monitor),
@@ -252,8 +256,8 @@ impl Run<'_> {
             };
             // A session of `up` keeps its rate.
             let mut controller = match self.is_interactive() {
-                true => Controller::with_fixed_rate(self.plan, &session),
-                false => Controller::new(self.plan, &session),
+                true => Controller::with_fixed_rate(self.current_plan(), &session),
+                false => Controller::new(self.current_plan(), &session),
             };
             tokio::select! {
                 biased;
@@ -263,16 +267,16 @@ impl Run<'_> {
             let network = network::apply(&session).await?;
             recovery::expect_services(&session);
             if self.console.is_some() || self.plan.workload.phases.iter().any(PhaseSpec::is_fault) {
-                recovery::observe_baseline(self.plan, &session).await;
+                recovery::observe_baseline(self.current_plan(), &session).await;
             }
             let feed = session.shared.recorder.feed();
             let _follower = self.follow_logs(feed, clock)?;
-            self.fail_fast.start(self.plan, &session).map_err(no_thread)?;
+            self.fail_fast.start(self.current_plan(), &session).map_err(no_thread)?;
             let of_command = self.console.filter(|console| !console.is_interactive());
             let socket = of_command.map(|_| ControlSocket::on_command_host(command_entry.as_ref()));
             let socket = socket.transpose()?;
             let launcher = Launcher::new(self, &session, command_entry, socket.as_ref());
-            let mut timeline = Timeline::new(self.plan, &session, controller);
+            let mut timeline = Timeline::new(self.current_plan(), &session, controller);
             timeline.deduct_startup(self.started.elapsed());
             timeline.start_command(launcher.as_ref()).await?;
             // Discards the calls of the startup, which no trigger can reach.
@@ -285,7 +289,7 @@ impl Run<'_> {
                     (Some(console), Some((socket, launcher))) => {
                         let requests = console.serve_command(
                             socket,
-                            self.plan,
+                            self.current_plan(),
                             &session,
                             &launcher.milestones,
                         );
@@ -329,6 +333,11 @@ impl Run<'_> {
                 Err(reported)
             }
         }
+    }
+
+    /// The plan with the roles that are known by now, and the random choices that fit them.
+    fn current_plan(&self) -> &RunSpec {
+        self.with_roles.get().unwrap_or(self.plan)
     }
 
     fn is_interactive(&self) -> bool {

@@ -299,7 +299,7 @@ impl<'a> Schedule<'a> {
                     roles.primary = Some(firing.node.clone());
                 } else {
                     let current = session.roles(&[fault]).await.unwrap_or_default();
-                    (roles.primary, roles.other_leaders) = (current.primary, current.other_leaders);
+                    (roles.primary, roles.non_followers) = (current.primary, current.non_followers);
                 }
             }
             Ok::<_, HarnessFault>((firing, hit))

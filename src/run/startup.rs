@@ -1,17 +1,20 @@
 //! Client startup: the objects that clients work on, and their first responses.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::StreamExt;
 use futures::future::{join_all, select_ok};
+use futures::stream::FuturesUnordered;
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::Name;
-use splitbrain_targets::driver::Cluster;
+use splitbrain_targets::driver::{Cluster, Node};
 use tokio::sync::mpsc;
 
 use super::clients::{ClientContext, NodeClients};
 use super::record::Recorder;
-use super::{Run, no_thread};
+use super::{Run, no_thread, reported_roles};
 use crate::backend::Backend;
 use crate::backend::sweeper::Sweeper;
 use crate::drivers::{self, Patience};
@@ -34,6 +37,13 @@ const FIRST_ANSWER: Duration = Duration::from_secs(30);
 const OPTIONAL_ANSWER: Duration = Duration::from_secs(3);
 /// The shortest timeout of a preloaded write. The workload's may be too short for a cluster under full load.
 const PRELOAD_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How a node's first response is awaited.
+struct Awaited {
+    within: Duration,
+    /// A line for the error if the tables could not be created.
+    cause: String,
+}
 
 impl Run<'_> {
     /// Starts the clients of every node, and waits until each node's have had a response.
@@ -85,22 +95,27 @@ impl Run<'_> {
             recorder: recorder.into(),
             tally: Default::default(),
             sessions: Default::default(),
+            duties: Default::default(),
             faults,
             next_process: Default::default(),
         });
         let observed = Arc::clone(&shared);
         self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
-        let mut clients = Vec::new();
-        for (node, plan) in shared.cluster.nodes.iter().zip(plan.target.nodes.database()) {
-            clients.push(
-                NodeClients::spawn(shared.clone(), node.clone(), backend.client_entry(plan))
-                    .map_err(no_thread)?,
-            );
-        }
+        let mut clients = self.spawn_clients(&shared, backend)?;
         if shared.registers.reads_create_keys() {
             self.sweeper.iter().for_each(|sweeper| sweeper.hear(&drivers::PROBE_KEY.into()));
         }
-        self.first_answers(&clients).await?;
+        let awaited = self.await_cluster(&clients).await?;
+        if !plan.target.is_attached() {
+            let reported = reported_roles::ask(&*self.driver, &shared.cluster).await;
+            let updated = reported_roles::apply(plan, &reported, self.folder)?;
+            let nodes = &self.with_roles.get_or_init(|| updated).target.nodes;
+            let before = &plan.target.nodes;
+            if (nodes.serving(), nodes.replicas()) != (before.serving(), before.replicas()) {
+                clients = self.spawn_clients(&shared, backend)?;
+            }
+        }
+        self.first_answers(&clients, awaited).await?;
         backend.finish_bootstrap().await?;
         self.monitor.cluster_is_ready();
         let keys = [shared.objects.keys(), shared.warm_up_objects.keys()].concat();
@@ -112,6 +127,21 @@ impl Run<'_> {
         self.preload(&shared.cluster, &unique).await?;
 
         Ok((shared, clients))
+    }
+
+    /// Starts the paused clients that the nodes' roles call for.
+    fn spawn_clients(
+        &self,
+        shared: &Arc<ClientContext>,
+        backend: &dyn Backend,
+    ) -> Result<Vec<NodeClients>, HarnessFault> {
+        let nodes = &self.current_plan().target.nodes;
+        shared.assign_duties(&nodes.topology());
+        let spawn = |node: &Node| {
+            let entry = backend.client_entry(&nodes.database()[node.index - 1]);
+            NodeClients::spawn(shared.clone(), node.clone(), entry).map_err(no_thread)
+        };
+        shared.nodes_with_duties().map(spawn).collect()
     }
 
     /// Writes the workload's `preload`. Before that, one value of its `value-size` shows whether the
@@ -190,45 +220,79 @@ impl Run<'_> {
         })
     }
 
-    /// Waits until each node's clients have had an answer; of a cluster without a ready check of
-    /// its own, also until what one of them wrote can be read, which takes a leader.
-    async fn first_answers(&self, clients: &[NodeClients]) -> Result<(), HarnessFault> {
+    fn has_probes(&self) -> bool {
+        self.plan.target.nodes.database().iter().all(|node| node.site.tells_when_ready())
+    }
+
+    /// Creates the tables, and waits for a response at any node. `None` if the run does not depend on the driver.
+    async fn await_cluster(
+        &self,
+        clients: &[NodeClients],
+    ) -> Result<Option<Awaited>, HarnessFault> {
         let RunSpec { workload, target, .. } = self.plan;
-        let has_probes = target.nodes.database().iter().all(|node| node.site.tells_when_ready());
-        if workload.clients == 0 && has_probes && !target.is_attached() {
-            // The run does not depend on the driver. A response only lets `recovers` probe that node.
+        let is_optional = workload.clients == 0 && self.has_probes() && !target.is_attached();
+        let serving = clients.iter().filter(|node| node.duties.runs_workload);
+        let Some(first) = serving.clone().next().filter(|_| !is_optional) else { return Ok(None) };
+        // A user who may not inspect the tables may still use them, so the responses decide.
+        let not_created = first.create_tables(Patience::of(target)).await.err();
+        let awaited = Awaited {
+            within: if not_created.is_some() { OPTIONAL_ANSWER } else { FIRST_ANSWER },
+            cause: not_created.map(|why| format!("Also, {why}\n")).unwrap_or_default(),
+        };
+        let mut errors = BTreeMap::new();
+        let (each, within) = (serving.enumerate(), awaited.within);
+        let mut responses = FuturesUnordered::from_iter(
+            each.map(async |(position, node)| (position, node.first_answer(within).await)),
+        );
+        while let Some((position, response)) = responses.next().await {
+            match response {
+                Ok(()) => return Ok(Some(awaited)),
+                Err(reason) => errors.insert(position, reason),
+            };
+        }
+        Err(self.no_response(first, &awaited, &errors[&0]))
+    }
+
+    fn no_response(&self, node: &NodeClients, awaited: &Awaited, reason: &str) -> HarnessFault {
+        let Awaited { within, cause } = awaited;
+        let look = match self.plan.target.is_attached() {
+            true => {
+                let target = self.plan.request.target.arguments();
+                format!("Check the cluster: splitbrain doctor {target}")
+            }
+            false => format!("See the logs in {}", self.folder.nodes().display()),
+        };
+        HarnessFault::Sandbox(format!(
+            "a client at {} got no response within {within:?}: {reason}\n{cause}{look}",
+            node.node
+        ))
+    }
+
+    /// Waits until each node's clients have had a response. Without a `ready` probe, it also waits until a write
+    /// can be read, which requires a leader.
+    async fn first_answers(
+        &self,
+        clients: &[NodeClients],
+        awaited: Option<Awaited>,
+    ) -> Result<(), HarnessFault> {
+        let RunSpec { workload, target, .. } = self.plan;
+        let Some(awaited) = awaited else {
+            // A response only lets `recovers` probe that node.
             join_all(clients.iter().map(|node| node.first_answer(OPTIONAL_ANSWER))).await;
             return Ok(());
-        }
-        // A user who may not inspect the tables may still use them, so the responses decide.
-        let not_created = match clients.first() {
-            Some(node) => node.create_tables(Patience::of(target)).await.err(),
-            None => None,
         };
-        let within = if not_created.is_some() { OPTIONAL_ANSWER } else { FIRST_ANSWER };
-        let cause = not_created.map(|why| format!("Also, {why}\n")).unwrap_or_default();
         for node in clients {
-            node.first_answer(within).await.map_err(|reason| {
-                let look = match self.plan.target.is_attached() {
-                    true => {
-                        let target = self.plan.request.target.arguments();
-                        format!("Check the cluster: splitbrain doctor {target}")
-                    }
-                    false => format!("See the logs in {}", self.folder.nodes().display()),
-                };
-                HarnessFault::Sandbox(format!(
-                    "a client at {} got no response within {within:?}: {reason}\n{cause}{look}",
-                    node.node
-                ))
-            })?;
+            let response = node.first_answer(awaited.within).await;
+            response.map_err(|reason| self.no_response(node, &awaited, &reason))?;
         }
         // The settings for a store with a single register, which this write would overwrite.
         let may_ignore_keys =
             target.warm_up.is_zero() && workload.keys == 1 && workload.data_type.is_of_registers();
-        if may_ignore_keys || has_probes {
+        if may_ignore_keys || self.has_probes() {
             return Ok(());
         }
-        let writes = clients.iter().map(|node| Box::pin(node.first_write(FIRST_ANSWER)));
+        let serving = clients.iter().filter(|node| node.duties.runs_workload);
+        let writes = serving.map(|node| Box::pin(node.first_write(FIRST_ANSWER)));
         select_ok(writes).await.map(|_| ()).map_err(|reason| {
             HarnessFault::Sandbox(format!(
                 "no node accepted a write and returned it within {FIRST_ANSWER:?}: {reason}\nSee \

@@ -105,6 +105,7 @@ impl Stage {
         let shared = ClientContext {
             addresses: Default::default(),
             sessions: Default::default(),
+            duties: Default::default(),
             registers: driver.clone(),
             driver,
             cluster,

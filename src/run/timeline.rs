@@ -246,12 +246,11 @@ impl<'a> Timeline<'a> {
             return true;
         }
         let topology = self.target.nodes.topology();
-        let with_clients =
-            if self.session.shared.workload.clients > 0 { topology.database().len() } else { 0 };
-        let (nodes, began) = (&topology.long_running()[with_clients..], Instant::now());
+        let (mut nodes, began) = (topology.long_running().to_vec(), Instant::now());
+        nodes.retain(|it| self.session.shared.workload.clients == 0 || !topology.roles(it).clients);
         self.report(RECOVERY, progress);
         let is_ready =
-            self.session.await_ready(nodes, ReadySign::Serves, self.recovery, stop).await;
+            self.session.await_ready(&nodes, ReadySign::Serves, self.recovery, stop).await;
         self.total += began.elapsed();
         self.recovered = Some(Instant::now());
         is_ready

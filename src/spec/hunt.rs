@@ -27,7 +27,7 @@ pub(crate) fn comparison_limit(plan: &RunSpec) -> Option<Duration> {
         && workload.clients > 0
         && expect::limits(&workload.expect)
             .all(|it| matches!(it.figure.quantity, Agreed | Lost | MadeUp))
-        && plan.target.nodes.database().len() > 1;
+        && plan.target.nodes.replicas().len() > 1;
     plan.settle_limit().filter(|_| compares)
 }
 

@@ -110,7 +110,7 @@ impl Quantity {
 impl RunSpec {
     /// The operations per second of all clients at this rate per client.
     pub fn total_rate(&self, rate: f64) -> f64 {
-        rate * (self.workload.clients * self.target.nodes.database().len()) as f64
+        rate * (self.workload.clients * self.target.nodes.serving().len()) as f64
     }
 
     /// Whether clients run unrecorded operations first. A store with a single object has no keys for them.

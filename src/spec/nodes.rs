@@ -79,14 +79,24 @@ impl Nodes {
         &mut self.0
     }
 
-    /// The nodes that have the driver and clients: a prefix of [`all`](Nodes::all).
+    /// The nodes that the driver connects to: a prefix of [`all`](Nodes::all).
     pub fn database(&self) -> &[NodeSpec] {
         &self.0[..self.0.partition_point(|node| node.role == NodeRole::Database)]
     }
 
-    /// Whether the database nodes are front ends of [storage](Topology::storage) nodes.
+    /// Whether all nodes with clients are front ends of [storage](Topology::storage_groups) nodes.
     pub fn has_storage(&self) -> bool {
-        self.0.iter().flat_map(|node| &node.service).any(|it| it.storage_group.is_some())
+        !self.topology().storage_groups().is_empty()
+    }
+
+    /// See [`Topology::serving`].
+    pub fn serving(&self) -> Vec<Name> {
+        self.topology().serving()
+    }
+
+    /// See [`Topology::replicas`].
+    pub fn replicas(&self) -> Vec<Name> {
+        self.topology().replicas()
     }
 
     pub fn all_names(&self) -> Vec<Name> {
@@ -151,6 +161,23 @@ impl Nodes {
         .with_roles(known.collect())
     }
 
+    /// Gives the database nodes without stated roles those that they reported. It changes nothing behind front
+    /// ends, which may pose as a single server, or if no node would have clients.
+    pub fn add_reported_roles(&mut self, reported: &BTreeMap<Name, Roles>) {
+        if reported.is_empty() || self.has_storage() {
+            return;
+        }
+        // Where no node votes, one that did not respond must not become the only voter.
+        let silent = reported.values().all(|it| !it.votes).then_some(Roles::new(false, true, true));
+        let mut updated = self.clone();
+        for node in updated.0.iter_mut().filter(|node| node.role == NodeRole::Database) {
+            node.roles = node.roles.or(reported.get(&node.name).copied()).or(silent);
+        }
+        if !updated.serving().is_empty() {
+            *self = updated;
+        }
+    }
+
     /// Replaces the roles of these nodes.
     pub fn set_roles(&mut self, roles: &BTreeMap<Name, Roles>) {
         for node in &mut self.0 {
@@ -162,5 +189,31 @@ impl Nodes {
 impl FromIterator<NodeSpec> for Nodes {
     fn from_iter<I: IntoIterator<Item = NodeSpec>>(nodes: I) -> Nodes {
         Nodes::new(nodes.into_iter().collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+
+    #[test]
+    fn reported_roles_yield_to_stated_ones_and_must_be_usable() {
+        let (standby, voter) = (Roles::new(false, true, true), Roles::VOTER);
+        let by_node = |roles: &[Roles]| {
+            BTreeMap::from_iter((1..).map(|it| Name::from(format!("n{it}"))).zip(roles.to_vec()))
+        };
+        let cases: [(&[Roles], &[Roles], Option<&str>); 4] = [
+            (&[Roles::ALL], &[voter, voter, Roles::ALL], Some("n2: [votes]")),
+            (&[], &[Roles::ALL, standby], Some("n2: [data, clients]")),
+            (&[], &[standby], None),
+            (&[], &[voter; 3], None),
+        ];
+        for (stated, reported, expected) in cases {
+            let mut nodes = synthetic::consistent().plan.target.nodes;
+            nodes.set_roles(&by_node(stated));
+            nodes.add_reported_roles(&by_node(reported));
+            assert_eq!(nodes.topology().describe_roles().as_deref(), expected);
+        }
     }
 }

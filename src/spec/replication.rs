@@ -224,7 +224,7 @@ impl RunSpec {
         decisions.watches_replicas
             && workload.checks_agreement()
             && workload.faults().next().is_some()
-            && target.nodes.database().len() > 1
+            && target.nodes.replicas().len() > 1
             && !target.types.is_keyless(workload.data_type)
             && !is_single_object
     }

@@ -107,6 +107,11 @@ impl Canaries {
         }
     }
 
+    /// Sets how many nodes watch the keys.
+    pub fn set_replicas(&mut self, nodes: usize) {
+        self.nodes = nodes;
+    }
+
     /// Call when a fault has taken effect, or has healed while others remain. The sides may have changed, so
     /// every node needs a new unread key.
     pub fn faults_changed(&mut self) {

@@ -59,6 +59,7 @@ mod processes;
 mod real;
 mod recipe;
 mod recovery;
+mod roles;
 mod scenarios;
 mod scene;
 mod search_command;

@@ -4,6 +4,7 @@ mod bypass;
 mod failover;
 mod inconclusive;
 mod storage;
+mod voters;
 
 use std::time::Duration;
 
@@ -47,6 +48,7 @@ struct Run {
     optional: Vec<usize>,
     overloads: Vec<Range<Time>>,
     storage: Vec<Name>,
+    voters: Vec<Name>,
 }
 
 impl Run {
@@ -64,6 +66,7 @@ impl Run {
             optional: Vec::new(),
             overloads: Vec::new(),
             storage: Vec::new(),
+            voters: Vec::new(),
         }
     }
 
@@ -124,6 +127,7 @@ impl Run {
                 optional: &self.optional,
                 overloads: &self.overloads,
                 storage: &self.storage,
+                voters: &self.voters,
                 ..Context::default()
             },
         )

@@ -39,7 +39,7 @@ pub fn measure(recorded: &Recorded, windows: &[Partition]) -> (Availability, Fin
         latency_bound: Some(bound::of_run(&reading.history, windows, plan.workload.timeout)),
         failover_allowance: plan.target.failover_allowance,
     };
-    let nodes = plan.target.nodes.database_names();
+    let nodes = plan.target.nodes.serving();
     let (mut availability, finding) =
         availability::check(&reading.history, windows, &nodes, &settings);
     // A node that a fault has stopped is not expected to respond.

@@ -250,13 +250,14 @@ struct Window<'r> {
     start: Time,
     end: Time,
     ends_nodes: bool,
-    /// Whether all data could vanish at one instant: most nodes restart, one is wiped, or a command runs.
+    /// Whether all data could vanish at one instant: most replicas or voters restart, one is wiped, or a command runs.
     can_wipe: bool,
 }
 
 /// Each node fault by itself, then the windows that contain a partition.
 fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
-    let nodes = run.plan.target.nodes.database();
+    let topology = run.plan.target.nodes.topology();
+    let quorums = [topology.replicas(), topology.selectable_voters()];
     let faults = run.faults;
     let ends_nodes = |fault: &FaultRecord| {
         faults::fault(&fault.fault).is_some_and(|it| it.leaves == NodeState::Ended)
@@ -267,7 +268,9 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
         };
         let concurrent = faults.iter().filter(overlaps).filter(|other| ends_nodes(other));
         let down: BTreeSet<&Name> = concurrent.flat_map(|other| &other.nodes).collect();
-        let down = nodes.iter().filter(|node| down.contains(&node.name)).count();
+        let is_mostly_down = |nodes: &Vec<Name>| {
+            2 * nodes.iter().filter(|it| down.contains(it)).count() > nodes.len()
+        };
         Window {
             name: &fault.name,
             start: fault.commanded,
@@ -275,7 +278,7 @@ fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
             ends_nodes: ends_nodes(fault),
             can_wipe: fault.fault == "run"
                 || faults::wipe::is_requested(&fault.options)
-                || (ends_nodes(fault) && 2 * down > nodes.len()),
+                || (ends_nodes(fault) && quorums.iter().any(is_mostly_down)),
         }
     });
     let partitions = run.windows.iter().filter(|window| !window.cut.is_empty());

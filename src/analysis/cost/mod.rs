@@ -133,7 +133,7 @@ fn delays(faults: &[FaultRecord], nodes: &[Name], end: Time) -> Option<Vec<Slow>
     let mut by_delay: BTreeMap<String, Vec<&FaultRecord>> = BTreeMap::new();
     for fault in faults {
         let is_delay = fault.options.iter().all(|(option, _)| option == "delay");
-        if fault.fault != "link" || !is_delay || fault.nodes.len() != nodes.len() {
+        if fault.fault != "link" || !is_delay || nodes.iter().any(|it| !fault.nodes.contains(it)) {
             return None;
         }
         by_delay.entry(fault.options.to_string()).or_default().push(fault);

@@ -82,7 +82,7 @@ pub fn compare(plan: &RunSpec, history: &History) -> Option<(Convergence, Findin
     } else {
         convergence::check
     };
-    Some(check(&with_final_polls(history), &plan.target.nodes.database_names(), &settings))
+    Some(check(&with_final_polls(history), &plan.target.nodes.replicas(), &settings))
 }
 
 /// Leaves out the replica reads that the checker would mistake for final ones.
@@ -133,11 +133,11 @@ impl Replicas {
             Breach::OutOfBounds { key, .. } => !impossible.contains(key) && !diverged.contains(key),
             _ => true,
         };
-        let replicated = if plan.target.nodes.database().len() > 1 { windows } else { &[] };
+        let replicated = if plan.target.nodes.replicas().len() > 1 { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let answers = Answers {
             inspected: plan.inspects_replicas()
-                || plan.target.nodes.database().len() == 1 && !plan.target.nodes.has_storage(),
+                || plan.target.nodes.replicas().len() == 1 && !plan.target.nodes.has_storage(),
             agree: match finals.agreement {
                 Agreement::Agreed { .. } if coverage.is_blind() && plan.has_canaries() => None,
                 Agreement::Agreed { .. } => Some(true),

@@ -31,7 +31,7 @@ fn outsiders(record: &Record<'_>, subject: &Subject<'_>) -> Option<Vec<Name>> {
     let mut keys = subject.witness.operations.iter().map(|it| it.key.as_ref());
     let key = keys.next()?.filter(|first| keys.all(|it| it == Some(*first)))?;
     let state = record.run.convergence.as_ref()?.keys.iter().find(|it| it.key == *key)?;
-    let mut nodes = record.run.plan.target.nodes.database_names();
+    let mut nodes = record.run.plan.target.nodes.replicas();
     nodes.retain(|node| state.cells.iter().all(|cell| cell.node != *node));
     Some(nodes)
 }

@@ -91,7 +91,9 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
     let probes = async {
         for node in &cluster.nodes {
             checks.push(connects(node).await);
-            checks.push(answers(&*driver, &cluster, node).await);
+            if target.nodes.serving().contains(&node.name) {
+                checks.push(answers(&*driver, &cluster, node).await);
+            }
         }
     };
     drivers::announce_tables(target);

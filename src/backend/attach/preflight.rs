@@ -69,7 +69,9 @@ impl Preflight<'_> {
         let probes = async {
             let reads =
                 |node| retried(async move || named(node, answers(driver, cluster, node).await));
-            passed(join_all(cluster.nodes.iter().map(reads)).await)?;
+            passed(
+                join_all(drivers::serving(&self.plan.target, cluster).into_iter().map(reads)).await,
+            )?;
             self.has_leader().await?;
             self.shares_data().await
         };
@@ -147,10 +149,11 @@ impl Preflight<'_> {
         let key: Name = format!("splitbrain-preflight-{:08x}", rand::random::<u32>()).into();
         let write = Request { f: Function::Write, key: key.clone(), value: Value::Int(1) };
         let (mut failures, mut result) = (Vec::new(), None);
-        let mut tried = cluster.nodes.iter();
+        let serving = drivers::serving(target, cluster);
+        let mut tried = serving.iter();
         for node in tried.by_ref() {
             let Err(error) = request(driver, cluster, node, &write).await else {
-                let reads = cluster.nodes.iter().map(|reader| self.sees(&key, node, reader));
+                let reads = serving.iter().map(|reader| self.sees(&key, node, reader));
                 result = Some(passed(join_all(reads).await));
                 break;
             };
@@ -161,7 +164,7 @@ impl Preflight<'_> {
             ));
         }
         // A write that failed may still have been applied.
-        for node in &cluster.nodes[..cluster.nodes.len() - tried.len()] {
+        for node in &serving[..serving.len() - tried.len()] {
             let delete = async { driver.connect(cluster, node).await?.delete(&key).await };
             let deleted = timeout(PATIENCE, delete).await.unwrap_or(Err("timed out".into()));
             if let (Err(error), Some(_)) = (deleted, &result) {

@@ -124,7 +124,7 @@ impl Coverage {
         if workload.clients == 0 {
             return;
         }
-        let clients = (workload.clients * target.nodes.database().len()) as f64;
+        let clients = (workload.clients * target.nodes.serving().len()) as f64;
         self.rates.extend(workload.rate.map(|rate| (rate * clients).round() as u64));
         self.keys.insert(workload.keys);
         let data = workload.data;

@@ -75,7 +75,7 @@ impl Load<'_> {
     }
 
     fn clients(&mut self, workload: &mut WorkloadSpec) {
-        let (fixed, nodes) = (self.space.fixed, self.space.plan.target.nodes.database().len());
+        let (fixed, nodes) = (self.space.fixed, self.space.plan.target.nodes.serving().len());
         // `clients` without `rate` asks for no limit.
         if fixed.clients {
             return;
@@ -99,7 +99,7 @@ impl Load<'_> {
         let (space, data) = (self.space, workload.data);
         let is_light = self.is_first_round || self.is_slow;
         let mut size = if is_light { 0 } else { self.pick("value-size", &[0, KIB, 8 * KIB]) };
-        let clients = workload.clients * space.plan.target.nodes.database().len();
+        let clients = workload.clients * space.plan.target.nodes.serving().len();
         if workload.rate.unwrap_or(0.0) * (clients * size) as f64 > MOST_BYTES {
             size = KIB;
         }

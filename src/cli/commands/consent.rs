@@ -160,7 +160,7 @@ fn announcement(
         Some(rate) => {
             format!(
                 "{:.0} per second in total",
-                rate * (workload.clients * target.nodes.database().len()) as f64
+                rate * (workload.clients * target.nodes.serving().len()) as f64
             )
         }
         None => "as fast as the cluster responds".to_string(),

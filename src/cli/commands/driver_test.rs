@@ -94,6 +94,7 @@ async fn checks(
 ) -> Result<Vec<Check>, String> {
     let driver = drivers::driver(target)?;
     let mut cluster = drivers::cluster(target);
+    cluster.nodes.retain(|node| target.nodes.serving().contains(&node.name));
     cluster.surroundings.logs = Some(folder.join("driver"));
     let subject = Subject {
         driver: &*driver,

@@ -197,11 +197,8 @@ pub(super) fn record(
     // Out here, because the part inside may have been killed.
     Running::remove(folder.path());
     drop(memory);
-    // The run has rewritten the plan with the faults that were injected, or with the rate that it used.
-    let is_rewritten = console.as_ref().is_some_and(Console::is_interactive)
-        || plan.decisions.time_limit.is_some()
-        || plan.adapts_rate();
-    let plan = if is_rewritten { folder.spec().map_err(|error| failed(&error))? } else { plan };
+    // The run rewrites the plan with the roles of the nodes, the faults that it injected and the rate that it used.
+    let plan = folder.spec().map_err(|error| failed(&error))?;
     match nothing_to_conclude(exit_code, folder) {
         Some(ending) => Err(ending),
         None => conclude_keeping(folder, plan, node_data).map_err(|error| failed(&error)),

@@ -53,7 +53,7 @@ impl Topology {
         Ok(cut)
     }
 
-    /// A node of the side with the most selectable nodes. Of equal sides, it is one without the leader, so
+    /// A node of the side with the most selectable voters. Of equal sides, it is one without the leader, so
     /// that a failover is possible, and otherwise the last.
     fn largest_side(
         &self,
@@ -61,40 +61,35 @@ impl Topology {
         cut: &BTreeSet<Link>,
         primary: Option<&Name>,
     ) -> Option<Name> {
+        let voters = self.selectable_voters();
         let rank = |side: &Vec<Name>| {
             let has_leader = primary.is_some_and(|primary| side.contains(primary));
-            (self.weight(side), !has_leader, nodes.iter().position(|node| *node == side[0]))
+            (count(side, &voters), !has_leader, nodes.iter().position(|node| *node == side[0]))
         };
         components(nodes, cut).into_iter().max_by_key(rank)?.into_iter().next()
     }
 
-    fn weight(&self, side: &[Name]) -> usize {
-        side.iter().filter(|node| self.is_selectable(node)).count()
-    }
-
-    /// The [`components`] of all nodes, those with the most selectable nodes first. A single selectable node
-    /// is no majority, so then the largest comes first. Storage nodes count before all others.
+    /// The [`components`] of all nodes, those with the most voters first, and then those with the most selectable
+    /// nodes. A single such node is no majority, so then the largest comes first.
     pub fn sides(&self, cut: &BTreeSet<Link>) -> Vec<Vec<Name>> {
         let mut sides = components(self.all(), cut);
-        if self.selectable().len() > 1 {
-            sides.sort_by_key(|side| Reverse(self.weight(side)));
+        for counted in [self.selectable(), &self.voters()].into_iter().filter(|it| it.len() > 1) {
+            sides.sort_by_key(|side| Reverse(count(side, counted)));
         }
-        let storage = self.storage();
-        sides.sort_by_key(|side| Reverse(side.iter().filter(|it| storage.contains(it)).count()));
         sides
     }
 
-    /// Whether two storage nodes, or without any two database nodes, have no path between them, not even through
-    /// another node. Only such a partition can give a CAP verdict.
+    /// Whether two nodes with data have no path between them, not even through another node. Only such a
+    /// partition can give a CAP verdict.
     pub fn splits_database(&self, cut: &BTreeSet<Link>) -> bool {
-        let (storage, mut nodes) = (self.storage(), self.all().to_vec());
-        nodes.sort_by_key(|node| !storage.contains(node));
-        has_pair_apart(
-            &nodes,
-            if storage.is_empty() { self.database().len() } else { storage.len() },
-            cut,
-        )
+        let (data, mut nodes) = (self.data_nodes(), self.all().to_vec());
+        nodes.sort_by_key(|node| !data.contains(node));
+        has_pair_apart(&nodes, data.len(), cut)
     }
+}
+
+fn count(side: &[Name], counted: &[Name]) -> usize {
+    side.iter().filter(|node| counted.contains(node)).count()
 }
 
 #[cfg(test)]

@@ -66,7 +66,7 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
 fn set_lengths(context: &Context, draft: &mut Draft, cluster: &Cluster) {
     let written = draft.workload.phases.clone();
     let allowance = cluster.failover_allowance;
-    if let Some(nodes) = cluster.database().filter(|it| cluster.attached && !it.is_empty()) {
+    if let Some(nodes) = cluster.serving().filter(|it| cluster.attached && !it.is_empty()) {
         default_rate::set_for_attached(&mut draft.workload, nodes.len(), allowance);
     }
     default_rate::limit_to_target(&mut draft.workload, cluster);

@@ -38,7 +38,7 @@ pub fn resolve(
     if features.is_some() {
         allow_for_backoff(&mut workload, &target, may_await_recovery);
     }
-    draw::draw(&mut workload.phases, target.nodes.topology().selectable(), seed);
+    draw::draw(&mut workload.phases, &target.nodes.topology(), seed);
     let mut plan = RunSpec {
         request,
         seed,

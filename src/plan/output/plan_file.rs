@@ -90,8 +90,8 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
         return Err(Mistakes::new(mistakes));
     }
     // A plan of splitbrain 0.1 may have nothing drawn.
-    draw::draw(&mut plan.workload.phases, nodes.selectable(), plan.seed);
-    match draw::misdrawn(&plan.workload.phases, nodes.selectable()) {
+    draw::draw(&mut plan.workload.phases, &nodes, plan.seed);
+    match draw::misdrawn(&plan.workload.phases, &nodes) {
         None => Ok(plan),
         Some((phase, count)) => {
             let steps = ["workload", "phases", &phase.to_string(), "faults", "drawn"];

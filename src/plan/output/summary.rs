@@ -174,7 +174,7 @@ fn may_end_early(phase: &PhaseSpec) -> bool {
 /// Clients, rates, operations, keys and checks.
 fn clients(page: &mut Page, plan: &RunSpec) {
     let RunSpec { workload, target, .. } = plan;
-    let nodes = target.nodes.database().len();
+    let nodes = target.nodes.serving().len();
     let all = workload.clients * nodes;
     let number = workload.clients;
     let where_they_are = match target.clients {
@@ -255,8 +255,8 @@ fn clients(page: &mut Page, plan: &RunSpec) {
 /// What belongs to the cluster as a whole.
 fn cluster(page: &mut Page, target: &TargetSpec) {
     let able: Vec<&str> = target.operations.iter().map(|function| function.as_str()).collect();
-    let (all, database) = (target.nodes.all().len(), target.nodes.database().len());
-    let nodes = match all - database {
+    let (all, serving) = (target.nodes.all().len(), target.nodes.serving().len());
+    let nodes = match all - serving {
         0 => text::count(all, "node", "nodes"),
         others => format!("{all} nodes ({others} without clients)"),
     };
@@ -287,6 +287,9 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
         line(page, "warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
     } else {
         line(page, "cluster", &text::count(all, "node", "nodes"));
+    }
+    if let Some(roles) = target.nodes.topology().describe_roles() {
+        line(page, "roles", &roles);
     }
     for group in target.nodes.topology().storage_groups() {
         line(page, "storage", &group.join(", "));

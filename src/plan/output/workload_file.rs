@@ -230,7 +230,7 @@ mod tests {
   - { partition: { groups: 3 }, for: 1s }",
         )
         .phases;
-        draw::draw(&mut phases, &nodes, 7);
+        draw::draw(&mut phases, &crate::spec::Topology::of_database(nodes.clone()), 7);
         let drawn = name_drawn_nodes(&phases, &nodes);
         let first = &phases[0].faults()[0].drawn[0];
         assert_eq!(drawn[0].shapes(), [Partition::IsolateNode(first.clone())]);

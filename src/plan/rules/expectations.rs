@@ -26,13 +26,16 @@ pub fn problems(
         Expectation::Verdict(kind) => return without_cuts(*kind, workload),
     };
     let mut problems = Vec::new();
-    if let Some(nodes) = cluster.database() {
+    if let Some(nodes) = cluster.serving() {
         for node in limit.part.nodes.iter().filter(|node| !nodes.contains(node)) {
             let windows = LatencyWindow::ALL.into_iter().filter(|_| limit.figure.is_latency());
             let known = (nodes.iter().map(Name::as_ref))
                 .chain(["reads", "writes", "majority", "minority"])
                 .chain(windows.map(|(word, _)| word));
-            let message = format!("{} has no node `{node}`", cluster.description);
+            let message = match cluster.database().is_some_and(|all| all.contains(node)) {
+                true => format!("`{limit}` cannot be measured: {node} has no clients"),
+                false => format!("{} has no node `{node}`", cluster.description),
+            };
             problems.push((message, instead_of(node, known)));
         }
     }

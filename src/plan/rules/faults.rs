@@ -34,6 +34,13 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         let message = format!("`{name}` applies only to the nodes of a driver");
         return problems.add(subject, message, "use `stop`, `restart` or `run` for other services");
     }
+    let lacks_clients = |node: &&Name| {
+        cluster.nodes.iter().any(|it| it.role(node).is_some() && !it.roles(node).clients)
+    };
+    if let Some(node) = named.iter().find(lacks_clients).filter(|_| fault.pauses_clients()) {
+        let message = format!("`{name}` cannot affect `{node}`: it has no clients");
+        return problems.add(subject, message, "a node with the role `clients`");
+    }
     if cluster.forgets && known.leaves == NodeState::Ended && hits_server {
         let target = &cluster.description;
         let mut message =

@@ -23,7 +23,7 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
         return;
     }
     let routing = format!("`routing: {}`", routing.word());
-    if cluster.database().is_some_and(|nodes| nodes.len() < 2) {
+    if cluster.serving().is_some_and(|nodes| nodes.len() < 2) {
         let message = format!("{routing} requires several nodes");
         problems.add(Subject::Routing, message, "remove it, or use a larger cluster");
     }

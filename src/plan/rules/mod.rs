@@ -141,6 +141,11 @@ impl Cluster {
         self.nodes.as_ref().map(Topology::database)
     }
 
+    /// See [`Topology::serving`].
+    pub fn serving(&self) -> Option<Vec<Name>> {
+        self.nodes.as_ref().map(Topology::serving)
+    }
+
     pub fn lacks_driver(&self) -> bool {
         self.database().is_some_and(<[Name]>::is_empty)
     }

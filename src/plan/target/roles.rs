@@ -81,13 +81,11 @@ impl StatedRoles {
             return reader.refuse(&self.bytes, message, "add `driver`, or remove `roles`");
         }
         self.entries.iter().for_each(|entry| entry.validate(reader, topology));
-        let lacks =
-            |has: fn(Roles) -> bool| !topology.all().iter().any(|it| has(topology.roles(it)));
         if topology.serving().is_empty() {
             let accepted = "add `clients` to the roles of a database node";
             reader.refuse(&self.bytes, "no node serves clients", accepted);
         }
-        if lacks(|roles| roles.data) {
+        if !topology.all().iter().any(|node| topology.roles(node).data) {
             reader.refuse(&self.bytes, "no node holds data", "add `data` to the roles of a node");
         }
     }

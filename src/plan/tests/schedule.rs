@@ -11,7 +11,8 @@ fn scheduled(phase: &str) -> String {
     let source = Source::new("test.yaml", format!("phases: [{phase}]"));
     let tree = document::parse(&source).unwrap();
     let mut phases = workload::read(&Reader::new(&source), &tree, "test", 0).workload.phases;
-    draw::draw(&mut phases, &["n1", "n2", "n3"].map(Into::into), 1);
+    let nodes = crate::spec::Topology::of_database(["n1", "n2", "n3"].map(Into::into));
+    draw::draw(&mut phases, &nodes, 1);
     let word = |turn: Turn| match turn {
         Turn::Cut => "cut".to_string(),
         Turn::Fault { fault, number } => format!("{fault}.{number}"),

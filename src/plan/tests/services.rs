@@ -67,7 +67,7 @@ fn a_service_stands_for_its_nodes() {
         let mut draft = draft(&schedule(fault), &cluster);
         assert_eq!(errors(&draft, &cluster), "", "{fault}");
         let topology = cluster.nodes.unwrap();
-        workload::draw::draw(&mut draft.workload.phases, topology.selectable(), 1);
+        workload::draw::draw(&mut draft.workload.phases, &topology, 1);
         let roles = Roles { primary: topology.database().last().cloned(), ..Roles::default() };
         let resolved = draft.workload.phases[0].faults()[0].resolve(&topology, &roles, 0);
         assert_eq!(resolved.unwrap().name, expected);

@@ -85,7 +85,7 @@ fn per_client(reader: &Reader, written: &str, bytes: &Range<usize>) -> Option<f6
 
 /// Applies `--concurrency`, `--rate` and `--routing`.
 pub fn apply_flags(line: &Reader, arguments: &Arguments, draft: &mut Draft, cluster: &Cluster) {
-    let Some(nodes) = cluster.database().map(<[_]>::len) else { return };
+    let Some(nodes) = cluster.serving().map(|it| it.len()) else { return };
     let workload = &mut draft.workload;
     if workload.clients == 0 || nodes == 0 {
         for (flag, (_, bytes)) in arguments.overrides.iter().filter(|it| it.0.needs_clients()) {

@@ -18,7 +18,8 @@ const SLACK: Duration = Duration::from_millis(500);
 /// A partition with its own timing leaves any number of records, so they cannot be matched from its phase
 /// on. Those phases stay as planned, with the same random choices and triggers.
 pub fn repeat_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
-    let nodes = plan.target.nodes.topology().selectable().to_vec();
+    let topology = plan.target.nodes.topology();
+    let nodes = topology.selectable().to_vec();
     // Port and client partitions are recorded with the other faults.
     let is_recorded = |fault: &FaultSpec| fault.is_cap_partition(&nodes);
     let is_timed = |fault: &FaultSpec| is_recorded(fault) && !spans_phase(fault);
@@ -35,7 +36,8 @@ pub fn repeat_recorded(plan: &mut RunSpec, cuts: &[partition::Partition]) {
             if is_recorded(fault)
                 && let Some(shape) = fault.shape()
                 && let Some(named) = parts.next()
-                && let Some(recorded) = draw_of(shape, named, &fault.drawn, &nodes)
+                && let Some(recorded) =
+                    draw_of(shape, named, &fault.drawn, &fault.candidates(&topology))
             {
                 fault.drawn = recorded;
             }
@@ -57,5 +59,6 @@ fn draw_of(
         let other = others.into_iter().find(|node| !recorded.contains(node)).cloned();
         recorded.extend(other);
     }
-    (count > 0 && recorded.len() == count).then_some(recorded)
+    (count > 0 && recorded.len() == count && recorded.iter().all(|it| nodes.contains(it)))
+        .then_some(recorded)
 }

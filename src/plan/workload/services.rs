@@ -1,5 +1,7 @@
 //! Adapts a workload to a target with services, or without a driver.
 
+use std::time::Duration;
+
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Function;
@@ -8,7 +10,8 @@ use crate::faults::partition::{Cut, union};
 use crate::faults::{FaultSpec, Roles, Topology};
 use crate::plan::rules::{Cluster, Subject};
 use crate::plan::workload::Draft;
-use crate::spec::{Check, cap_phases};
+use crate::plan::workload::draw::draw;
+use crate::spec::{Check, PhaseSpec, cap_phases};
 use crate::workload::REGISTRY;
 
 /// Replaces the services and regions in all faults with their nodes, so that later stages see only node names.
@@ -46,11 +49,12 @@ pub fn name_nodes(draft: &mut Draft, cluster: &Cluster) {
 
 /// Whether these simultaneous partitions leave a path between all database nodes, as a bridge does.
 fn spares_database(faults: &[FaultSpec], topology: &Topology) -> bool {
-    let (nodes, primary) = (topology.selectable(), topology.database().last().cloned());
+    let primary = topology.serving().pop();
     let roles = Roles { primary, ..Roles::default() };
     let cut = |fault: &FaultSpec| {
-        let drawn = nodes.iter().take(fault.shape()?.draws(nodes.len())).cloned().collect();
-        FaultSpec { drawn, ..fault.clone() }.resolve(topology, &roles, 0).ok()?.cut
+        let mut phases = [PhaseSpec::of_faults([fault.clone()], Duration::ZERO)];
+        draw(&mut phases, topology, 0);
+        phases[0].faults()[0].resolve(topology, &roles, 0).ok()?.cut
     };
     let cuts: Option<Vec<Cut>> = faults.iter().map(cut).collect();
     cuts.is_some_and(|cuts| !topology.splits_database(&union(&cuts).links))

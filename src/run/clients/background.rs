@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 
 use super::beside::Beside;
 use super::process::LogicalProcess;
-use super::{ClientContext, Mode};
+use super::{ClientContext, Duties, Mode};
 use crate::run::recovery::Response;
 use crate::workload::canaries::ReplicaWatcher;
 use crate::workload::{BackgroundClient, BackgroundProcess, Objects};
@@ -24,15 +24,18 @@ pub(super) struct Background(Mutex<(Box<dyn BackgroundProcess>, LogicalProcess)>
 
 impl Background {
     /// The background processes of a node. A workload without clients has none.
-    pub fn all(shared: &ClientContext, node: &Node) -> Vec<Background> {
+    pub fn all(shared: &ClientContext, node: &Node, duties: Duties) -> Vec<Background> {
         if shared.workload.clients == 0 {
             return Vec::new();
         }
         let mut seeds = ChaCha8Rng::seed_from_u64(shared.seed);
         // The clients use the streams from 1 upwards.
         seeds.set_stream(u64::MAX - node.index as u64);
-        let mut all = shared.workload.data_type.background(&shared.objects, &mut seeds);
-        if shared.objects.canaries().is_some() {
+        let mut all = Vec::new();
+        if duties.runs_workload {
+            all = shared.workload.data_type.background(&shared.objects, &mut seeds);
+        }
+        if duties.reads_replica && shared.objects.canaries().is_some() {
             all.push(Box::new(ReplicaWatcher));
         }
         all.into_iter()

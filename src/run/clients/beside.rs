@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use super::background::Background;
 use super::process::{LogicalProcess, Task};
 use super::suspension::{Pausing, Suspension};
-use super::{ClientContext, Command, Mode, Rate, Told};
+use super::{ClientContext, Command, Duties, Mode, Rate, Told};
 use crate::run::generator::Generator;
 
 use crate::support::error::HarnessFault;
@@ -69,6 +69,7 @@ pub(super) async fn run(shared: Arc<ClientContext>, node: Node, told: Told) {
 pub(super) struct Beside {
     pub shared: Arc<ClientContext>,
     pub node: Node,
+    pub duties: Duties,
     pub idle: RefCell<Vec<LogicalProcess>>,
     pub in_flight: Cell<usize>,
     /// The most operations in flight.
@@ -94,7 +95,7 @@ impl Beside {
             (1.5 * rate * workload.clients as f64 * workload.timeout.as_secs_f64()).ceil()
         });
         let wanted = workload.clients.max(by_rate as usize);
-        let background = Background::all(&shared, &node);
+        let background = Background::all(&shared, &node, told.duties);
         let limit = shared.cluster.connection_limit().map_or(wanted, |it| {
             // Each background process keeps a connection.
             it.operations_per_node.saturating_sub(background.len()).max(1).min(wanted)
@@ -102,6 +103,7 @@ impl Beside {
         Rc::new(Beside {
             shared,
             node,
+            duties: told.duties,
             idle: RefCell::default(),
             in_flight: Cell::new(0),
             limit,
@@ -121,7 +123,7 @@ impl Beside {
         mode: watch::Receiver<Mode>,
         mut commands: mpsc::UnboundedReceiver<Command>,
     ) {
-        let clients = self.shared.workload.clients;
+        let clients = if self.duties.runs_workload { self.shared.workload.clients } else { 0 };
         for client in 0..clients {
             let number = ((self.node.index - 1) * clients + client) as u64;
             tokio::task::spawn_local(self.clone().client(number, mode.clone()));

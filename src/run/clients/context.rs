@@ -8,6 +8,7 @@ use splitbrain_targets::driver::{Cluster, Driver};
 use tokio::sync::mpsc;
 
 use super::Tally;
+use super::duties::NodeDuties;
 use super::routing::WaitingSessions;
 use crate::run::record::Recorder;
 use crate::spec::WorkloadSpec;
@@ -36,6 +37,7 @@ pub(crate) struct ClientContext {
     pub next_process: MaybeOwned<AtomicU64>,
     /// Empty if clients are sticky.
     pub sessions: WaitingSessions,
+    pub duties: NodeDuties,
 }
 
 impl ClientContext {

@@ -2,6 +2,7 @@
 //!
 //! - [`NodeClients`]: the handle of one node's clients, for the timeline
 //! - `context`: the state that all clients share
+//! - `duties`: which nodes run the workload, and whose replicas are read
 //! - `beside`: the thread beside the node, on which they run
 //! - `probe`: readiness checks before the workload
 //! - `shared_keys`: whether the store ignores keys
@@ -14,6 +15,7 @@
 mod background;
 mod beside;
 mod context;
+mod duties;
 mod probe;
 mod process;
 mod routing;
@@ -33,6 +35,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 pub(crate) use self::context::{ClientContext, MaybeOwned};
+use self::duties::Duties;
 pub(super) use self::service::{Probe, ServiceProbe};
 use self::suspension::Suspension;
 use super::controller::Seen;
@@ -95,6 +98,7 @@ enum Command {
 
 /// Where the clients of a node hear what the timeline tells them.
 struct Told {
+    duties: Duties,
     mode: watch::Receiver<Mode>,
 
     rate: watch::Receiver<Rate>,
@@ -106,6 +110,7 @@ struct Told {
 pub struct NodeClients {
     pub node: Name,
     pub(crate) data_type: &'static DataType,
+    pub(crate) duties: Duties,
     mode: watch::Sender<Mode>,
 
     rate: watch::Sender<Rate>,
@@ -143,7 +148,9 @@ impl NodeClients {
         let suspension = Arc::<Suspension>::default();
         let (commands, command_receiver) = mpsc::unbounded_channel();
         let (name, data_type) = (node.name.clone(), shared.workload.data_type.info());
+        let duties = shared.duties_of(node);
         let told = Told {
+            duties,
             mode: mode_receiver,
 
             rate: rate_receiver,
@@ -151,7 +158,16 @@ impl NodeClients {
             commands: command_receiver,
         };
         (
-            NodeClients { node: name, data_type, mode, rate, suspension, commands, thread: None },
+            NodeClients {
+                node: name,
+                data_type,
+                duties,
+                mode,
+                rate,
+                suspension,
+                commands,
+                thread: None,
+            },
             told,
         )
     }
@@ -240,6 +256,14 @@ impl NodeClients {
         // An error means that the thread has ended, and with it every operation.
         let _ = self.call(Command::Drain).await;
     }
+}
+
+/// Those with a duty, for final reads.
+pub(super) fn settle_clients(
+    clients: &[NodeClients],
+    has: fn(Duties) -> bool,
+) -> Vec<&dyn SettleClient> {
+    clients.iter().filter(|it| has(it.duties)).map(|it| it as _).collect()
 }
 
 #[async_trait]

@@ -83,7 +83,8 @@ impl Beside {
     }
 
     /// The read of the workload's type if the database implements that type, then a register read. A
-    /// type without a read is probed with an update if there are no registers to read.
+    /// type without a read is probed with an update if there are no registers to read. A node that serves no
+    /// clients gets replica reads.
     fn probes(&self) -> Vec<Probe<'_>> {
         let shared = &*self.shared;
         let (data_type, objects) = (shared.workload.data_type, &shared.warm_up_objects);
@@ -93,12 +94,15 @@ impl Beside {
             Some(objects.request(&f, 0, &mut ChaCha8Rng::seed_from_u64(0)))
         };
         let is_native = shared.registers.types().contains(&data_type.name);
-        let own = (is_native && !data_type.is_of_registers())
-            .then(|| data_type.read(objects.keys().first()?).or_else(update))
-            .flatten();
+        let own_read = || match self.duties.runs_workload {
+            true => data_type.read(objects.keys().first()?).or_else(update),
+            false => Some(data_type.question(Function::ReplicaRead, objects.keys().first()?)),
+        };
+        let own = (is_native && !data_type.is_of_registers()).then(own_read).flatten();
         // A key that the sweeper will delete needs our prefix.
         let key = if shared.registers.reads_create_keys() { drivers::PROBE_KEY } else { "warm-up" };
-        let read = Request { f: Function::Read, key: key.into(), value: Value::Nil };
+        let f = if self.duties.runs_workload { Function::Read } else { Function::ReplicaRead };
+        let read = Request { f, key: key.into(), value: Value::Nil };
         let own = own.map(|request| Probe::new(&shared.driver, request));
         own.into_iter().chain([Probe::new(&shared.registers, read)]).collect()
     }

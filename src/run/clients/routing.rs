@@ -84,12 +84,14 @@ impl Beside {
         own: ClientSession,
         has_failed: bool,
     ) {
-        let (session, nodes) = (process.swap_session(own), &self.shared.cluster.nodes);
+        let (session, shared) = (process.swap_session(own), &self.shared);
+        let serves = |node: &&Node| shared.duties_of(node).runs_workload;
+        let nodes = Vec::from_iter(shared.cluster.nodes.iter().filter(serves));
         let next = match self.shared.workload.load.routing {
-            Routing::PerRequest => &nodes[rand::random_range(0..nodes.len())],
+            Routing::PerRequest => nodes[rand::random_range(0..nodes.len())],
             // A session without a success can show nothing, and would displace those that can.
             Routing::Failover if has_failed && session.has_succeeded => {
-                &nodes[self.node.index % nodes.len()]
+                nodes[nodes.partition_point(|it| it.index <= self.node.index) % nodes.len()]
             }
             Routing::Failover | Routing::Sticky => &self.node,
         };

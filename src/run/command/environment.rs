@@ -62,7 +62,8 @@ fn of_nodes(nodes: &Nodes, usual_port: Option<u16>, leader: Option<Name>) -> Var
     let nodes =
         nodes.all().iter().map(|it| NodeSpec { port: it.main_port(usual_port), ..it.clone() });
     let nodes: Vec<NodeSpec> = nodes.collect();
-    let members: Vec<&NodeSpec> = nodes[..topology.selectable().len()].iter().collect();
+    let mut members: Vec<&NodeSpec> = nodes[..topology.selectable().len()].iter().collect();
+    members.retain(|it| it.role != NodeRole::Database || topology.roles(&it.name).clients);
     let mut variables = lists("", &members);
     variables.push(("NODES".into(), joined(&members, |node| node.name.to_string())));
     let leader = nodes.iter().find(|node| Some(&node.name) == leader.as_ref());

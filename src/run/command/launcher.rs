@@ -73,7 +73,7 @@ impl<'a> Launcher<'a> {
             false => None,
         };
         // An earlier fault may have given a container another address.
-        let (mut plan, moves) = (run.plan.clone(), run.addresses.moves());
+        let (mut plan, moves) = (run.current_plan().clone(), run.addresses.moves());
         for node in plan.target.nodes.all_mut() {
             *node = relays::for_clients(node);
             node.ip = moves.current_v4(node.ip);

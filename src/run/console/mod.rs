@@ -136,11 +136,12 @@ impl Console {
     ) -> Result<Ending, HarnessFault> {
         let Terminal { socket, announce } = self.terminal.as_ref().expect("it is interactive");
         let (sender, calls) = mpsc::channel(1);
-        let page = self.web.as_ref().map(|web| web.start(run.plan, session, sender)).transpose();
+        let page =
+            self.web.as_ref().map(|web| web.start(run.current_plan(), session, sender)).transpose();
         let page = page.map_err(|error| HarnessFault::Sandbox(format!("live page: {error}")))?;
         session.mark("healthy", Value::Nil)?;
         session.clients.iter().for_each(NodeClients::resume);
-        let service = Service::new(self, run.plan, session, &run.stop);
+        let service = Service::new(self, run.current_plan(), session, &run.stop);
         service.save()?;
         run.folder.write(CONTROL, socket.name.as_bytes()).map_err(HarnessFault::unwritten)?;
         run.progress.finish();
@@ -150,7 +151,7 @@ impl Console {
         let _ = std::fs::remove_file(run.folder.path().join(CONTROL));
         served?;
         service.revert_all().await?;
-        let mut ending = run.plan.clone();
+        let mut ending = run.current_plan().clone();
         ending.workload.phases.retain(PhaseSpec::is_settle);
         ending.workload.phases.insert(0, PhaseSpec::healthy(RECOVERY));
         // Ctrl-C is the normal end here. Only a crash cuts the final reads short.

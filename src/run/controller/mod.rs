@@ -121,7 +121,7 @@ impl<'a> Controller<'a> {
     /// If the target stores all keys in one object.
     pub async fn warm_up(&mut self) -> Result<(), HarnessFault> {
         let clients = &self.session.clients;
-        let Some(first) = clients.first().filter(|_| self.plan.has_warm_up()) else {
+        let Some(first) = self.session.serving().next().filter(|_| self.plan.has_warm_up()) else {
             return Ok(());
         };
         let end = Instant::now() + self.plan.target.warm_up;
@@ -247,8 +247,10 @@ impl<'a> Controller<'a> {
             let (topology, allowance) =
                 (&self.session.topology, self.plan.target.failover_allowance);
             let standard =
-                Standard::new(&self.log.operations, end, topology.database(), bound, allowance);
-            self.standard = Some(standard.with_storage(&topology.storage()));
+                Standard::new(&self.log.operations, end, &topology.serving(), bound, allowance);
+            self.standard = Some(
+                standard.with_storage(&topology.storage()).with_voters(&topology.known_voters()),
+            );
         }
     }
 

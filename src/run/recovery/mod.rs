@@ -80,7 +80,7 @@ pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
         !plan.target.has_driver("external") || workload.phases.iter().any(PhaseSpec::is_settle);
     if is_supported && workload.data_type.copies.is_some() && workload.clients > 0 {
         let each =
-            session.topology.database().iter().map(|node| (node.clone(), Service::ReplicaReads));
+            session.topology.replicas().into_iter().map(|node| (node, Service::ReplicaReads));
         prober.probe(each.collect(), &[], None).await;
     }
 }
@@ -346,7 +346,7 @@ impl<'a> Prober<'a> {
                 nodes: self.nodes().filter_map(|node| self.readiness_of(node)).count(),
                 failing,
                 leaders: &self.leaders(),
-                first_node: &self.clients[0].node,
+                first_node: &self.target.nodes.database()[0].name,
             };
             outages.retain(|outage| {
                 let is_command = self.readiness_of(&outage.node).is_some_and(|it| it.is_command());
@@ -384,7 +384,7 @@ impl<'a> Prober<'a> {
     }
 
     fn nodes(&self) -> impl Iterator<Item = &Name> {
-        self.clients.iter().map(|clients| &clients.node)
+        self.target.nodes.database().iter().map(|node| &node.name)
     }
 
     fn readiness_of(&self, node: &Name) -> Option<&dyn Readiness> {

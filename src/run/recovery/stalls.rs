@@ -15,11 +15,12 @@ impl Prober<'_> {
         let since = clock.now();
         let is_native = self.target.types.has(self.shared.workload.data_type);
         let suspects = self.services().suspects(is_native).into_iter();
-        let subscriptions = self.nodes().cloned().map(Stalled::Subscription);
+        let serving = || self.clients.iter().filter(|it| it.duties.runs_workload);
+        let subscriptions = serving().map(|it| Stalled::Subscription(it.node.clone()));
         let stall = |subject| Stall { subject, since, failures: 0, error: String::new() };
         let mut stalls: Vec<Stall> = suspects.chain(subscriptions).map(stall).collect();
         loop {
-            for clients in self.clients {
+            for clients in serving() {
                 stalls = remaining(stalls, clients).await;
             }
             if stalls.is_empty() || clock.now().since(since) >= self.longest_deadline() {

@@ -48,6 +48,10 @@ pub struct Design {
     /// For how long a follower rejects writes after a heal.
     pub catch_up: Duration,
     pub damage: Option<Damage>,
+    /// Whether n3 rejects everything but replica reads, as a learner does.
+    pub has_learner: bool,
+    /// Whether the replica of n3 is empty, as that of an arbiter is.
+    pub has_empty_replica: bool,
 }
 
 /// What remains after the last heal.
@@ -193,6 +197,13 @@ impl State {
         let (design, is_read) =
             (self.design, matches!(request.f, Function::Read | Function::ReplicaRead));
         let rejection = (Reply::Fail("503 Service Unavailable".into()), Duration::ZERO);
+        let is_replica_read = request.f == Function::ReplicaRead;
+        if node == 2 && design.has_learner && !is_replica_read {
+            return Some(rejection);
+        }
+        if node == 2 && design.has_empty_replica && is_replica_read {
+            return Some((Rows::default().apply(&REGISTER, request), Duration::ZERO));
+        }
         let is_behind = !is_read && node != self.leader && now < self.caught_up[node];
         let errors = match self.existing {
             Some(existing) if existing.fails_in_tests && self.step == Step::Tests => 1.0,

@@ -258,6 +258,7 @@ pub async fn clients(
     let shared = Arc::new(ClientContext {
         addresses: Default::default(),
         sessions: Default::default(),
+        duties: Default::default(),
         driver: data_type.driver(registers.clone(), &plan.target.operations),
         registers,
         cluster,
@@ -272,6 +273,7 @@ pub async fn clients(
         next_process: Default::default(),
     });
     let start = |node| NodeClients::spawn_local(shared.clone(), node);
-    let clients = shared.cluster.nodes.iter().cloned().map(start).collect();
+    shared.assign_duties(&plan.target.nodes.topology());
+    let clients = shared.nodes_with_duties().cloned().map(start).collect();
     (shared, clients)
 }

@@ -272,3 +272,22 @@ async fn recovery_is_judged_under_load_whether_or_not_a_healthy_phase_follows() 
         assert!(outcome.headline.contains(expected.unwrap_or("CP")), "{outcome:?}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn roles_decide_where_clients_and_final_reads_go() {
+    let learner = Design { has_learner: true, ..Design::default() };
+    let arbiter = Design { has_empty_replica: true, ..learner };
+    for (design, roles, status, headline) in [
+        (learner, "data", Status::Pass, "CP"),
+        (arbiter, "votes", Status::Pass, "CP"),
+        // A learner must hold the data, although no client reads it.
+        (arbiter, "data", Status::Fail, "n3"),
+        (Design { has_stale_reads: true, ..arbiter }, "votes", Status::Fail, "linearizable"),
+    ] {
+        let mut plan = plan(design, 1, &format!("{NO_FAILOVER}\nroles: {{ n3: [{roles}] }}"));
+        plan.workload.retain_phases(|number| matches!(number, 0 | 1 | 2 | 5));
+        let outcome = run(&plan, design).await.outcome;
+        assert_eq!(outcome.status, status, "{design:?}, {roles}: {outcome:?}");
+        assert!(outcome.headline.contains(headline), "{design:?}, {roles}: {outcome:?}");
+    }
+}

@@ -312,6 +312,11 @@ impl Session {
         }
     }
 
+    /// The clients that run the workload. The others only read their node's replica.
+    pub fn serving(&self) -> impl Iterator<Item = &NodeClients> {
+        self.clients.iter().filter(|it| it.duties.runs_workload)
+    }
+
     /// No further operation begins. Returns when none is in flight.
     pub async fn pause_clients(&self) {
         self.clients.iter().for_each(NodeClients::pause);

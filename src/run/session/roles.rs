@@ -62,14 +62,15 @@ impl Session {
         };
         let (primary, leaders) = tokio::join!(self.primary(), leaders);
         let primary = primary?;
+        let (all, ordinary) = (self.topology.selectable(), self.topology.ordinary_nodes());
         // A cluster without replicas has only the other shards' leaders to offer.
-        let has_replicas = |leaders: &Vec<Name>| {
-            self.topology.selectable().iter().any(|it| *it != primary && !leaders.contains(it))
-        };
-        let mut other_leaders =
+        let has_replicas =
+            |leaders: &Vec<Name>| ordinary.iter().any(|it| *it != primary && !leaders.contains(it));
+        let mut non_followers =
             leaders.filter(|it| it.len() > 1 && has_replicas(it)).unwrap_or_default();
-        other_leaders.retain(|leader| *leader != primary);
-        Ok(Roles { primary: Some(primary), preferred: None, other_leaders })
+        non_followers.extend(all.iter().filter(|node| !ordinary.contains(node)).cloned());
+        non_followers.retain(|node| *node != primary);
+        Ok(Roles { primary: Some(primary), preferred: None, non_followers })
     }
 
     /// An upgrade that names no nodes, with its current [order](upgrade::order). Other faults are unchanged.

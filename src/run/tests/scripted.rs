@@ -73,6 +73,7 @@ impl Nodes {
         let shared = Arc::new(ClientContext {
             addresses: Default::default(),
             sessions: Default::default(),
+            duties: Default::default(),
             driver: data_type.driver(registers.clone(), &[]),
             registers,
             cluster: Cluster::new(vec![node(1), node(2)], [].into()),

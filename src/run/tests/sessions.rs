@@ -80,6 +80,7 @@ impl TwoNodes {
         let shared = Arc::new(ClientContext {
             addresses: Default::default(),
             sessions: Default::default(),
+            duties: Default::default(),
             driver: Arc::new(driver.clone()),
             registers: Arc::new(driver.clone()),
             cluster: Cluster::new(vec![node(1), node(2)], [].into()),

@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::{Purpose, RECOVERY, Stretch, Timeline};
-use crate::run::clients::NodeClients;
+use crate::run::clients::{NodeClients, settle_clients};
 use crate::run::controller::Controller;
 use crate::run::{recovery, stopped};
 use crate::spec::PhaseSpec;
@@ -18,7 +18,6 @@ use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress};
 use crate::support::text;
-use crate::workload::final_reads::SettleClient;
 use crate::workload::final_reads::comparison::{Compared, Comparison, sample};
 
 /// A disagreement that lasts this long is reported as a suspicion.
@@ -153,7 +152,7 @@ impl Timeline<'_> {
             }
             self.report("comparing replicas", progress);
         };
-        let nodes: Vec<&dyn SettleClient> = session.clients.iter().map(|it| it as _).collect();
+        let nodes = settle_clients(&session.clients, |it| it.reads_replica);
         let data_type = session.shared.workload.data_type;
         let comparison = Comparison { nodes: &nodes, data_type, limit, report: &report };
         let compared = tokio::select! {

@@ -99,7 +99,7 @@ impl Status {
         session: &Session,
     ) {
         let now = Instant::now();
-        let nodes: Vec<&Name> = session.clients.iter().map(|clients| &clients.node).collect();
+        let nodes: Vec<&Name> = session.serving().map(|clients| &clients.node).collect();
         let totals = nodes.iter().map(|node| session.shared.tally.seen.total(node)).collect();
         self.totals.push_back((now, totals));
         while self.totals.get(1).is_some_and(|(at, _)| now - *at >= WINDOW) {

@@ -40,7 +40,10 @@ pub trait SettleClient: Sync {
 /// What a run provides to [`WorkloadType::final_reads`].
 pub struct Settle<'a> {
     pub data_type: &'static dyn WorkloadType,
+    /// The nodes that serve clients.
     pub nodes: &'a [&'a dyn SettleClient],
+    /// The nodes whose replicas are read.
+    pub replicas: &'a [&'a dyn SettleClient],
     pub objects: &'a Objects,
     pub seed: u64,
     /// The maximum length of the phase, not counting the time to read the history.
@@ -61,8 +64,8 @@ impl Settle<'_> {
                 Patience::None => Expected::default(),
                 patience => Expected::of(data_type, history.await?, patience),
             };
-            let replicas = Replicas { nodes, data_type };
-            let differing = replicas.settle(&objects.keys(), &expected, limit).await;
+            let replicas = Replicas { nodes: self.replicas, data_type };
+            let differing = replicas.settle(nodes, &objects.keys(), &expected, limit).await;
             if !differing.is_empty() {
                 (self.mark)(READ_REPAIR_MARK)?;
                 replicas.poll(&differing).await;

@@ -100,16 +100,22 @@ pub struct Replicas<'a> {
 
 impl Replicas<'_> {
     /// Polls the replicas until they agree on what is `expected` or `limit` has passed. Then the clients of
-    /// every node read every key, so that the consistency models see a lost write too. Returns the keys on
+    /// every `serving` node read every key, so that the consistency models see a lost write too. Returns the keys on
     /// which the replicas differ.
-    pub async fn settle(&self, keys: &[Name], expected: &Expected, limit: Duration) -> Vec<Name> {
+    pub async fn settle(
+        &self,
+        serving: &[&dyn SettleClient],
+        keys: &[Name],
+        expected: &Expected,
+        limit: Duration,
+    ) -> Vec<Name> {
         let (deadline, mut rows) = (Instant::now() + limit, BTreeMap::new());
         for _ in 0..ROUNDS {
             rows = self.until_agreement(keys, expected, deadline).await;
             let mut are_behind = false;
             // Concurrent reads could be explained by any order. Of reads in turn, an older value after a
             // newer one proves a violation.
-            for node in self.nodes {
+            for node in serving {
                 for (key, copy) in read_each(*node, self.data_type, &Function::Read, keys).await {
                     are_behind |= matches!(copy, Copy::Holds(_))
                         && !rows[&key].copies.contains(&copy.canonical(self.data_type));

@@ -33,7 +33,7 @@ pub fn set_for_attached(
 
 /// Lowers a rate that the workload leaves open to the target's `rate`.
 pub fn limit_to_target(workload: &mut WorkloadSpec, cluster: &Cluster) {
-    let clients = workload.clients * cluster.database().map_or(0, <[_]>::len);
+    let clients = workload.clients * cluster.serving().map_or(0, |it| it.len());
     if let Some(total) =
         cluster.traits.rate.filter(|_| clients > 0 && workload.load.policy == RatePolicy::UpTo)
     {

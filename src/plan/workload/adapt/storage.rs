@@ -49,13 +49,14 @@ pub fn rotate_zones(draft: &mut Draft, topology: &Topology) {
 /// Each zone is isolated with one of the front ends. A single front end observes one side at a time, so a round
 /// in which it stays with the majority comes first. Each round then meets every leader.
 fn turns(topology: &Topology) -> Vec<Partition> {
-    let (fronts, groups) = (topology.database(), topology.storage_groups());
+    let (fronts, groups) = (topology.serving(), topology.storage_groups());
+    let is_divided = |node: &&Name| topology.is_selectable(node) || groups.concat().contains(node);
     let zones = 0..groups.iter().map(Vec::len).max().unwrap_or_default();
     let isolate = |zone: usize, front: Option<&Name>| {
         let is_isolated =
             |node: &Name| front == Some(node) || groups.iter().any(|it| it.get(zone) == Some(node));
         let (isolated, others) =
-            fronts.iter().cloned().chain(topology.storage()).partition(is_isolated);
+            topology.all().iter().filter(is_divided).cloned().partition(is_isolated);
         Partition::Groups(vec![isolated, others])
     };
     let with_majority = zones.clone().filter(|_| fronts.len() == 1).map(|zone| isolate(zone, None));

@@ -191,7 +191,7 @@ impl Page<'_> {
             return Err(format!("{node} is not a member of the cluster"));
         }
         let key = self.session.shared.objects.manual_key(key);
-        let clients = self.session.clients.iter().find(|clients| clients.node == *node);
+        let clients = self.session.serving().find(|clients| clients.node == *node);
         let clients = clients.ok_or_else(|| format!("{node} has no clients"))?;
         clients.send(vec![Request { f, key, value }]).await;
         Ok(())

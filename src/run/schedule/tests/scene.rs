@@ -93,6 +93,7 @@ impl Scene {
         let context = Arc::new(ClientContext {
             addresses: Default::default(),
             sessions: Default::default(),
+            duties: Default::default(),
             driver: Arc::new(backend.clone()),
             registers: Arc::new(backend.clone()),
             cluster: drivers::cluster(&plan.target),

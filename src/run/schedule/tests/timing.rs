@@ -129,3 +129,15 @@ async fn a_follower_leads_no_shard_unless_every_node_does() {
         assert_eq!(first_call(&["n2", "n3"]).await, first_call(&[]).await);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_follower_is_no_arbiter() {
+    for (arbiter, expected) in [("n2=v", "kill n3"), ("n3=v", "kill n2")] {
+        for fault in ["kill: follower", "kill: [follower]"] {
+            let mut scene = Scene::new(&format!("{{ {fault}, for: 1s }}"));
+            scene.session.topology = scene.plan.target.nodes.topology().stating(arbiter).into();
+            let call = scene.play().await.remove(0);
+            assert!(call.ends_with(expected), "{fault}: {call}");
+        }
+    }
+}

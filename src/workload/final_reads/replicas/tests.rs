@@ -47,7 +47,8 @@ async fn settle(data_type: &str, writes: &str, states: [[&'static str; 2]; 2]) -
         Replicas { nodes: &[&one, &other], data_type },
         Expected::of(data_type, history, Patience::AllWrites),
     );
-    let differing = replicas.settle(&["k".into()], &expected, Duration::from_secs(LIMIT)).await;
+    let differing =
+        replicas.settle(replicas.nodes, &["k".into()], &expected, Duration::from_secs(LIMIT)).await;
     (began.elapsed().as_secs(), !differing.is_empty())
 }
 
