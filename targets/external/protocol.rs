@@ -51,6 +51,8 @@ struct Tls {
     cert: Option<PathBuf>,
     key: Option<PathBuf>,
     name: Option<String>,
+    /// False if every server certificate is to be accepted.
+    verify: bool,
 }
 
 impl Login {
@@ -62,7 +64,13 @@ impl Login {
             password: login.password.as_ref().map(|password| password.reveal().to_string()),
             tls: login.tls.as_ref().map(|tls| {
                 let (cert, key) = tls.files.identity.clone().unzip();
-                Tls { ca: tls.files.ca.clone(), cert, key, name: tls.files.name.clone() }
+                Tls {
+                    ca: tls.files.ca.clone(),
+                    cert,
+                    key,
+                    name: tls.files.name.clone(),
+                    verify: !tls.files.skips_verification,
+                }
             }),
         })
     }

@@ -4,8 +4,10 @@
 //! A value may be a reference, `{ env: NAME }` or `{ file: PATH }`. Plans store only the reference. It is
 //! resolved when the driver is created, and the secret is never printed.
 
+mod certificate;
 mod secret;
 mod tls;
+mod verifier;
 mod way;
 
 use serde_json::Value as Json;
@@ -14,6 +16,8 @@ use crate::section::{Mistake, Section};
 pub use secret::Secret;
 pub use tls::{Tls, of_this_system, trusts_nobody};
 pub use way::Way;
+#[cfg(feature = "mysql")]
+pub(crate) use way::relay;
 
 /// The fields of a login in a driver's section.
 pub const FIELDS: [&str; 3] = ["user", "password", "tls"];
@@ -126,6 +130,9 @@ mod tests {
             (json!({ "tls": { "ca": "/no/such/ca.pem" } }), "/no/such/ca.pem"),
             (json!({ "tls": { "cert": "/no/such/cert.pem" } }), "key"),
             (json!({ "tls": "yes" }), "tls"),
+            (json!({ "tls": { "verify": "no" } }), "verify"),
+            (json!({ "tls": { "verify": false, "ca": "ca.pem" } }), "`ca` has no effect"),
+            (json!({ "tls": { "verify": false, "name": "db" } }), "`name` has no effect"),
         ] {
             let mistakes = login(wrong).unwrap_err();
             let text = mistakes.iter().map(Mistake::to_string).collect::<String>();

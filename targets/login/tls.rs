@@ -1,25 +1,23 @@
-//! TLS as every driver has it: `true`, or `{ ca, cert, key, name }`.
+//! The field `tls` of every driver: `true`, or `{ ca, cert, key, name, verify }`.
 
-use std::fmt::Debug;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
 
-use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::{ClientConfig, RootCertStore};
 use serde_json::Value as Json;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use super::verifier::{Trust, Verifier};
 use crate::section::{Mistake, Section};
 
 const ACCEPTED: &str = "true (the system's trusted CAs), or { ca: FILE, cert: FILE, \
-                        key: FILE, name: TEXT }, all optional";
+                        key: FILE, name: TEXT, verify: false }, all optional";
 
 /// How connections are protected, and whom they trust.
 #[derive(Debug, Clone)]
@@ -37,6 +35,8 @@ pub struct Files {
     /// The client's certificate with its key.
     pub identity: Option<(PathBuf, PathBuf)>,
     pub name: Option<String>,
+    /// From `verify: false`: every server certificate is accepted.
+    pub(crate) skips_verification: bool,
 }
 
 impl Tls {
@@ -98,6 +98,20 @@ impl Files {
         let mut file = |field| inside.take_text(field, "the path of a PEM file", mistakes);
         let (ca, cert, key) = (file("ca"), file("cert"), file("key"));
         let name = inside.take_text("name", "db.example.org", mistakes).map(str::to_string);
+        let verify = inside.take("verify");
+        if let Some(other) = verify.filter(|it| !it.is_boolean()) {
+            mistakes.push(inside.not_accepted("verify", other, "true or false"));
+        }
+        let skips_verification = verify == Some(&Json::Bool(false));
+        for field in
+            ["ca", "name"].into_iter().filter(|it| skips_verification && json.get(it).is_some())
+        {
+            mistakes.push(Mistake {
+                path: inside.path(field),
+                message: format!("`{field}` has no effect with `verify: false`"),
+                accepted: "remove one of the two".to_string(),
+            });
+        }
         if cert.is_some() != key.is_some() {
             mistakes.push(Mistake {
                 path: inside.own_path().to_vec(),
@@ -107,22 +121,18 @@ impl Files {
         }
         inside.finish(mistakes);
         let identity = cert.zip(key).map(|(cert, key)| (cert.into(), key.into()));
-        (mistakes.len() == found).then(|| Files { ca: ca.map(PathBuf::from), identity, name })
+        (mistakes.len() == found).then(|| Files {
+            ca: ca.map(PathBuf::from),
+            identity,
+            name,
+            skips_verification,
+        })
     }
 
     fn config(&self) -> Result<ClientConfig, String> {
-        let roots = Arc::new(self.roots()?);
-        let verifier = WebPkiServerVerifier::builder_with_provider(roots.clone(), provider());
-        let verifier =
-            verifier.build().map_err(|error| format!("no usable CA certificate: {error}"))?;
-        let verifier: Arc<dyn ServerCertVerifier> = match &self.name {
-            None => verifier,
-            Some(name) => {
-                let name = ServerName::try_from(name.clone());
-                let name = name.map_err(|error| format!("`name`: {error}"))?;
-                Arc::new(Named { verifier, name })
-            }
-        };
+        let trust = (!self.skips_verification).then(|| self.trust()).transpose()?;
+        let algorithms = provider().signature_verification_algorithms;
+        let verifier = Arc::new(Verifier { trust, algorithms });
         let builder = builder().dangerous().with_custom_certificate_verifier(verifier);
         let Some((cert, key)) = &self.identity else { return Ok(builder.with_no_client_auth()) };
         let chain = certificates(cert)?;
@@ -133,12 +143,15 @@ impl Files {
         builder.with_client_auth_cert(chain, private).map_err(unfit)
     }
 
-    fn roots(&self) -> Result<RootCertStore, String> {
-        let mut roots = RootCertStore::empty();
+    fn trust(&self) -> Result<Trust, String> {
+        let name = self.name.clone().map(ServerName::try_from).transpose();
+        let name = name.map_err(|error| format!("`name`: {error}"))?;
+        let (mut roots, mut pinned) = (RootCertStore::empty(), Vec::new());
         match &self.ca {
             Some(path) => {
-                for certificate in certificates(path)? {
-                    let added = roots.add(certificate);
+                pinned = certificates(path)?;
+                for certificate in &pinned {
+                    let added = roots.add(certificate.clone());
                     added.map_err(|error| format!("{}: {error}", path.display()))?;
                 }
             }
@@ -153,7 +166,7 @@ impl Files {
                 }
             }
         }
-        Ok(roots)
+        Ok(Trust { roots, pinned, name })
     }
 }
 
@@ -169,47 +182,5 @@ fn certificates(path: &PathBuf) -> Result<Vec<CertificateDer<'static>>, String> 
     match found.map_err(wrong)? {
         none if none.is_empty() => Err(format!("{}: no PEM certificate found", path.display())),
         found => Ok(found),
-    }
-}
-
-/// Takes the certificates of one name, whatever address was connected to.
-#[derive(Debug)]
-struct Named {
-    verifier: Arc<WebPkiServerVerifier>,
-    name: ServerName<'static>,
-}
-
-impl ServerCertVerifier for Named {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        _asked_for: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        self.verifier.verify_server_cert(certificate, others, &self.name, ocsp, now)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.verifier.verify_tls12_signature(message, certificate, signed)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.verifier.verify_tls13_signature(message, certificate, signed)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.verifier.supported_verify_schemes()
     }
 }

@@ -1,16 +1,16 @@
-//! TLS for client libraries that have none: they connect to a port of this host, and whatever they say there
-//! goes on to the server through TLS.
+//! TLS for client libraries that cannot use our configuration: they connect to a port of this host, which is
+//! forwarded to the server through TLS.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use tokio::io::{copy, split};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::io::{AsyncRead, AsyncWrite, copy, split};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::Mutex;
 use tokio::task::{JoinHandle, JoinSet};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tokio_rustls::client::TlsStream;
 
 use super::{Login, Tls};
@@ -18,14 +18,24 @@ use super::{Login, Tls};
 /// How often, and how far apart, it is looked whose a connection is.
 const LOOKS: usize = 10;
 const PAUSE: Duration = Duration::from_millis(5);
+const BACKLOG: u32 = 1024;
 
 /// How a client library gets to a server. Its connections last no longer than this value.
 #[derive(Debug)]
 pub struct Way {
     /// Where it connects to.
     pub address: SocketAddrV4,
-    forwarder: Option<JoinHandle<()>>,
+    forwarder: Option<Forwarder>,
 }
+
+#[derive(Debug)]
+struct Forwarder {
+    task: JoinHandle<()>,
+    error: LatestError,
+}
+
+/// Why the latest connection failed.
+type LatestError = Arc<RwLock<Option<String>>>;
 
 impl Login {
     /// The way to a server: the server itself, or a port of this host if it wants TLS.
@@ -36,16 +46,60 @@ impl Login {
         let Some(tls) = &self.tls else { return Ok(Way { address: server, forwarder: None }) };
         // Of a connection that fails later the library would say only that it ended.
         let first = connect(tls, server).await?;
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        Way::forwarded(tls, server, Some(first), Duration::MAX)
+    }
+
+    /// As [`Login::way`], but for a server that may be down: it connects only when the library does, and gives
+    /// up after `connect_limit`. [`Way::error`] has the cause of a failure.
+    ///
+    /// # Errors
+    /// If no local port can be opened.
+    #[cfg_attr(not(feature = "mongodb"), expect(dead_code))]
+    pub(crate) fn lazy_way(
+        &self,
+        server: SocketAddrV4,
+        connect_limit: Duration,
+    ) -> io::Result<Way> {
+        match &self.tls {
+            Some(tls) => Way::forwarded(tls, server, None, connect_limit),
+            None => Ok(Way { address: server, forwarder: None }),
+        }
+    }
+}
+
+impl Way {
+    fn forwarded(
+        tls: &Tls,
+        server: SocketAddrV4,
+        first: Option<TlsStream<TcpStream>>,
+        connect_limit: Duration,
+    ) -> io::Result<Way> {
+        let socket = TcpSocket::new_v4()?;
+        socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+        let listener = socket.listen(BACKLOG)?;
         let address = SocketAddrV4::new(Ipv4Addr::LOCALHOST, listener.local_addr()?.port());
-        let forwarder = tokio::spawn(forward(tls.clone(), server, listener, first));
-        Ok(Way { address, forwarder: Some(forwarder) })
+        let error = LatestError::default();
+        let task = tokio::spawn(forward(
+            tls.clone(),
+            server,
+            listener,
+            first,
+            connect_limit,
+            error.clone(),
+        ));
+        Ok(Way { address, forwarder: Some(Forwarder { task, error }) })
+    }
+
+    /// Why the latest forwarded connection failed. The library only sees that it was closed.
+    #[cfg_attr(not(feature = "mongodb"), expect(dead_code))]
+    pub(crate) fn error(&self) -> Option<String> {
+        self.forwarder.as_ref()?.error.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
 impl Drop for Way {
     fn drop(&mut self) {
-        self.forwarder.iter().for_each(JoinHandle::abort);
+        self.forwarder.iter().for_each(|forwarder| forwarder.task.abort());
     }
 }
 
@@ -60,34 +114,49 @@ async fn forward(
     tls: Tls,
     server: SocketAddrV4,
     listener: TcpListener,
-    first: TlsStream<TcpStream>,
+    first: Option<TlsStream<TcpStream>>,
+    connect_limit: Duration,
+    error: LatestError,
 ) {
-    let (first, mut connections) = (Arc::new(Mutex::new(Some(first))), JoinSet::new());
+    let (first, mut connections) = (Arc::new(Mutex::new(first)), JoinSet::new());
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
             Some(_) = connections.join_next() => continue,
         };
-        let (Ok((client, peer)), Ok(own)) = (accepted, listener.local_addr()) else { continue };
-        let (tls, first) = (tls.clone(), first.clone());
+        let (Ok((mut client, peer)), Ok(own)) = (accepted, listener.local_addr()) else { continue };
+        let (tls, first, error) = (tls.clone(), first.clone(), error.clone());
         connections.spawn(async move {
             // Other users of this host have no right to our login.
             if !is_surely_ours(peer, own).await {
-                return Ok(());
+                return;
             }
-            let first = first.lock().await.take();
-            let there = match first {
-                Some(first) => first,
-                None => connect(&tls, server).await?,
+            let record = |cause| *error.write().unwrap_or_else(PoisonError::into_inner) = cause;
+            record(None);
+            let forwarded = async {
+                let first = first.lock().await.take();
+                let mut there = match first {
+                    Some(first) => first,
+                    None => timeout(connect_limit, connect(&tls, server))
+                        .await
+                        .map_err(|_| io::ErrorKind::TimedOut)??,
+                };
+                client.set_nodelay(true)?;
+                relay(&mut client, &mut there).await
             };
-            client.set_nodelay(true)?;
-            pass_on(client, there).await
+            // Before `client` is closed, so that the library's caller finds it.
+            if let Err(cause) = forwarded.await {
+                record(Some(cause.to_string()));
+            }
         });
     }
 }
 
-/// Until one side ends: no client goes on with half a connection.
-async fn pass_on(client: TcpStream, server: TlsStream<TcpStream>) -> io::Result<()> {
+/// Copies in both directions until one side closes: no client continues with half a connection.
+pub(crate) async fn relay(
+    client: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    server: &mut TlsStream<TcpStream>,
+) -> io::Result<()> {
     let ((mut said, mut answers), (mut answered, mut requests)) = (split(client), split(server));
     tokio::select! {
         ended = copy(&mut said, &mut requests) => ended,

@@ -66,7 +66,7 @@ impl MongodbDriver {
     ) -> Result<MongodbDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
         let login = Login::alone("mongodb", config, &mut mistakes);
-        view::check(&login, &mut mistakes);
+        login.require_password("mongodb", &mut mistakes);
         let mut choose = |name: &str, accepted: &[&str]| {
             crate::choose_if_set(settings, name, accepted, &mut mistakes)
         };

@@ -7,16 +7,13 @@ use mongodb::bson::oid::ObjectId;
 use mongodb::bson::{Document, doc};
 use mongodb::event::EventHandler;
 use mongodb::event::sdam::SdamEvent;
-use mongodb::options::{
-    ClientOptions, Credential, ReadConcern, ServerAddress, Tls, TlsOptions, WriteConcern,
-};
+use mongodb::options::{ClientOptions, Credential, ReadConcern, ServerAddress, WriteConcern};
 use mongodb::{Client, Collection};
 use splitbrain_checkers::history::Name;
 use tokio::sync::watch;
 
 use crate::driver::{Barrier, Cluster, Node};
-use crate::login::Login;
-use crate::section::Mistake;
+use crate::login::{Login, Way};
 
 pub const DATABASE: &str = "splitbrain";
 pub const COLLECTION: &str = "registers";
@@ -69,7 +66,7 @@ impl View {
         let mut servers = BTreeMap::new();
         let connect_limit = cluster.surroundings.connect_limit();
         for node in &cluster.nodes {
-            let options = options(login, node, concerns, connect_limit, sender.clone());
+            let options = options(login, node, concerns, connect_limit, sender.clone())?;
             let client = Client::with_options(options).map_err(|error| error.to_string())?;
             servers.insert(node.name.clone(), client);
         }
@@ -155,11 +152,14 @@ fn options(
     concerns: &Concerns,
     connect_limit: Duration,
     heard: watch::Sender<Heard>,
-) -> ClientOptions {
-    let address = node.address(PORT);
+) -> Result<ClientOptions, String> {
+    // The library's own TLS takes no custom certificate verifier. The handler keeps the forwarder alive.
+    let way =
+        login.lazy_way(node.address(PORT), connect_limit).map_err(|error| error.to_string())?;
+    let address = way.address;
     let host = ServerAddress::Tcp { host: address.ip().to_string(), port: Some(address.port()) };
     let name = node.name.clone();
-    let handler = EventHandler::callback(move |event| note(&name, event, &heard));
+    let handler = EventHandler::callback(move |event| note(&name, event, &way, &heard));
     let mut options = ClientOptions::default();
     options.hosts = vec![host];
     options.direct_connection = Some(true);
@@ -180,40 +180,11 @@ fn options(
         credential.password = Some(password.reveal().to_string());
         options.credential = Some(credential);
     }
-    options.tls = login.tls.as_ref().map(|tls| {
-        let mut files = TlsOptions::default();
-        files.ca_file_path = tls.files.ca.clone();
-        files.cert_key_file_path = tls.files.identity.as_ref().map(|(both, _)| both.clone());
-        Tls::Enabled(files)
-    });
-    options
-}
-
-/// Refuses what the library cannot do of a login.
-pub fn check(login: &Login, mistakes: &mut Vec<Mistake>) {
-    login.require_password("mongodb", mistakes);
-    let Some(tls) = &login.tls else { return };
-    let mut refuse = |message: &str, accepted: &str| {
-        let (message, accepted) = (format!("the driver `mongodb` {message}"), accepted.into());
-        mistakes.push(Mistake { path: vec!["tls".to_string()], message, accepted });
-    };
-    if tls.files.ca.is_none() {
-        let system = "ca: FILE, on Debian /etc/ssl/certs/ca-certificates.crt";
-        refuse("cannot use the system's trusted CAs", system);
-    }
-    if tls.files.name.is_some() {
-        refuse("does not support `name`", "certificates issued for the nodes' addresses");
-    }
-    if tls.files.identity.as_ref().is_some_and(|(cert, key)| cert != key) {
-        refuse(
-            "requires the certificate and key in one file",
-            "the same file for `cert` and `key`",
-        );
-    }
+    Ok(options)
 }
 
 /// Keeps what a heartbeat says of whether the server leads.
-fn note(name: &Name, event: SdamEvent, heard: &watch::Sender<Heard>) {
+fn note(name: &Name, event: SdamEvent, way: &Way, heard: &watch::Sender<Heard>) {
     let said = match event {
         SdamEvent::ServerHeartbeatSucceeded(heartbeat) => {
             let said = |field| matches!(heartbeat.reply.get_bool(field), Ok(true));
@@ -224,7 +195,9 @@ fn note(name: &Name, event: SdamEvent, heard: &watch::Sender<Heard>) {
                 false => Role::Follows,
             })
         }
-        SdamEvent::ServerHeartbeatFailed(heartbeat) => Err(heartbeat.failure.kind.to_string()),
+        SdamEvent::ServerHeartbeatFailed(heartbeat) => {
+            Err(way.error().unwrap_or_else(|| heartbeat.failure.kind.to_string()))
+        }
         _ => return,
     };
     heard.send_if_modified(|heard| heard.insert(name.clone(), said.clone()) != Some(said));

@@ -1,12 +1,12 @@
 //! Who logs in, and how a connection is opened.
 
 use mysql_async::prelude::Queryable;
-use mysql_async::{ClientIdentity, Conn, OptsBuilder, SslOpts};
+use mysql_async::{Conn, OptsBuilder};
 
 use super::schema::OWN_DATABASE;
 use crate::connecting::TimeToConnect;
 use crate::driver::Node;
-use crate::login::{Login, Secret, Tls, of_this_system};
+use crate::login::{Login, Secret};
 use crate::section::{Mistake, Section};
 use crate::transaction::MAX_CONNECTIONS;
 
@@ -23,7 +23,6 @@ pub struct Account {
     login: Login,
     pub database: String,
     selects_database: bool,
-    tls: Option<SslOpts>,
     pub max_connections: usize,
 }
 
@@ -51,8 +50,7 @@ impl Account {
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
-        let tls = login.tls.as_ref().map(in_terms_of_the_library);
-        Ok(Account { login, database, selects_database: true, tls, max_connections })
+        Ok(Account { login, database, selects_database: true, max_connections })
     }
 
     /// For connections that must also work before the driver has created its own database.
@@ -68,14 +66,16 @@ impl Account {
             .tcp_port(address.port())
             .user(self.login.user.as_ref())
             .pass(self.login.password.as_ref().map(Secret::reveal))
-            .ssl_opts(self.tls.clone())
             .db_name(self.selects_database.then_some(&self.database))
             // A server's unix socket may be in reach where its address is cut off.
             .prefer_socket(false)
             .max_allowed_packet(Some(MESSAGE_MAX))
             .wait_timeout(Some(IDLE_MAX_S))
             .client_found_rows(true);
-        time.connect(address, Conn::new(options)).await
+        match &self.login.tls {
+            Some(tls) => time.connect(address, super::tls::connect(tls, address, options)).await,
+            None => time.connect(address, Conn::new(options)).await,
+        }
     }
 
     /// Whether the node accepts writes.
@@ -101,20 +101,6 @@ pub async fn leave_room(mut connection: Conn) -> Result<Conn, String> {
         )),
         _ => Ok(connection),
     }
-}
-
-fn in_terms_of_the_library(tls: &Tls) -> SslOpts {
-    let roots = match &tls.files.ca {
-        Some(path) => vec![path.clone().into()],
-        None => of_this_system().iter().map(|root| root.to_vec().into()).collect(),
-    };
-    let identity = tls.files.identity.clone();
-    let identity = identity.map(|(cert, key)| ClientIdentity::new(cert.into(), key.into()));
-    SslOpts::default()
-        .with_disable_built_in_roots(true)
-        .with_root_certs(roots)
-        .with_client_identity(identity)
-        .with_danger_tls_hostname_override(tls.files.name.clone())
 }
 
 /// Whether `read_only` is off. It is 0 or 1, and from MariaDB 12 on OFF, ON, NO_LOCK or

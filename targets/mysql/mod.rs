@@ -9,6 +9,7 @@ mod queue;
 mod routes;
 mod schema;
 mod sql;
+mod tls;
 mod transactions;
 
 use std::collections::BTreeMap;

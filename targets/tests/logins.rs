@@ -1,5 +1,6 @@
 //! Logins and TLS against real servers that ask for them, with certificates that the test makes.
 
+mod certificates;
 mod scene;
 
 use std::sync::Arc;
@@ -357,6 +358,7 @@ async fn mongodb_with_an_account_and_certificates() {
     scene.check("mongodb", app("hush", &identity), &[]).await;
     refused(&scene.ask("mongodb", app("wrong", &identity), &[]).await, "uthentication failed");
     refused(&scene.ask("mongodb", app("hush", &json!({ "ca": ca })), &[]).await, "peer closed");
+    scene.check("mongodb", app("hush", &scene.identity()), &[]).await;
     refused(&scene.ask("mongodb", json!({ "tls": identity }), &[]).await, "authentication");
 }
 

@@ -41,6 +41,11 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
              `password: {{ file: PATH }}`"
         ));
     }
+    if plan.target.driver_config["tls"]["verify"] == false {
+        lines.push(
+            "note: with `verify: false`, connections are encrypted, but the servers' certificates are not verified".into(),
+        );
+    }
     lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));
     lines.extend(failover_note(plan));
     lines.extend(BTreeSet::from_iter(phases.iter().filter_map(early_heal_note)));

@@ -35,13 +35,14 @@ tls:
   anyOf:
     - type: boolean
     - properties:
-        ca: { type: string, description: "PEM file with the CAs to trust. Default: the system's.", examples: [ca.pem] }
+        ca: { type: string, description: "PEM file with the CAs to trust, or the servers' own certificates. Default: the system's.", examples: [ca.pem] }
         cert: { type: string, description: "PEM file with the client's certificate.", examples: [client.pem] }
         key: { type: string, description: "PEM file with the client's private key.", examples: [client-key.pem] }
         name:
           type: string
           description: "The name in the servers' certificates. Default: each node's address."
           examples: [db.example.com]
+        verify: { type: boolean, description: "False encrypts without verifying the servers' certificates.", examples: [false] }
 
 attached-node:
   anyOf:
