@@ -56,6 +56,10 @@ version: >
 
 http:
   port: 8000
+  # DynamoDB Local requires a signature but does not verify it.
+  user: splitbrain
+  password: splitbrain-secret
+  aws-sigv4: { service: dynamodb, region: local }
   variables:
     consistent: { from: read, map: { eventual: false, strong: true } }
 
@@ -65,10 +69,6 @@ http:
     headers:
       X-Amz-Target: DynamoDB_20120810.GetItem
       Content-Type: application/x-amz-json-1.0
-      # DynamoDB Local requires a signature but does not verify it.
-      Authorization: &unsigned >-
-        AWS4-HMAC-SHA256 Credential=local/20250101/local/dynamodb/aws4_request,
-        SignedHeaders=host, Signature=0
     body:
       TableName: registers
       Key: { id: { S: "{key}" } }
@@ -82,7 +82,6 @@ http:
     headers: &put
       X-Amz-Target: DynamoDB_20120810.PutItem
       Content-Type: application/x-amz-json-1.0
-      Authorization: *unsigned
     body:
       TableName: registers
       Item: { id: { S: "{key}" }, value: { S: "{value|text}" } }
@@ -108,7 +107,6 @@ http:
     headers:
       X-Amz-Target: DynamoDB_20120810.DeleteItem
       Content-Type: application/x-amz-json-1.0
-      Authorization: *unsigned
     body: { TableName: registers, Key: { id: { S: "{key}" } } }
 
   table:
@@ -118,7 +116,6 @@ http:
       headers:
         X-Amz-Target: DynamoDB_20120810.Scan
         Content-Type: application/x-amz-json-1.0
-        Authorization: *unsigned
       body: { TableName: registers, Limit: 1, ConsistentRead: true }
     missing: { status: 400, contains: ResourceNotFoundException }
     empty: { pointer: /Count, equals: 0 }
@@ -128,7 +125,6 @@ http:
       headers:
         X-Amz-Target: DynamoDB_20120810.CreateTable
         Content-Type: application/x-amz-json-1.0
-        Authorization: *unsigned
       body:
         TableName: registers
         BillingMode: PAY_PER_REQUEST
@@ -140,5 +136,4 @@ http:
       headers:
         X-Amz-Target: DynamoDB_20120810.DeleteTable
         Content-Type: application/x-amz-json-1.0
-        Authorization: *unsigned
       body: { TableName: registers }

@@ -130,6 +130,14 @@ impl HttpDriver {
         });
         let signer = section.take(signature::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(signature::FIELD), &mut mistakes)?;
+            if !secure::has_request_to_sign(config) {
+                mistakes.push(Mistake {
+                    path: section.path(signature::FIELD),
+                    message: "no request is signed, because each has its own `Authorization`"
+                        .into(),
+                    accepted: "remove those headers".into(),
+                });
+            }
             Signer::read(inside, &login, &mut mistakes)
         });
         if token.is_some() {

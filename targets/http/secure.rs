@@ -48,6 +48,19 @@ fn each_url(json: &mut Json, visit: &mut impl FnMut(&mut String)) {
     }
 }
 
+/// Whether a section has a request without an `Authorization` header.
+pub fn has_request_to_sign(json: &Json) -> bool {
+    match json {
+        Json::Object(request) if request.contains_key("url") => {
+            let mut names = json["headers"].as_object().into_iter().flat_map(|it| it.keys());
+            !names.any(|name| name.eq_ignore_ascii_case("authorization"))
+        }
+        Json::Object(map) => map.values().any(has_request_to_sign),
+        Json::Array(items) => items.iter().any(has_request_to_sign),
+        _ => false,
+    }
+}
+
 /// Adds `{user}` and `{password}`. A password that is sent nowhere is a mistake, and so is one in a
 /// URL, which errors quote.
 pub fn add_constants(

@@ -40,6 +40,9 @@ fn a_password_is_not_left_unused_nor_put_where_errors_quote_it() {
     };
     let unused = refused(section(1, json!({ "password": "hush" }), json!({})));
     assert!(unused.contains("never sent"), "{unused}");
+    let signing = json!({ "user": "a", "password": "hush", "aws-sigv4": {} });
+    let unsigned = refused(section(1, signing, json!({ "Authorization": "fixed" })));
+    assert!(unsigned.contains("no request is signed"), "{unsigned}");
     let mut quoted = section(1, json!({ "user": "a", "password": "hush" }), json!({}));
     quoted["read"]["url"] = json!("http://{ip}/{key}?p={password}");
     let quoted = refused(quoted);
