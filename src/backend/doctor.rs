@@ -5,7 +5,7 @@
 
 mod apparmor;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -113,9 +113,9 @@ pub fn healthy(checks: &[Check]) -> bool {
     checks.iter().all(|check| check.status != Status::Fail)
 }
 
-/// The checks as text.
+/// The checks as text. A fix that several share is printed below the first.
 pub fn render(checks: &[Check], columns: usize) -> String {
-    let mut text = String::new();
+    let (mut text, mut fixes) = (String::new(), BTreeSet::new());
     for check in checks {
         let status = match check.status {
             Status::Ok => "ok",
@@ -124,7 +124,7 @@ pub fn render(checks: &[Check], columns: usize) -> String {
         };
         let head = format!("{status:<6}{:<w$} ", check.name, w = INDENT - 7);
         let mut lines = wrap_beside(&head, INDENT, &check.found, columns);
-        if let Some(mend) = &check.mend {
+        if let Some(mend) = check.mend.as_ref().filter(|it| fixes.insert(*it)) {
             let below = " ".repeat(INDENT);
             lines.extend(wrap_beside(&below, INDENT, &format!("-> {mend}"), columns));
         }

@@ -1,6 +1,7 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
 mod following;
+pub(crate) mod hints;
 pub(crate) mod kube_secret;
 mod leader_command;
 mod mismatches;

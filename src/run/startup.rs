@@ -255,6 +255,12 @@ impl Run<'_> {
 
     fn no_response(&self, node: &NodeClients, awaited: &Awaited, reason: &str) -> HarnessFault {
         let Awaited { within, cause } = awaited;
+        let section = &self.plan.target.driver_config;
+        // A recipe's server that drops connections has more likely crashed than asked for TLS.
+        let has_own_login = self.plan.target.is_attached() || section.get("tls").is_some();
+        let fix = crate::drivers::hints::fix(&format!("{reason} {cause}"), section);
+        let fix =
+            fix.filter(|_| has_own_login).map(|it| format!("help: {it}\n")).unwrap_or_default();
         let look = match self.plan.target.is_attached() {
             true => {
                 let target = self.plan.request.target.arguments();
@@ -263,7 +269,7 @@ impl Run<'_> {
             false => format!("See the logs in {}", self.folder.nodes().display()),
         };
         HarnessFault::Sandbox(format!(
-            "a client at {} got no response within {within:?}: {reason}\n{cause}{look}",
+            "a client at {} got no response within {within:?}: {reason}\n{cause}{fix}{look}",
             node.node
         ))
     }

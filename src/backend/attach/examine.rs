@@ -14,7 +14,7 @@ use super::leftovers::held_by;
 use super::{admission, open_machines, pods};
 use crate::backend::access::{AccessError, Machine};
 use crate::backend::doctor::{Check, Status};
-use crate::drivers::{self, NewTables};
+use crate::drivers::{self, NewTables, hints};
 use crate::spec::TargetSpec;
 use crate::workload::REGISTER;
 
@@ -26,6 +26,8 @@ const PACKAGES: &str = "install the missing programs: apt-get install util-linux
                         diffutils bash iproute2 iptables";
 const CGROUP2: &str = "mount it: mkdir -p /sys/fs/cgroup/unified && \
                        mount -t cgroup2 none /sys/fs/cgroup/unified";
+const READ_FIX: &str = "check that this is the client port of a healthy server, and that the target matches \
+                        the database. For a login, set `user`, `password` and `tls` in a target file";
 
 /// Tries every machine and every node.
 ///
@@ -92,7 +94,7 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
         for node in &cluster.nodes {
             checks.push(connects(node).await);
             if target.nodes.serving().contains(&node.name) {
-                checks.push(answers(&*driver, &cluster, node).await);
+                checks.push(explained(answers(&*driver, &cluster, node).await, target));
             }
         }
     };
@@ -100,10 +102,25 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
     NewTables::around(&*driver, &cluster, &[REGISTER.name], probes).await;
     if let Ok(Err(unsupported)) = timeout(PATIENCE, driver.check(&cluster)).await {
         let fix = "reconfigure the cluster or choose another target";
-        checks.push(Check::not(Status::Fail, "driver", unsupported, fix));
+        let cause = explained(Check::not(Status::Fail, "driver", unsupported, fix), target);
+        // It is also why the reads failed.
+        for read in checks.iter_mut().filter(|it| it.mend.as_deref() == Some(READ_FIX)) {
+            read.mend.clone_from(&cause.mend);
+        }
+        checks.push(cause);
     }
-    checks.push(leads(&*driver, &cluster).await);
+    checks.push(explained(leads(&*driver, &cluster).await, target));
     Ok(checks)
+}
+
+/// Replaces the general fix of a failed request with that for its cause, if the cause is known.
+pub(super) fn explained(mut check: Check, target: &TargetSpec) -> Check {
+    if let (Some(mend), Some(fix)) =
+        (&mut check.mend, hints::fix(&check.found, &target.driver_config))
+    {
+        *mend = fix.into();
+    }
+    check
 }
 
 fn unreached(node: &str, error: &AccessError) -> Check {
@@ -188,11 +205,9 @@ pub(super) async fn connects(node: &Node) -> Check {
 pub(super) async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node) -> Check {
     let name = format!("{} answers", node.name);
     let read = Request { f: Function::Read, key: drivers::PROBE_KEY.into(), value: Value::Nil };
-    let mend = "check that this is the client port of a healthy server, and that the target matches \
-                the database. For a login, set `user`, `password` and `tls` in a target file";
     match request(driver, cluster, node, &read).await {
         Ok(_) => Check::ok(&name, "a read succeeded"),
-        Err(error) => Check::not(Status::Fail, &name, error, mend),
+        Err(error) => Check::not(Status::Fail, &name, error, READ_FIX),
     }
 }
 

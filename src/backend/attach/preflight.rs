@@ -9,7 +9,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::examine::{PATIENCE, answers, connects, leads, request};
+use super::examine::{PATIENCE, answers, connects, explained, leads, request};
 use super::keeper::{self, KeeperError};
 use super::{detours, open_machines, pods, processes, supervision};
 use crate::backend::access::local::LocalMachine;
@@ -69,13 +69,18 @@ impl Preflight<'_> {
         let probes = async {
             let reads =
                 |node| retried(async move || named(node, answers(driver, cluster, node).await));
-            passed(
+            self.explain(
                 join_all(drivers::serving(&self.plan.target, cluster).into_iter().map(reads)).await,
             )?;
             self.has_leader().await?;
             self.shares_data().await
         };
         NewTables::around(driver, cluster, &data_types, probes).await
+    }
+
+    /// As [`passed`], for checks that send a request.
+    fn explain(&self, checks: impl IntoIterator<Item = Check>) -> Result<(), String> {
+        passed(checks.into_iter().map(|check| explained(check, &self.plan.target)))
     }
 
     /// On this host, a node must be a process of its own, and not a forwarded port.
@@ -135,7 +140,7 @@ impl Preflight<'_> {
             "check that the leader is among the nodes, and that the target matches the database"
                 .into(),
         );
-        passed([check])
+        self.explain([check])
     }
 
     /// Unrelated servers would look like a cluster that loses writes.
@@ -171,7 +176,7 @@ impl Preflight<'_> {
                 tracing::warn!("cannot delete {key} at {}: {error}", node.name);
             }
         }
-        result.unwrap_or_else(|| passed(failures))
+        result.unwrap_or_else(|| self.explain(failures))
     }
 
     async fn sees(&self, key: &Name, writer: &Node, reader: &Node) -> Check {
@@ -209,10 +214,27 @@ fn named(node: &Node, check: Check) -> Check {
     Check { found: format!("{} ({}): {}", node.name, node.address(0), check.found), ..check }
 }
 
-/// One line per failure, then the fix, which the checks of one step share.
+/// One line per failure, then each fix once.
 fn passed(checks: impl IntoIterator<Item = Check>) -> Result<(), String> {
-    let failed: Vec<Check> = checks.into_iter().filter(|it| it.status != Status::Ok).collect();
-    let Some(first) = failed.first() else { return Ok(()) };
-    let lines: Vec<&str> = failed.iter().map(|check| &*check.found).collect();
-    Err(format!("\n  {}\nhelp: {}", lines.join("\n  "), first.mend.as_deref().unwrap_or_default()))
+    let (mut text, mut fixes) = (String::new(), Vec::new());
+    for check in checks.into_iter().filter(|it| it.status != Status::Ok) {
+        text += &format!("\n  {}", check.found);
+        fixes.extend(check.mend.filter(|fix| !fixes.contains(fix)));
+    }
+    fixes.iter().for_each(|fix| text.extend(["\nhelp: ", fix]));
+    if text.is_empty() { Ok(()) } else { Err(text) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backend::doctor::render;
+
+    #[test]
+    fn a_fix_is_printed_once_for_all_nodes() {
+        let checks = [("n1", "a"), ("n2", "b"), ("n3", "a")];
+        let checks = checks.map(|(node, fix)| Check::not(Status::Fail, node, node, fix));
+        assert_eq!(render(&checks, 80).matches("->").count(), 2);
+        assert_eq!(passed(checks).unwrap_err(), "\n  n1\n  n2\n  n3\nhelp: a\nhelp: b");
+    }
 }
