@@ -26,6 +26,12 @@ const TIDB: (&str, u16) = ("tidb", 4000);
 /// Words for services that have the database's image, but do not listen on its port.
 const HELPERS: [&str; 7] = ["cli", "client", "controller", "init", "sentinel", "setup", "zero"];
 
+/// Words for services that are database nodes, whatever script starts them.
+const NODES: [&str; 7] =
+    ["follower", "master", "primary", "replica", "secondary", "slave", "standby"];
+/// Command-line clients that have the name of their database.
+const CLIENTS: [&str; 3] = ["mariadb", "mongo", "mysql"];
+
 impl Services {
     /// Gives the driver the services that `service` names, or else those that run its database.
     pub(super) fn attach_driver(&mut self, reader: &Reader, fields: &Fields, recipe: &Recipe) {
@@ -65,11 +71,18 @@ impl Services {
     fn select_recognised(&mut self, reader: &Reader, driver: &Entry, recipe: &Recipe) {
         let name = driver.value.as_text().unwrap_or_default();
         let database = Database::new([name, &recipe.driver], recipe.driver_port());
-        let servers = database.servers(&self.all);
+        let (servers, helpers) = database.without_helpers(database.servers(&self.all), &self.all);
+        if !helpers.is_empty() {
+            self.warnings.push(format!(
+                "services that neither run the server nor declare its port are not database nodes, \
+                 unless `service` lists them: {}",
+                Vec::from_iter(helpers.iter().map(|it| it.service.as_str())).join(", ")
+            ));
+        }
         let refuse = |why: String, names: Vec<&str>| {
             let message = format!("cannot determine which service the driver connects to: {why}");
             let accepted = format!("add `service` with one or several of {}", names.join(", "));
-            reader.refuse(&driver.key_bytes, message, accepted);
+            reader.refuse_field(driver, message, accepted);
         };
         let Some(first) = servers.first() else {
             let port =
@@ -113,11 +126,11 @@ impl<'a> Database<'a> {
     fn servers(&self, all: &[ServiceRecipe]) -> Vec<Candidate> {
         let describe = |service: &ServiceRecipe| {
             let it = Candidate::of(service);
-            let has_port = service.ports.iter().any(|port| Some(port.target) == self.port);
+            let has_port = self.is_declared_by(service);
             let is_eligible = it.role != NodeRole::Job
                 && it.replicas > 0
                 && !holds_no_data(&it.service, &it.image, &it.command)
-                && (has_port || !is_helper(&it));
+                && (has_port || !has_word(&it, &HELPERS));
             is_eligible.then_some((it, has_port))
         };
         let eligible = || all.iter().filter_map(describe);
@@ -131,6 +144,54 @@ impl<'a> Database<'a> {
             servers.retain(Candidate::is_front_end);
         }
         servers
+    }
+
+    fn is_declared_by(&self, service: &ServiceRecipe) -> bool {
+        service.ports.iter().any(|port| Some(port.target) == self.port)
+    }
+
+    /// Splits off the services that only share the servers' image, such as one that creates the cluster.
+    fn without_helpers(
+        &self,
+        matches: Vec<Candidate>,
+        all: &[ServiceRecipe],
+    ) -> (Vec<Candidate>, Vec<Candidate>) {
+        let has_port = |it: &Candidate| {
+            all.iter().any(|own| own.name == it.service && self.is_declared_by(own))
+        };
+        let certain =
+            Vec::from_iter(matches.iter().filter(|it| has_port(it) || self.runs_server(it)));
+        let may_be_server = |it: &Candidate| {
+            // A script of the user's may start the server.
+            let shares_script = |server: &Candidate| {
+                !self.runs_server(server) && program(it).is_some() && program(it) == program(server)
+            };
+            certain.is_empty()
+                || has_word(it, &NODES)
+                || certain.iter().any(|server| {
+                    stem(&server.service) == stem(&it.service) || shares_script(server)
+                })
+        };
+        let kept = Vec::from_iter(
+            matches.iter().filter(|it| may_be_server(it)).map(|it| it.service.clone()),
+        );
+        matches.into_iter().partition(|it| kept.contains(&it.service))
+    }
+
+    /// Whether the command is the image's default, or has the server's name other than as an option's value.
+    fn runs_server(&self, service: &Candidate) -> bool {
+        let separates = |c: char| c.is_whitespace() || ";&|'\"".contains(c);
+        let words = Vec::from_iter(service.command.split(separates).filter(|it| !it.is_empty()));
+        let is_server = |(at, word): (usize, &&str)| {
+            let name = word.rsplit('/').next().unwrap_or(word);
+            let name = name.trim_end_matches(".sh").trim_end_matches("-start");
+            let is_option = |it: &&str| it.starts_with('-') && !it.ends_with(['c', '-']);
+            self.has_name(name)
+                && !CLIENTS.contains(&name)
+                && !words[..at].last().is_some_and(is_option)
+        };
+        words.first().is_none_or(|it| it.starts_with('-'))
+            || words.iter().enumerate().any(is_server)
     }
 
     fn is_same_server(&self, one: &Candidate, other: &Candidate) -> bool {
@@ -149,8 +210,8 @@ fn names(service: &Candidate) -> impl Iterator<Item = &str> {
     [stem(&service.service), repository(&service.image)].into_iter().chain(program(service))
 }
 
-fn is_helper(service: &Candidate) -> bool {
-    stem(&service.service).split(['-', '_']).any(|word| HELPERS.contains(&word))
+fn has_word(service: &Candidate, words: &[&str]) -> bool {
+    stem(&service.service).split(['-', '_']).any(|word| words.contains(&word))
 }
 
 /// Services with `build` have an image each, so their names count too.

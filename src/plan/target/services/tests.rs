@@ -76,3 +76,46 @@ fn errors_name_their_cause() {
         assert!(errors.contains(error), "{new}: {errors}");
     }
 }
+
+/// The services that the driver connects to, and whether a warning names others.
+fn selected(services: &str) -> Result<(String, bool), String> {
+    let directory = tempfile::tempdir().unwrap();
+    fs::write(directory.path().join("own.yaml"), format!("services: {{ {services} }}")).unwrap();
+    let path = directory.path().join("own.yaml");
+    let target = load(&format!(
+        "driver: redis\nsettings: {{ read: primary, wait: 0 }}\ncompose: {}",
+        path.display()
+    ))?;
+    let names = target.nodes.database().iter().map(|it| it.service.as_ref().unwrap().name.as_str());
+    let is_warned = target.stack.warnings.iter().any(|it| it.contains("are not database nodes"));
+    Ok((Vec::from_iter(names).join(" "), is_warned))
+}
+
+#[test]
+fn a_helper_with_the_image_of_the_database_is_no_node() {
+    let pair = |server: &str, name: &str, other: &str| {
+        format!("a1: &a {{ image: redis, {server} }}, a2: *a, {name}: {{ image: redis, {other} }}")
+    };
+    for (server, helper) in [
+        ("command: redis-server", "command: sh -c 'redis-cli -h redis ping'"),
+        ("command: --appendonly yes", "entrypoint: bash"),
+        ("tty: true", "command: sleep infinity"),
+        ("command: /start.sh, expose: [6379]", "command: /certificates.sh"),
+        ("command: sh -c 'sleep 1;exec redis-server'", "command: sh -c 'sleep 9; redis-cli ping'"),
+        ("command: bin/redis-server-start.sh", "command: bin/other-server-start.sh"),
+    ] {
+        let services = pair(server, "form", helper);
+        assert_eq!(selected(&services), Ok(("a1 a2".into(), true)), "{services}");
+    }
+    let same_script = pair("command: /start.sh, expose: [6379]", "b", "command: /start.sh");
+    assert_eq!(selected(&same_script), Ok(("a1 a2 b".into(), false)));
+    for (name, doubtful) in [
+        ("a3", "command: /join.sh"),
+        ("replica", "command: /join.sh"),
+        ("b", "command: sh -c 'sleep 9 && redis-server'"),
+        ("b", "command: /join.sh, expose: [6379]"),
+    ] {
+        let error = selected(&pair("command: redis-server", name, doubtful)).unwrap_err();
+        assert!(error.contains("run different programs"), "{name}: {error}");
+    }
+}
