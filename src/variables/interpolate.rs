@@ -62,6 +62,14 @@ pub fn rename(text: &str, renamed: impl Fn(&str) -> Option<String>) -> String {
     result + rest
 }
 
+/// Whether `text` refers to the variable without a modifier, such as a default.
+pub fn is_required_in(text: &str, name: &str) -> bool {
+    text.replace("$$", "").split('$').skip(1).any(|after| match after.strip_prefix('{') {
+        Some(braced) => braced.split_once('}').is_some_and(|(reference, _)| reference == name),
+        None => name_at(after) == name,
+    })
+}
+
 /// A text that [`expand`] turns into `literal`.
 pub fn escape(literal: &str) -> String {
     literal.replace('$', "$$")

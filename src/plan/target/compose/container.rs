@@ -87,7 +87,8 @@ fn image(service: &Service) -> Option<ImageRef> {
         None if keys.get("extends").is_some() => return None,
         None => {
             let message = format!("the service `{name}` has neither `image` nor `build`");
-            return project.decoder.reject(&service.field.place, message, "add one of them");
+            let place = keys.get("image").map_or(&service.field.place, |empty| &empty.place);
+            return project.decoder.reject(place, message, "add one of them");
         }
     };
     let files = project.files.iter().map(|file| format!("-f {} ", quoted(&file.to_string_lossy())));

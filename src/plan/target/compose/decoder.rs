@@ -12,7 +12,7 @@ use crate::document::source::Place;
 use crate::plan::yaml::fields::Reader;
 use crate::support::duration;
 use crate::support::names::instead_of;
-use crate::variables::{self, Origin, Values};
+use crate::variables::{self, Origin, Values, interpolate};
 
 /// What the run does not do as Compose would: each difference, with the services that it concerns.
 #[derive(Default)]
@@ -44,16 +44,30 @@ pub struct Decoder<'a> {
 }
 
 impl Decoder<'_> {
-    /// Returns `None`, for the caller to return.
+    /// Returns `None`, for the caller to return. A variable without a value at `place` is named as the cause.
     pub fn reject<T>(
         &self,
         place: &Place,
         message: impl Into<String>,
         accepted: impl Into<String>,
     ) -> Option<T> {
-        let (place, message, accepted) = (place.clone(), message.into(), accepted.into());
-        self.reader.note(Mistake { place, message, accepted });
+        let (mut message, mut accepted) = (message.into(), accepted.into());
+        let unset = self.unset_at(place);
+        if !unset.is_empty() {
+            let (names, verb) = (unset.join(", "), if unset.len() == 1 { "is" } else { "are" });
+            message += &format!(": {names} {verb} not set");
+            accepted = format!("set {names} in the environment or in `.env`");
+        }
+        self.reader.note(Mistake { place: place.clone(), message, accepted });
         None
+    }
+
+    /// The variables that are written at `place` and have expanded to nothing.
+    fn unset_at(&self, place: &Place) -> Vec<String> {
+        let written = place.source.text.get(place.bytes.clone()).unwrap_or_default();
+        let mut unset = Vec::from_iter(self.values.unset());
+        unset.retain(|name| interpolate::is_required_in(written, name));
+        unset
     }
 
     pub fn refuse(&self, place: &Place, message: impl Into<String>, accepted: impl Into<String>) {

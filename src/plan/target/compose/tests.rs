@@ -293,3 +293,22 @@ fn a_cycle_of_files_is_an_error() {
         assert!(errors.iter().any(|it| it.contains(error)), "{errors:?}");
     }
 }
+
+#[test]
+fn an_error_names_the_variable_that_is_not_set() {
+    let error = |keys: &str| {
+        let file = format!("services:\n  db: {{ {keys} }}");
+        Project::of(&[("compose.yaml", &file)]).load().unwrap_err().concat()
+    };
+    for keys in [
+        "image: a, volumes: ['${SHOP_NONE}:/data']",
+        "image: a, volumes: ['./data:$SHOP_NONE']",
+        "image: a, ports: ['80:${SHOP_NONE}']",
+        "image: '${SHOP_NONE}'",
+    ] {
+        assert!(error(keys).ends_with(": SHOP_NONE is not set"), "{}", error(keys));
+    }
+    let unrelated =
+        error("image: a, user: $SHOP_NONE, volumes: ['${SHOP_NONE:-a}:$$SHOP_NONE:c:d']");
+    assert!(unrelated.ends_with("invalid item of `volumes`"), "{unrelated}");
+}
