@@ -80,7 +80,7 @@ pub(crate) use managed::Managed;
 pub use marks::clear as clear_marks;
 pub(crate) use preflight::preflight;
 pub(crate) use show::{link_commands, planned_rules, root_commands};
-pub(crate) use supervision::{check_supervision, unsupervised};
+pub(crate) use supervision::{check_supervision, supervision_outlook, unsupervised};
 
 /// Prints notes for the user, and logs them.
 fn tell(sentences: &[String]) {

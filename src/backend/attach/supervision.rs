@@ -75,6 +75,21 @@ pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
     }
 }
 
+/// What `plan` says about faults that require systemd units. It looks them up only on this host.
+pub(crate) async fn supervision_outlook(plan: &RunSpec) -> Option<String> {
+    let nodes = plan.target.nodes.all();
+    if plan.target.is_containerized() || !nodes.iter().any(|node| is_signalled(plan, node)) {
+        return None;
+    }
+    if plan.target.is_remote() {
+        return Some(
+            "note: `run` rejects `kill`, `stop` and `restart` unless each server has its own systemd unit".into(),
+        );
+    }
+    let error = KeeperError::Unattended(units(plan).await.err()?.join("\n"));
+    Some(format!("warning: `run` will reject this workload. {error}"))
+}
+
 /// Returns the units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Waits
 /// until the containers are healthy.
 ///

@@ -32,7 +32,9 @@ pub(crate) fn execute(
                 Ok(missing) => missing,
                 Err(exit) => return exit,
             };
-            for told in missing.into_iter().chain(outlook::outlook(&plan)) {
+            for told in
+                missing.into_iter().chain(outlook::outlook(&plan)).chain(supervision_warning(&plan))
+            {
                 say(format!("splitbrain: {told}"));
             }
             let columns = Screen::stdout().columns;
@@ -51,6 +53,12 @@ pub(crate) fn execute(
         }
         Err(exit) => exit,
     }
+}
+
+/// For kills that `run` would reject.
+fn supervision_warning(plan: &RunSpec) -> Option<String> {
+    let runtime = plan.target.is_attached().then(super::runtime)?.ok()?;
+    runtime.block_on(attach::supervision_outlook(plan))
 }
 
 /// What each partition of a phase blocks.
