@@ -185,6 +185,7 @@ pub fn read_recipe(
             }
             TargetSource::Recipe | TargetSource::Without(_) => {}
         }
+        attached::unused::report(reader, root, &target.source, registry, &mut recipe);
         if let Some(versions) = &target.versions {
             recipe.select_versions(&line, &named, &name, versions);
         } else if let Some((versions, bytes)) = recipe.versions.default.take() {

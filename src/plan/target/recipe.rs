@@ -9,6 +9,7 @@ mod hunt;
 mod lists;
 mod programs;
 pub mod range;
+pub mod section;
 mod settings;
 mod warnings;
 

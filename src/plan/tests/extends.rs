@@ -7,7 +7,7 @@ use crate::plan::load_target_spec;
 use crate::spec::{ImageSource, ServerSpec, TargetRef, TargetSpec};
 
 /// With the real recipes. The error has each message with its hint.
-fn load(target: &str, set: &[&str]) -> Result<TargetSpec, String> {
+pub(super) fn load(target: &str, set: &[&str]) -> Result<TargetSpec, String> {
     let targets: Vec<(&str, &str)> =
         splitbrain_targets::TARGETS.iter().map(|target| (target.name, target.recipe)).collect();
     let drivers = splitbrain_targets::drivers();

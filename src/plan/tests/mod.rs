@@ -20,6 +20,7 @@ mod recipes;
 mod refused;
 mod roles;
 mod schedule;
+mod sections;
 mod services;
 mod sql;
 mod stored;

@@ -9,6 +9,7 @@ mod flags;
 pub(crate) mod kube;
 mod nodes;
 mod supporting;
+pub(crate) mod unused;
 mod values;
 
 use super::recipe::{self, Recipe};
@@ -20,6 +21,7 @@ use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::replication;
 use crate::plan::yaml::shape::{Shape, names as words};
+use crate::plan::yaml::values::parse_boolean;
 use crate::spec::{Clients, NodeSpec};
 use crate::support::names::instead_of;
 pub(crate) use compose::{project_containers, stopped_containers, with_nodes};
@@ -135,12 +137,21 @@ pub fn selects_pods(root: &Node) -> bool {
 
 /// Reads the client side of any target file, for nodes that a [`Flag`] supplies.
 pub fn read_without_nodes(reader: &Reader, root: &Node, registry: &Registry) -> Recipe {
-    if root.entry("start").or(root.entry("extends")).is_none() {
+    if !is_recipe(root) {
         return read_fields(reader, root, registry, |_, _| {});
     }
     let mut recipe = recipe::read(reader, root, registry);
     recipe.leave_out_start(registry);
+    // An inherited `failover` is dropped, because the cluster may have a failover manager. The file's own holds.
+    let failover =
+        root.entry(traits::FAILOVER.0).and_then(|it| reader.text(&it.value, "failover", "false"));
+    recipe.base.traits.failover = failover.and_then(|it| parse_boolean(&it));
     recipe
+}
+
+/// Whether a target file can start a cluster.
+fn is_recipe(root: &Node) -> bool {
+    root.entry("start").or(root.entry("extends")).is_some()
 }
 
 /// Reads a file that has only `errors`, for a Compose project without a driver. `None` for any other file.
@@ -170,6 +181,9 @@ fn read_fields(
         return Recipe::default();
     };
     let mut recipe = driver(reader, &fields, registry).unwrap_or_default();
+    if !recipe.driver.is_empty() {
+        recipe::section::apply(reader, &fields, registry, &mut recipe);
+    }
     login::join(reader, &fields, registry, &mut recipe);
     let own = layer::of_an_attached_cluster(reader, &fields);
     recipe.offer_driver_settings(registry);
@@ -186,9 +200,7 @@ fn read_fields(
     if let (Some(entry), Some(attached)) = (fields.get("errors"), &recipe.attached)
         && !attached.is_containerized()
     {
-        let message =
-            "`errors` requires containers, because other logs of an existing cluster are not read";
-        reader.refuse(&entry.key_bytes, message, "remove it, or use `access: docker`");
+        unused::reject_errors(reader, &entry.key_bytes);
     }
     recipe
 }
@@ -211,17 +223,14 @@ fn read_nodes(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mu
     recipe.base.nodes = recipe.attached.as_ref().map(|it| layer::NodeCount::Fixed(it.nodes.len()));
 }
 
-/// The recipe of the built-in target that `driver:` names, without what starts it; or one that
-/// has the driver's section alone.
+/// The recipe of the built-in target that `driver:` names, without what starts it, or one with only the
+/// driver.
 fn driver(reader: &Reader, fields: &Fields, registry: &Registry) -> Option<Recipe> {
     let entry = fields.require("driver")?;
     let name = reader.text(&entry.value, "driver", "redis")?;
     let section = if registry.drivers.contains(&&*name) { fields.get(&name) } else { None };
     let has_its_target = section.is_none() || !recipe::does_without_settings(&name, registry);
-    if has_its_target
-        && let Some(mut recipe) = recipe::inherited(&name, &entry.value.bytes, registry)
-    {
-        recipe.section = section.cloned().or(recipe.section);
+    if has_its_target && let Some(recipe) = recipe::inherited(&name, &entry.value.bytes, registry) {
         return Some(recipe);
     }
     let targets = registry.targets.iter().map(|(name, _)| *name);
@@ -231,12 +240,7 @@ fn driver(reader: &Reader, fields: &Fields, registry: &Registry) -> Option<Recip
         reader.refuse(&entry.value.bytes, message, instead_of(&name, known));
         return None;
     }
-    Some(Recipe {
-        section: section.cloned(),
-        driver: name,
-        driver_bytes: entry.value.bytes.clone(),
-        ..Recipe::default()
-    })
+    Some(Recipe { driver: name, driver_bytes: entry.value.bytes.clone(), ..Recipe::default() })
 }
 
 fn attached(

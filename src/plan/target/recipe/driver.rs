@@ -5,7 +5,7 @@ mod hints;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::{Recipe, When, built_in};
+use super::{Recipe, When, built_in, section};
 use crate::compat::driver_errors::unknown_field;
 use crate::compat::plan::decode_types;
 use crate::document::{Kind, Node};
@@ -24,11 +24,11 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
     let known: Vec<(&str, &str)> =
         registry.drivers.iter().chain(targets).map(|name| (*name, *name)).collect();
     let Some(driver) = reader.word(&entry.value, "driver", &known) else { return };
-    reject_other_sections(reader, fields, registry, driver);
     recipe.driver_bytes = entry.value.bytes.clone();
     let is_driver = registry.drivers.contains(&driver);
     recipe.driver = driver.to_string();
-    recipe.section = if is_driver { fields.get(driver).cloned() } else { None };
+    let own = if is_driver { fields.get(driver) } else { None };
+    recipe.section = own.filter(|it| !matches!(it.value.kind, Kind::Null)).cloned();
     let bytes = &entry.value.bytes;
     let is_its_target = registry.targets.contains(&(driver, &*reader.source.text));
     let other = match is_driver {
@@ -46,22 +46,11 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
         recipe.when = other.when;
         other.settings.append(&mut recipe.settings);
         (recipe.driver, recipe.settings) = (other.driver, other.settings);
-        recipe.section = recipe.section.take().or(other.section);
+        recipe.section = other.section;
     }
+    section::apply(reader, fields, registry, recipe);
     if registry.targets.iter().all(|(_, text)| *text != &*reader.source.text) {
         recipe.offer_driver_settings(registry);
-    }
-}
-
-pub fn reject_other_sections(reader: &Reader, fields: &Fields, registry: &Registry, driver: &str) {
-    for other in registry.drivers.iter().filter(|name| **name != driver) {
-        if let Some(section) = fields.get(other) {
-            reader.refuse(
-                &section.key_bytes,
-                format!("the section `{other}:` does not match `driver: {driver}`"),
-                format!("remove the section, or use `driver: {other}`"),
-            );
-        }
     }
 }
 

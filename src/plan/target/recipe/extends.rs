@@ -1,7 +1,7 @@
 //! A target file with `extends`: a built-in recipe, and the file's changes to it.
 
 use super::programs::{self, calls, without_version};
-use super::{Recipe, When, driver, lists, settings, warnings};
+use super::{Recipe, When, driver, lists, section, settings, warnings};
 use crate::document::source::Source;
 use crate::document::{self, Entry, Kind, Node};
 use crate::plan::registry::Registry;
@@ -22,8 +22,10 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
     let Some(mut recipe) = parent(reader, fields, entry, registry) else {
         return Recipe::default();
     };
-    for entry in
-        services::FIELDS.iter().chain([&storage::FIELD]).filter_map(|(name, ..)| fields.get(name))
+    for entry in services::FIELDS
+        .iter()
+        .chain([&services::WITHOUT, &storage::FIELD])
+        .filter_map(|(name, ..)| fields.get(name))
     {
         let message = format!("`{}` cannot be combined with `extends`", entry.key);
         let accepted = "remove it, or use `driver` instead of `extends`";
@@ -209,16 +211,7 @@ fn merge_driver(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &
         recipe.base.operations = None;
         return driver::read(reader, fields, registry, recipe);
     }
-    driver::reject_other_sections(reader, fields, registry, &recipe.driver);
-    let is_known = registry.drivers.contains(&&*recipe.driver);
-    let Some(own) = is_known.then(|| fields.get(&recipe.driver)).flatten() else { return };
-    let mut section = own.clone();
-    if let (Kind::Map(entries), Some(Kind::Map(inherited))) =
-        (&mut section.value.kind, recipe.section.take().map(|section| section.value.kind))
-    {
-        entries.extend(inherited.into_iter().filter(|entry| own.value.entry(&entry.key).is_none()));
-    }
-    recipe.section = Some(section);
+    section::apply(reader, fields, registry, recipe);
 }
 
 /// Rejects `{inherited}` where it has no value. An entry of `when` inherits from `merged`.
