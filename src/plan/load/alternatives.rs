@@ -1,5 +1,5 @@
-//! Advice for a workload that the target does not support: a setting with which it does, or another
-//! built-in workload.
+//! Advice for a workload that the target does not support: a setting with which it does, more nodes, or
+//! another built-in workload.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::plan::rules::{self, Cluster, Problem, Subject, Unclear};
 use crate::plan::target::recipe::{Recipe, range};
 use crate::plan::workload::{self, adapt};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{PhaseSpec, WorkloadSpec, built_in};
+use crate::spec::{NodeRole, PhaseSpec, Topology, WorkloadSpec, built_in};
 
 /// Whether the target lacks the workload's data type or one of its operations.
 pub fn is_unsupported(problem: &Problem) -> bool {
@@ -45,6 +45,32 @@ pub fn other_settings(
     };
     let options: Vec<String> = recipe.settings.iter().filter_map(option).collect();
     (!options.is_empty()).then(|| format!("use {}, which supports it", options.join(" or ")))
+}
+
+/// For an existing cluster of which only one address is listed: advises to list the others, in the problems that
+/// this would solve. Returns the advice if there are such problems.
+pub fn more_nodes(
+    workload: &WorkloadSpec,
+    cluster: &Cluster,
+    problems: &mut [Problem],
+) -> Option<String> {
+    const ADVICE: &str = "list the address of every node, or add `--discover`";
+    let is_listed = cluster.attached && !cluster.is_containerized;
+    let [only] = cluster.nodes.as_ref().filter(|_| is_listed)?.all() else { return None };
+    let names = (2..=5).map(|number| format!("n{number}").into()).filter(|name| name != only);
+    let nodes = std::iter::once(only.clone()).chain(names).map(|it| (it, NodeRole::Database, None));
+    let larger = Cluster { nodes: Some(Topology::new(nodes)), ..cluster.clone() };
+    let remaining = rules::problems(workload, Unclear::default(), &larger);
+    let own = rules::problems(workload, Unclear::default(), cluster);
+    let mut advice = None;
+    for problem in problems {
+        let is_in = |others: &[Problem]| others.iter().any(|it| it.subject == problem.subject);
+        if is_in(&own) && !is_in(&remaining) {
+            problem.accepted = ADVICE.into();
+            advice = Some(ADVICE.into());
+        }
+    }
+    advice
 }
 
 /// Names the most similar built-in workload that the target supports; `None` if it supports none.

@@ -104,9 +104,10 @@ fn suggest_alternatives(
             alternatives::other_settings(workload, recipe, settings, arguments, registry)
         },
     );
+    let more_nodes = alternatives::more_nodes(workload, &configured.cluster, problems);
     if context.is_built_in && !problems.is_empty() {
         let other = || alternatives::other_workload(workload, &configured.cluster);
-        if let Some(advice) = settings.or_else(other) {
+        if let Some(advice) = settings.or(more_nodes).or_else(other) {
             line.refuse(&arguments.workload, alternatives::summary(workload, problems), advice);
             problems.clear();
         }

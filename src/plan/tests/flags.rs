@@ -1,6 +1,6 @@
 //! `--attach` gives the same target as a file.
 
-use super::super::load_target_spec;
+use super::super::{load_spec, load_target_spec};
 use super::{TARGET, registry};
 use crate::spec::{RunRequest, TargetSpec};
 
@@ -27,7 +27,9 @@ fn the_flag_supplies_the_nodes_of_any_kind_of_target() {
     assert_eq!(load(&format!("store {ATTACH}")).unwrap(), expected);
     let elsewhere = "driver: store\naccess: ssh\nnodes: { a: '192.0.2.1:1' }\n";
     for text in ["driver: store\n", elsewhere, TARGET] {
-        assert_eq!(of_file(text, ATTACH), expected, "{text}");
+        let mut target = of_file(text, ATTACH);
+        assert_eq!(target.stack.warnings.pop().is_some(), text == TARGET, "{text}");
+        assert_eq!(target, expected, "{text}");
     }
 }
 
@@ -56,4 +58,19 @@ fn the_command_that_repeats_a_run_has_the_flag() {
         request.command(7),
         format!("splitbrain run register --target store {ATTACH} --seed 7")
     );
+}
+
+#[test]
+fn a_single_address_is_advised_to_list_the_others() {
+    let error = |addresses: &str, workload: &str| {
+        let target = format!("store --attach {addresses}").into();
+        let request = RunRequest { workload: workload.into(), target, ..RunRequest::default() };
+        let errors = load_spec(&request, &registry(&[("store", TARGET)])).unwrap_err();
+        errors.iter().map(|it| it.accepted.clone()).collect::<String>()
+    };
+    assert_eq!(
+        error("127.0.0.1:1", "register"),
+        "list the address of every node, or add `--discover`"
+    );
+    assert!(!error("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", "watch").contains("--discover"));
 }
