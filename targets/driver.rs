@@ -15,6 +15,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 
 use crate::connecting::{ConnectionLimit, TimeToConnect};
 use crate::members::Member;
+use crate::tables::{Footprint, TableFit};
 
 /// Prefix of the error of an operation that was rolled back in favour of a concurrent one.
 pub const CONFLICT: &str = "conflict: ";
@@ -378,6 +379,24 @@ pub trait Driver: Send + Sync {
     /// before a run and are empty after it are dropped, in this order.
     fn tables(&self) -> Vec<&'static str> {
         Vec::new()
+    }
+
+    /// What it may create, for the confirmation of a run on an existing cluster.
+    fn footprint(&self) -> Footprint {
+        Footprint::of_tables(&self.tables())
+    }
+
+    /// Whether it may use one of the [tables](Driver::tables) of an existing cluster. Creates nothing.
+    ///
+    /// # Errors
+    /// The table could not be inspected.
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        self.table_state(cluster, node, table).await.map(TableFit::of_state)
     }
 
     /// Creates the missing [tables](Driver::tables) of registers and of `data_type`, and changes no existing

@@ -57,6 +57,7 @@ pub mod redis;
 pub mod reference;
 mod section;
 pub mod sql;
+pub mod tables;
 mod text;
 pub mod tools;
 pub mod transaction;

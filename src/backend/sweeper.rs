@@ -4,8 +4,9 @@
 //! deleting when the run has released the cluster. If the run crashes, a partition may still be in place and
 //! deleted keys could return from its other side, so the sweeper first waits until any partition has expired.
 
+use std::collections::BTreeSet;
 use std::env;
-use std::io::{self, BufRead, Read, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::{Mutex, PoisonError};
@@ -20,7 +21,7 @@ use tokio::time::timeout;
 
 use crate::backend::access::namespace;
 use crate::backend::attach::{CUT_AT_MOST, Locator, pods};
-use crate::drivers::{self, NewTables};
+use crate::drivers::{self, NewTables, TableNames};
 use crate::spec::{Clients, RunSpec, Site, TargetSpec};
 use crate::store::RunFolder;
 use crate::support::moves::{AddressBook, Moves};
@@ -48,6 +49,8 @@ pub struct Sweeper {
     process: Mutex<Child>,
     /// A key a line; an empty line says that no link is cut any more.
     keys: Mutex<Option<ChildStdin>>,
+    /// The tables that the run has to use. The sweeper chooses them, because it can reach every node.
+    pub tables: TableNames,
 }
 
 impl Sweeper {
@@ -74,10 +77,12 @@ impl Sweeper {
             // Whoever reads that of the run may wait until nobody holds it.
             .stderr(Stdio::null())
             .spawn()?;
-        // An early exit is reported by `sweep`.
-        let _ = process.stdout.as_mut().map(|output| output.read(&mut [0]));
+        // An early exit is reported by `sweep`. The buffer loses nothing: no more is written until then.
+        let line =
+            process.stdout.as_mut().and_then(|output| BufReader::new(output).lines().next()?.ok());
+        let tables = line.and_then(|line| serde_json::from_str(&line).ok()).unwrap_or_default();
         let keys = Mutex::new(process.stdin.take());
-        Ok(Sweeper { process: Mutex::new(process), keys })
+        Ok(Sweeper { process: Mutex::new(process), keys, tables })
     }
 
     /// Has to be called before the key is used.
@@ -128,7 +133,6 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     let plan = RunFolder::open(folder).and_then(|folder| folder.spec());
     let plan = plan.map_err(|error| error.to_string())?;
     let addresses = AddressBook::default();
-    let driver = &drivers::following(&plan.target, &addresses)?;
     let locator = Locating::new(&plan.target);
     let mut cluster = drivers::cluster(&plan.target);
     cluster.surroundings.timeout = ONE_KEY;
@@ -137,18 +141,24 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     let places = plan.target.nodes.database().iter().map(|node| beside.then_some(&node.site));
     let mut nodes: Vec<Place> = cluster.nodes.iter().zip(places).collect();
     nodes.retain(|(node, _)| plan.target.nodes.serving().contains(&node.name));
+    let has_tables = plan.workload.table_type().is_some();
+    let choose = |node| TableNames::choose(&plan.target, cluster, node);
+    let names = has_tables.then(|| at_any(&nodes, choose).ok()).flatten().unwrap_or_default();
+    // The run waits for this line before its clients create a table. An error means that the run is gone.
+    let release_run = || _ = writeln!(io::stdout(), "{}", serde_json::json!(names));
+    let target = names.apply(&plan.target).inspect_err(|_| release_run())?;
+    let driver = &drivers::following(&target, &addresses)?;
     let deleter = plan.workload.data_type.deleter(driver, plan.target.driver_name());
     let tables = match deleter.is_some() || driver.tables().is_empty() {
         true => None,
         false => Some(at_any(&nodes, |node| NewTables::find(&**driver, cluster, node))),
     };
-    // The run waits for this byte before its clients create a table. An error means that the run is gone.
-    let _ = writeln!(io::stdout());
-    let (mut keys, mut healed) = (Vec::new(), false);
+    release_run();
+    let (mut keys, mut healed) = (BTreeSet::new(), false);
     for line in io::stdin().lock().lines().map_while(Result::ok) {
         match line.as_str() {
             "" => healed = true,
-            key => keys.push(Name::from(key)),
+            key => _ = keys.insert(Name::from(key)),
         }
     }
     if !healed {
@@ -167,17 +177,19 @@ pub fn serve(folder: &Path) -> Result<String, String> {
         keys.into_iter().partition(|key| key.contains(PRELOADED));
     let deleted = delete_all(&*typed, cluster, &nodes, keys, patience);
     let deleted = deleted.and(delete_all(&*registers, cluster, &nodes, preloaded, patience));
-    let dropped = deleted.and_then(|()| {
-        let dropped = match &tables {
-            Some(Ok(new)) => at_any(&nodes, |node| new.drop_empty(&**driver, cluster, node)),
-            Some(Err(why)) if has_begun => {
-                Err(format!("no table was dropped, as none is known to be ours: {why}"))
-            }
-            _ => Ok(()),
-        };
-        dropped.map_err(|why| format!("all were deleted, but {why}"))
-    });
-    Ok(dropped.err().unwrap_or_else(|| "0".to_string()))
+    let swept = match (deleted, &tables) {
+        (Err(why), Some(Ok(new))) if !new.names().is_empty() => {
+            Err(format!("{why}; `{}` may remain too", new.names().join("`, `")))
+        }
+        (Err(why), _) => Err(why),
+        (Ok(()), Some(Ok(new))) => at_any(&nodes, |node| new.drop_empty(&**driver, cluster, node))
+            .map_err(|why| format!("the cleanup is incomplete: {why}")),
+        (Ok(()), Some(Err(why))) if has_begun => {
+            Err(format!("no table was dropped, as none is known to be ours: {why}"))
+        }
+        (Ok(()), _) => Ok(()),
+    };
+    Ok(swept.err().unwrap_or_else(|| "0".to_string()))
 }
 
 /// Finds the containers and pods that have been restarted or replaced.

@@ -9,6 +9,7 @@ use splitbrain_targets::driver::{
 };
 use splitbrain_targets::members::Member;
 use splitbrain_targets::sql::Session;
+use splitbrain_targets::tables::{Footprint, TableFit};
 
 use crate::support::moves::{AddressBook, Moves};
 
@@ -145,6 +146,16 @@ impl Driver for Following {
         driver.table_state(&cluster, &node, table).await
     }
 
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        let (driver, cluster, node) = self.at(cluster, node)?;
+        driver.table_fit(&cluster, &node, table).await
+    }
+
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         let (driver, cluster, node) = self.at(cluster, node)?;
         driver.drop_table(&cluster, &node, table).await
@@ -176,6 +187,10 @@ impl Driver for Following {
 
     fn tables(&self) -> Vec<&'static str> {
         self.first.tables()
+    }
+
+    fn footprint(&self) -> Footprint {
+        self.first.footprint()
     }
 
     fn types(&self) -> Vec<&str> {

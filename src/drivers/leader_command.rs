@@ -15,6 +15,7 @@ use splitbrain_targets::driver::{
 };
 use splitbrain_targets::members::Member;
 use splitbrain_targets::sql::Session;
+use splitbrain_targets::tables::{Footprint, TableFit};
 use splitbrain_targets::{bounded, tools};
 use tokio::process::Command;
 use tokio::time::timeout;
@@ -200,6 +201,15 @@ impl Driver for LeaderByCommand {
         self.driver.table_state(cluster, node, table).await
     }
 
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        self.driver.table_fit(cluster, node, table).await
+    }
+
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         self.driver.drop_table(cluster, node, table).await
     }
@@ -234,6 +244,10 @@ impl Driver for LeaderByCommand {
 
     fn tables(&self) -> Vec<&'static str> {
         self.driver.tables()
+    }
+
+    fn footprint(&self) -> Footprint {
+        self.driver.footprint()
     }
 
     fn types(&self) -> Vec<&str> {

@@ -8,6 +8,7 @@ mod mismatches;
 mod null;
 pub mod password;
 pub(crate) mod relays;
+mod table_names;
 mod tables;
 
 use std::sync::Arc;
@@ -16,9 +17,13 @@ use std::time::Duration;
 use futures::future::join_all;
 use splitbrain_targets::containers::Container;
 use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
+use splitbrain_targets::tables::OWN_NAMES;
 
 pub(crate) use self::mismatches::observes_mismatches;
-pub use self::tables::{NewTables, Patience, announce_tables, create_tables, table_notice};
+pub use self::table_names::{
+    TableNames, announce_tables, driver_for_existing, key_notice, table_notice,
+};
+pub use self::tables::{NewTables, Patience, create_tables};
 use crate::faults::Network;
 use crate::spec::{NodeSpec, Nodes, TargetSpec};
 use crate::support::moves::{AddressBook, Moves};
@@ -34,6 +39,8 @@ pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
     let section = password::recall(name, &target.driver_config)?;
     let mut settings = target.settings.clone();
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
+    let has_own_names = target.is_attached() && !target.adopts_table;
+    settings.extend(has_own_names.then(|| (OWN_NAMES.to_string(), String::new())));
     let driver = splitbrain_targets::make_driver(name, &section, &settings);
     let driver = driver.map_err(|error| error.to_string())?;
     if target.hooks.leader.is_empty() {

@@ -11,13 +11,16 @@ use crate::support::deferred_signals::DeferredSignals;
 use crate::support::screen::say;
 
 /// How long a query may take, and how long creating or dropping tables.
-const QUERY_WITHIN: Duration = Duration::from_secs(3);
+pub(super) const QUERY_WITHIN: Duration = Duration::from_secs(3);
 const CHANGE_WITHIN: Duration = Duration::from_secs(30);
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// The driver's tables that did not exist before its first client connected.
+/// The driver's tables that were missing or empty before its first client connected.
 #[derive(Debug, Default)]
-pub struct NewTables(Vec<&'static str>);
+pub struct NewTables {
+    missing: Vec<&'static str>,
+    empty: Vec<&'static str>,
+}
 
 impl NewTables {
     /// Looks through one node. Call it before any client connects.
@@ -29,19 +32,27 @@ impl NewTables {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<NewTables, String> {
-        let mut missing = Vec::new();
+        let mut new = NewTables::default();
         for table in driver.tables() {
-            if state(driver, cluster, node, table).await? == TableState::Missing {
-                missing.push(table);
+            match state(driver, cluster, node, table).await? {
+                TableState::Missing => new.missing.push(table),
+                TableState::Empty => new.empty.push(table),
+                TableState::HasRows => {}
             }
         }
-        Ok(NewTables(missing))
+        Ok(new)
     }
 
-    /// Drops them through one node. A table with rows is kept: another application may use it by now.
+    /// The tables that the driver may have created.
+    pub fn names(&self) -> &[&'static str] {
+        &self.missing
+    }
+
+    /// Drops the new tables through one node, and verifies that the others are empty again. A table with rows
+    /// is kept: another application may use it by now.
     ///
     /// # Errors
-    /// Which tables remain, and why.
+    /// What remains, and why.
     pub async fn drop_empty(
         &self,
         driver: &dyn Driver,
@@ -49,18 +60,21 @@ impl NewTables {
         node: &Node,
     ) -> Result<(), String> {
         let mut remaining = Vec::new();
-        for table in &self.0 {
-            let dropped = match state(driver, cluster, node, table).await {
-                Ok(TableState::Missing) => Ok(()),
-                Ok(TableState::Empty) => {
+        for table in self.missing.iter().chain(&self.empty) {
+            let is_new = self.missing.contains(table);
+            let why = match state(driver, cluster, node, table).await {
+                Ok(TableState::Empty) if is_new => {
                     let dropped = timeout(CHANGE_WITHIN, driver.drop_table(cluster, node, table));
-                    dropped.await.unwrap_or_else(|_| Err("timed out".to_string()))
+                    let dropped = dropped.await.unwrap_or_else(|_| Err("timed out".to_string()));
+                    let Err(why) = dropped else { continue };
+                    format!("is empty, but was not dropped: {why}")
                 }
-                Ok(TableState::HasRows) => Err("it is not empty".to_string()),
-                Err(error) => Err(error),
+                Ok(TableState::Missing | TableState::Empty) => continue,
+                Ok(TableState::HasRows) if is_new => "is not empty, and was not dropped".into(),
+                Ok(TableState::HasRows) => "was empty before, and is not now".into(),
+                Err(why) => format!("could not be inspected: {why}"),
             };
-            remaining
-                .extend(dropped.err().map(|why| format!("table `{table}` was not dropped: {why}")));
+            remaining.push(format!("`{table}` {why}"));
         }
         if remaining.is_empty() { Ok(()) } else { Err(remaining.join("; ")) }
     }
@@ -85,7 +99,7 @@ impl NewTables {
                     say(format!("splitbrain: cannot delete the key `{PROBE_KEY}`: {why}"));
                 }
                 if let Err(why) = new.drop_empty(driver, cluster, node).await {
-                    say(format!("splitbrain: {why}"));
+                    say(format!("splitbrain: the cleanup is incomplete: {why}"));
                 }
                 return result;
             }
@@ -147,21 +161,6 @@ pub async fn create_tables(
     Ok(())
 }
 
-/// What the driver may create in an existing cluster, as the predicate of a sentence.
-pub fn table_notice(target: &TargetSpec) -> Option<String> {
-    let tables = super::driver(target).ok()?.tables();
-    (!tables.is_empty()).then(|| {
-        format!("may create `{}`, and drops only those that it created", tables.join("`, `"))
-    })
-}
-
-/// Prints the [`table_notice`], for commands without a confirmation.
-pub fn announce_tables(target: &TargetSpec) {
-    if let Some(notice) = table_notice(target) {
-        say(format!("splitbrain: the driver {notice}"));
-    }
-}
-
 async fn delete_probe_key(
     driver: &dyn Driver,
     cluster: &Cluster,
@@ -208,7 +207,7 @@ mod tests {
         }
 
         fn tables(&self) -> Vec<&'static str> {
-            vec!["theirs", "ours", "adopted", "unused"]
+            vec!["theirs", "ours", "adopted", "unused", "filled"]
         }
 
         async fn table_state(
@@ -257,13 +256,21 @@ mod tests {
     async fn only_a_new_and_empty_table_is_dropped() {
         let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
         let cluster = Cluster::new(vec![node.clone()], BTreeMap::new());
-        let database = Database(Mutex::new([("theirs", TableState::Empty)].into()));
+        let database =
+            Database(Mutex::new(["theirs", "filled"].map(|it| (it, TableState::Empty)).into()));
         let new = NewTables::find(&database, &cluster, &node).await.unwrap();
-        let created = [("ours", TableState::Empty), ("adopted", TableState::HasRows)];
+        let created = [
+            ("ours", TableState::Empty),
+            ("adopted", TableState::HasRows),
+            ("filled", TableState::HasRows),
+        ];
         database.0.lock().unwrap().extend(created);
         let remaining = new.drop_empty(&database, &cluster, &node).await;
-        assert_eq!(remaining.unwrap_err(), "table `adopted` was not dropped: it is not empty");
+        assert_eq!(
+            remaining.unwrap_err(),
+            "`adopted` is not empty, and was not dropped; `filled` was empty before, and is not now"
+        );
         let tables: Vec<_> = database.0.lock().unwrap().keys().copied().collect();
-        assert_eq!(tables, ["adopted", "theirs"]);
+        assert_eq!(tables, ["adopted", "filled", "theirs"]);
     }
 }

@@ -94,6 +94,13 @@ pub(crate) async fn run_with(
         false => None,
     };
     let sweeper = sweeper.transpose().map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+    let names = sweeper.as_ref().map(|sweeper| sweeper.tables.clone()).unwrap_or_default();
+    let target = names.apply(&plan.target).map_err(HarnessFault::Sandbox)?;
+    let plan = &RunSpec { target, ..plan.clone() };
+    let driver = match plan.target.adopts_table {
+        true => drivers::following(&plan.target, &addresses).map_err(HarnessFault::Sandbox)?,
+        false => driver,
+    };
     let monitor = Arc::new(Monitor::new(folder.clone()));
     let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
     let run = Run {

@@ -208,8 +208,16 @@ impl Run<'_> {
             announce: self.sweeper.clone().map(announce),
             progress: self.progress,
         };
+        // An emulated type writes its empty objects before any client exists.
+        let mut cause = String::new();
+        let serving = drivers::serving(target, cluster);
+        if let Some(node) = serving.first().filter(|_| setup.emulation().is_some()) {
+            let (types, patience) = ([REGISTER.name], Patience::of(target));
+            let created = drivers::create_tables(&*self.driver, cluster, node, &types, patience);
+            cause.extend(created.await.err().map(|why| format!("\nAlso, {why}")));
+        }
         data_type.set_up(&setup).await.map_err(|failure| match failure {
-            SetupFailure::Database(why) => HarnessFault::Sandbox(why),
+            SetupFailure::Database(why) => HarnessFault::Sandbox(why + &cause),
             // The stored errors tell the command that the workload is at fault.
             SetupFailure::Workload { message, errors } => {
                 match self.folder.write_json(SQL_ERRORS, &errors) {

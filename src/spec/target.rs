@@ -34,6 +34,9 @@ pub(crate) struct TargetSpec {
     pub driver_config: serde_json::Value,
     /// `primary: false` with an external driver, which then need not implement `primary`.
     pub no_primary: bool,
+    /// Whether the driver uses the table `registers` of an existing cluster. A run decides that when it starts,
+    /// and does not store it.
+    pub adopts_table: bool,
     pub nodes: Nodes,
     pub survey: Survey,
     /// The programs, containers and hosts that use an existing cluster, and take no part in its failovers.

@@ -91,7 +91,8 @@ impl Objects {
 
     /// The canary write that is due at a node that has just acknowledged a write.
     pub(crate) fn canary_write(&self, node: &Name) -> Option<Request> {
-        self.canaries()?.next_write(node, || self.lock().extra())
+        let request = self.canaries()?.next_write(node, || self.lock().extra())?;
+        Some(self.announced(request))
     }
 
     /// What the type has remembered of the responses for the object in this slot.
@@ -144,7 +145,8 @@ impl Objects {
             return source.next(f, random);
         }
         let asked = Asked { f, slot, transaction: &self.transaction };
-        (self.data_type.request)(&mut self.lock(), &asked, random)
+        let request = (self.data_type.request)(&mut self.lock(), &asked, random);
+        self.announced(request)
     }
 
     /// An operation of this kind on a key that may have retired.
@@ -165,7 +167,18 @@ impl Objects {
         let mut keys = Keys::fixed(vec![key.clone()]);
         keys.count_from(WARM_UP_BASE);
         let asked = Asked { f, slot: 0, transaction: &self.transaction };
-        (self.data_type.request)(&mut keys, &asked, random)
+        self.announced((self.data_type.request)(&mut keys, &asked, random))
+    }
+
+    /// Announces a value that extends the request's key, such as a claimed name. A driver may store it as a key.
+    fn announced(&self, request: Request) -> Request {
+        if let Value::Text(name) = &request.value
+            && !request.key.is_empty()
+            && name.starts_with(&*request.key)
+        {
+            self.lock().tell_of(name);
+        }
+        request
     }
 
     /// Hears how an operation ended, and with which value. What the same process has to do next, and

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver};
+use splitbrain_targets::tables::KEY_PREFIX;
 
+use super::on_cas::OnCas;
 use super::sql::Script;
 use super::{Create, Heard, Keys, Objects, Transaction, WorkloadType};
 use crate::support::progress::Progress;
@@ -59,10 +61,15 @@ pub enum SetupFailure {
 /// The start of the keys of the run with this name in an existing cluster, which may hold those of other
 /// runs.
 pub fn key_prefix(run: &str) -> String {
-    format!("splitbrain-{run}-")
+    format!("{KEY_PREFIX}{run}-")
 }
 
 impl Setup<'_> {
+    /// How the type is built on compare-and-set, unless the driver implements it.
+    pub fn emulation(&self) -> Option<OnCas> {
+        self.data_type.info().on_cas.filter(|_| !self.is_native)
+    }
+
     /// The setup of a type whose objects are stored under keys.
     pub async fn create_keys(&self) -> Result<Prepared, SetupFailure> {
         Ok(Prepared {
@@ -77,7 +84,7 @@ impl Setup<'_> {
         let (info, prefix) = (self.data_type.info(), &format!("{}{infix}", self.prefix));
         let heard =
             self.announce.clone().map(|announce| -> Heard { Box::new(move |key| announce(key)) });
-        let keys = match info.on_cas.filter(|_| !self.is_native) {
+        let keys = match self.emulation() {
             None => Keys::new(prefix, self.keys, self.writes_per_key, heard),
             Some(specification) => {
                 let create = Create { specification, prefix, keys: self.keys + spare, heard };

@@ -88,33 +88,33 @@ http:
   port: 5984
 
   table:
-    inspect: { method: GET, url: "http://{address}/registers" }
+    inspect: { method: GET, url: "http://{address}/{table}" }
     missing: 404
     empty: { pointer: /doc_count, equals: 0 }
-    create: { method: PUT, url: "http://{address}/registers" }
-    drop: { method: DELETE, url: "http://{address}/registers" }
+    create: { method: PUT, url: "http://{address}/{table}" }
+    drop: { method: DELETE, url: "http://{address}/{table}" }
 
   cleanup:
     first:
       method: GET
-      url: http://{address}/registers/{key}
+      url: http://{address}/{table}/{key}
       value: { pointer: /value }
       missing: { status: 404, matches: '"(missing|deleted)"' }
       take: { revision: /_rev }
     method: DELETE
-    url: http://{address}/registers/{key}?rev={revision}
+    url: http://{address}/{table}/{key}?rev={revision}
     outdated: [404, 409]
 
   read:
     method: GET
-    url: http://{address}/registers/{key}
+    url: http://{address}/{table}/{key}
     value: { pointer: /value }
     missing: { status: 404, contains: '"missing"' }
 
   # The winning revision and all conflicting ones, from one copy.
   replica-read:
     method: GET
-    url: http://{address}/registers/{key}?open_revs=all&r=1
+    url: http://{address}/{table}/{key}?open_revs=all&r=1
     headers: { Accept: application/json }
     value: { each: /ok/value }
     missing: { status: 404, contains: '"missing"' }
@@ -124,12 +124,12 @@ http:
   write:
     first:
       method: GET
-      url: http://{address}/registers/{key}
+      url: http://{address}/{table}/{key}
       value: { pointer: /value }
       missing: { status: 404, contains: '"missing"' }
       take: { revision: /_rev }
     method: PUT
-    url: http://{address}/registers/{key}
+    url: http://{address}/{table}/{key}
     body: { _rev: "{revision}", value: "{value}" }
     ok: [201, 202]
 

@@ -33,6 +33,7 @@ use crate::driver::{
 };
 use crate::login::Login;
 use crate::section::Mistake;
+use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 
 /// Where a node listens for clients unless it says otherwise.
@@ -161,8 +162,7 @@ impl Driver for CassandraDriver {
     }
 
     fn tables(&self) -> Vec<&'static str> {
-        let tables = [schema::REGISTERS].into_iter().chain(TABLES).chain([twins::TABLE]);
-        tables.map(|(name, _)| name).chain([schema::KEYSPACE]).collect()
+        all_tables().map(|(name, _)| name).chain([schema::KEYSPACE]).collect()
     }
 
     async fn create_tables(
@@ -188,6 +188,19 @@ impl Driver for CassandraDriver {
         Schema::open(&self.login, cluster, node).await?.state(table).await
     }
 
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        let schema = Schema::open(&self.login, cluster, node).await?;
+        match all_tables().find(|(name, _)| *name == table) {
+            Some(table) => schema.fit(table).await,
+            None => schema.state(table).await.map(TableFit::of_state),
+        }
+    }
+
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         Schema::open(&self.login, cluster, node).await?.remove(table).await
     }
@@ -204,6 +217,11 @@ impl Driver for CassandraDriver {
         let limit = cluster.surroundings.connect_limit();
         session::version(&self.login, node.address(PORT), limit).await
     }
+}
+
+/// The name and the columns of each table.
+fn all_tables() -> impl Iterator<Item = (&'static str, &'static str)> {
+    [schema::REGISTERS].into_iter().chain(TABLES).chain([twins::TABLE])
 }
 
 struct CassandraClient {

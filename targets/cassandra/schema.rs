@@ -9,6 +9,7 @@ use tokio::net::TcpStream;
 use super::{PORT, session};
 use crate::driver::{Cluster, CreateError, Node, TableState};
 use crate::login::{Login, Way};
+use crate::tables::TableFit;
 
 /// The keyspace, as the driver lists it among its tables.
 pub const KEYSPACE: &str = "keyspace splitbrain";
@@ -70,6 +71,17 @@ impl Schema {
             _ => self.column(&format!("SELECT key FROM splitbrain.{table} LIMIT 1")).await?,
         };
         Ok(if rows.is_empty() { TableState::Empty } else { TableState::HasRows })
+    }
+
+    /// `columns` are as in `CREATE TABLE`.
+    pub async fn fit(&self, (table, columns): (&str, &str)) -> Result<TableFit, String> {
+        let columns = columns.split(", ").take_while(|column| !column.starts_with("PRIMARY KEY"));
+        let required = Vec::from_iter(columns.filter_map(|column| column.split(' ').next()));
+        let query = format!(
+            "SELECT column_name FROM system_schema.columns \
+             WHERE keyspace_name = 'splitbrain' AND table_name = '{table}'"
+        );
+        Ok(TableFit::of_columns(&self.column(&query).await?, &required))
     }
 
     pub async fn remove(&self, table: &str) -> Result<(), String> {

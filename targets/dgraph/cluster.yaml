@@ -68,29 +68,38 @@ http:
 
   # Predicates are global, so their prefix keeps them apart from an application's.
   table:
+    objects: ["{table}.key", "{table}.value"]
     inspect:
       method: POST
       url: http://{address}/query
       headers: { Content-Type: application/dql }
-      body: 'schema(pred: [registers.key]) {{ type }}'
+      body: 'schema(pred: [{table}.key, {table}.value]) {{ type }}'
     missing: { present: /data, absent: [/data/schema/0, /errors] }
     scan:
       method: POST
       url: http://{address}/query
       headers: { Content-Type: application/dql }
-      body: '{{ found(func: has(registers.key), first: 1) {{ uid }} }}'
-    empty: { present: /data/found, absent: /data/found/0 }
+      body: >-
+        {{ found(func: has({table}.key), first: 1) {{ uid }}
+        values(func: has({table}.value), first: 1) {{ uid }} }}
+    empty: { present: /data/found, absent: [/data/found/0, /data/values/0] }
+    schema:
+      method: POST
+      url: http://{address}/query
+      headers: { Content-Type: application/dql }
+      body: 'schema(pred: [{table}.key, {table}.value]) {{ type upsert }}'
+      differs: { present: /data/schema/0, not: { present: /data/schema/1, matches: '"upsert": *true' } }
     fail: { present: /errors }
     # `@upsert` aborts one of two transactions that create the same key.
     create:
       method: POST
       url: http://{address}/alter
       body: |
-        registers.value: string @index(exact) .
-        registers.key: string @index(exact) @upsert .
+        {table}.value: string @index(exact) .
+        {table}.key: string @index(exact) @upsert .
     drop:
-      - { method: POST, url: "http://{address}/alter", body: { drop_attr: registers.value } }
-      - { method: POST, url: "http://{address}/alter", body: { drop_attr: registers.key } }
+      - { method: POST, url: "http://{address}/alter", body: { drop_attr: "{table}.value" } }
+      - { method: POST, url: "http://{address}/alter", body: { drop_attr: "{table}.key" } }
 
   cleanup:
     method: POST
@@ -98,10 +107,10 @@ http:
     headers: { Content-Type: application/rdf }
     body: |
       upsert {{
-        query {{ node as var(func: eq(registers.key, "{key}")) }}
+        query {{ node as var(func: eq({table}.key, "{key}")) }}
         mutation {{ delete {{
-          uid(node) <registers.key> * .
-          uid(node) <registers.value> * .
+          uid(node) <{table}.key> * .
+          uid(node) <{table}.value> * .
         }} }}
       }}
     ok: { present: /data/code }
@@ -111,7 +120,7 @@ http:
     method: POST
     url: http://{address}/query?ro=true&be={best-effort}
     headers: { Content-Type: application/dql }
-    body: '{{ found(func: eq(registers.key, "{key}")) {{ value: registers.value }} }}'
+    body: '{{ found(func: eq({table}.key, "{key}")) {{ value: {table}.value }} }}'
     value: { pointer: /data/found/0/value }
     missing: { present: /data/found, absent: /data/found/0 }
 
@@ -120,8 +129,8 @@ http:
     method: POST
     url: http://{address}/mutate?commitNow=true
     body:
-      query: '{{ found(func: eq(registers.key, "{key}")) {{ node as uid }} }}'
-      set: [{ uid: uid(node), registers.key: "{key|text}", registers.value: "{value|text}" }]
+      query: '{{ found(func: eq({table}.key, "{key}")) {{ node as uid }} }}'
+      set: [{ uid: uid(node), "{table}.key": "{key|text}", "{table}.value": "{value|text}" }]
     ok: { present: /data/code }
     outdated: { contains: Transaction has been aborted }
 
@@ -130,10 +139,10 @@ http:
     url: http://{address}/mutate?commitNow=true
     body:
       query: >-
-        {{ found(func: eq(registers.key, "{key}")) @filter(eq(registers.value, "{expected}")) {{ node as uid }} }}
+        {{ found(func: eq({table}.key, "{key}")) @filter(eq({table}.value, "{expected}")) {{ node as uid }} }}
       mutations:
         - cond: "@if(eq(len(node), 1))"
-          set: [{ uid: uid(node), registers.value: "{new|text}" }]
+          set: [{ uid: uid(node), "{table}.value": "{new|text}" }]
     ok: { present: /data/queries/found/0 }
     mismatch: { present: /data/code, absent: /data/queries/found/0 }
     outdated: { contains: Transaction has been aborted }
@@ -142,7 +151,7 @@ http:
     method: POST
     url: http://{address}/query?ro=true&be=true
     headers: { Content-Type: application/dql }
-    body: '{{ found(func: eq(registers.key, "{key}")) {{ value: registers.value }} }}'
+    body: '{{ found(func: eq({table}.key, "{key}")) {{ value: {table}.value }} }}'
     value: { pointer: /data/found/0/value }
     missing: { present: /data/found, absent: /data/found/0 }
 
@@ -158,11 +167,11 @@ http:
       method: POST
       url: http://{address}/query?startTs={start}
       headers: { Content-Type: application/dql }
-      body: '{{ found(func: eq(registers.key, "{key}")) {{ uid value: registers.value }} }}'
+      body: '{{ found(func: eq({table}.key, "{key}")) {{ uid value: {table}.value }} }}'
       value: { pointer: /data/found/0/value }
       missing: { present: /data/found, absent: /data/found/0 }
       take: { uid: /data/found/0/uid }
-    put: { uid: "{uid}", registers.key: "{key}", registers.value: "{value|text}" }
+    put: { uid: "{uid}", "{table}.key": "{key}", "{table}.value": "{value|text}" }
     method: POST
     url: http://{address}/mutate?startTs={start}&commitNow=true
     body: { set: "{put}" }

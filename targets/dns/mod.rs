@@ -20,6 +20,7 @@ use crate::connecting::TimeToConnect;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::{self, Login};
 use crate::section::Mistake;
+use crate::tables::Footprint;
 
 /// Where a node listens unless it says otherwise: one that takes no privileges.
 const PORT: u16 = 5300;
@@ -49,6 +50,10 @@ impl DnsDriver {
 
 #[async_trait]
 impl Driver for DnsDriver {
+    fn footprint(&self) -> Footprint {
+        Footprint::of_keys("TXT records")
+    }
+
     fn client_port(&self) -> Option<u16> {
         Some(PORT)
     }

@@ -66,11 +66,11 @@ http:
   read: &read
     method: POST
     url: http://{address}/
-    headers:
+    headers: &get
       X-Amz-Target: DynamoDB_20120810.GetItem
       Content-Type: application/x-amz-json-1.0
     body:
-      TableName: registers
+      TableName: "{table}"
       Key: { id: { S: "{key}" } }
       ConsistentRead: "{consistent}"
     value: { pointer: /Item/value/S }
@@ -83,7 +83,7 @@ http:
       X-Amz-Target: DynamoDB_20120810.PutItem
       Content-Type: application/x-amz-json-1.0
     body:
-      TableName: registers
+      TableName: "{table}"
       Item: { id: { S: "{key}" }, value: { S: "{value|text}" } }
     fail: 400                        # rejected; after 500 or 503 the write may have been applied
 
@@ -92,7 +92,7 @@ http:
     url: http://{address}/
     headers: *put
     body:
-      TableName: registers
+      TableName: "{table}"
       Item: { id: { S: "{key}" }, value: { S: "{new|text}" } }
       ConditionExpression: "#value = :expected"
       ExpressionAttributeNames: { "#value": value }
@@ -107,7 +107,7 @@ http:
     headers:
       X-Amz-Target: DynamoDB_20120810.DeleteItem
       Content-Type: application/x-amz-json-1.0
-    body: { TableName: registers, Key: { id: { S: "{key}" } } }
+    body: { TableName: "{table}", Key: { id: { S: "{key}" } } }
 
   table:
     inspect:
@@ -116,9 +116,15 @@ http:
       headers:
         X-Amz-Target: DynamoDB_20120810.Scan
         Content-Type: application/x-amz-json-1.0
-      body: { TableName: registers, Limit: 1, ConsistentRead: true }
+      body: { TableName: "{table}", Limit: 1, ConsistentRead: true }
     missing: { status: 400, contains: ResourceNotFoundException }
     empty: { pointer: /Count, equals: 0 }
+    schema:
+      method: POST
+      url: http://{address}/
+      headers: *get
+      body: { TableName: "{table}", Key: { id: { S: splitbrain-schema } } }
+      differs: { status: 400, contains: ValidationException }
     create:
       method: POST
       url: http://{address}/
@@ -126,7 +132,7 @@ http:
         X-Amz-Target: DynamoDB_20120810.CreateTable
         Content-Type: application/x-amz-json-1.0
       body:
-        TableName: registers
+        TableName: "{table}"
         BillingMode: PAY_PER_REQUEST
         AttributeDefinitions: [{ AttributeName: id, AttributeType: S }]
         KeySchema: [{ AttributeName: id, KeyType: HASH }]
@@ -136,4 +142,4 @@ http:
       headers:
         X-Amz-Target: DynamoDB_20120810.DeleteTable
         Content-Type: application/x-amz-json-1.0
-      body: { TableName: registers }
+      body: { TableName: "{table}" }

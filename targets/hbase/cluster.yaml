@@ -182,27 +182,32 @@ http:
   port: 8080
 
   table:
-    inspect: { method: GET, url: "http://{address}/registers/schema" }
+    inspect: { method: GET, url: "http://{address}/{table}/schema" }
     missing: { status: 404, contains: TableNotFoundException }
     scan:
       method: GET
-      url: http://{address}/registers/*?limit=1
+      url: http://{address}/{table}/*?limit=1
       headers: { Accept: application/json }
     empty: { present: /Row, absent: /Row/0 }
+    schema:
+      method: GET
+      url: http://{address}/{table}/schema
+      headers: { Accept: application/json }
+      differs: { not: { pointer: /ColumnSchema/0/name, equals: f } }
     # Unlike PUT, POST never removes a column family.
     create:
       method: POST
-      url: http://{address}/registers/schema
-      body: { name: registers, ColumnSchema: [{ name: f, VERSIONS: "1" }] }
-    drop: { method: DELETE, url: "http://{address}/registers/schema" }
+      url: http://{address}/{table}/schema
+      body: { name: "{table}", ColumnSchema: [{ name: f, VERSIONS: "1" }] }
+    drop: { method: DELETE, url: "http://{address}/{table}/schema" }
 
-  cleanup: { method: DELETE, url: "http://{address}/registers/{key}" }
+  cleanup: { method: DELETE, url: "http://{address}/{table}/{key}" }
 
   # The gateway also returns 404 for some failed reads. So each key is created before its first use
   # with the text `nothing yet`, and 404 counts as a failure.
   first-use:
     method: PUT
-    url: http://{address}/registers/{key}?check=put
+    url: http://{address}/{table}/{key}?check=put
     body:
       Row:
         - key: "{key|base64}"
@@ -213,20 +218,20 @@ http:
 
   read:
     method: GET
-    url: http://{address}/registers/{key}/f:v
+    url: http://{address}/{table}/{key}/f:v
     headers: { Accept: application/octet-stream }
     missing: { contains: nothing yet }
 
   write:
     method: PUT
-    url: http://{address}/registers/{key}/f:v
+    url: http://{address}/{table}/{key}/f:v
     headers: { Content-Type: application/octet-stream }
     body: "{value}"
 
   # The new value, then the expected value, both in column `f:v`.
   cas:
     method: PUT
-    url: http://{address}/registers/{key}?check=put
+    url: http://{address}/{table}/{key}?check=put
     body:
       Row:
         - key: "{key|base64}"
@@ -238,6 +243,6 @@ http:
   # The server that holds the region.
   primary:
     method: GET
-    url: http://{address}/registers/regions
+    url: http://{address}/{table}/regions
     headers: { Accept: application/json }
     pointer: /Region/0/location

@@ -46,6 +46,8 @@ impl HttpDriver {
             .map(|(name, value)| (name.clone(), Json::from(value.as_str())))
             .collect();
         constants.extend(variables::read(&mut section, settings, &mut mistakes));
+        let table_name =
+            table::read_name(&mut section, config, settings, &mut constants, &mut mistakes);
         secure::add_constants(&login, config, &mut constants, &mut mistakes);
         let mut operations = BTreeMap::new();
         for f in OPERATIONS {
@@ -121,7 +123,7 @@ impl HttpDriver {
         let table = section.take(table::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(table::FIELD), &mut mistakes)?;
             let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
-            Table::read(inside, &scope, port, &mut mistakes)
+            Table::read(inside, table_name, &scope, port, &mut mistakes)
         });
         let token = section.take(token::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(token::FIELD), &mut mistakes)?;

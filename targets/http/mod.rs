@@ -58,6 +58,7 @@ use self::version::Version;
 use self::watch::{Watch, WatchClient};
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, TableState};
 use crate::login::{Login, Tls, trusts_nobody};
+use crate::tables::{Footprint, TableFit};
 use crate::transaction::TYPES;
 use crate::types::WATCH;
 
@@ -177,7 +178,11 @@ impl Driver for HttpDriver {
     }
 
     fn tables(&self) -> Vec<&'static str> {
-        self.table.iter().map(|_| table::NAME).collect()
+        self.table.iter().map(|table| table.name).collect()
+    }
+
+    fn footprint(&self) -> Footprint {
+        self.table.as_ref().map_or(Footprint::of_keys("keys"), Table::footprint)
     }
 
     async fn create_tables(
@@ -197,6 +202,15 @@ impl Driver for HttpDriver {
         _table: &str,
     ) -> Result<TableState, String> {
         self.table()?.state(&self.link(cluster), node).await
+    }
+
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        _table: &str,
+    ) -> Result<TableFit, String> {
+        self.table()?.fit(&self.link(cluster), node).await
     }
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, _table: &str) -> Result<(), String> {

@@ -1,5 +1,6 @@
 //! The section `table`: the requests that inspect, create and drop the table, bucket or database of the keys.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -10,17 +11,59 @@ use super::call::{Call, Link};
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::template::{Arguments, Scope, address_of};
 use crate::driver::{Node, TableState};
+use crate::login;
 use crate::section::{Mistake, Section};
+use crate::tables::{self, Footprint, PLAIN_NAME, TableFit};
 
 pub const FIELD: &str = "table";
-/// What the requests must call it.
-pub const NAME: &str = "registers";
 /// How often a change is looked for, a second apart. DynamoDB applies it asynchronously.
 const CONFIRMATIONS: usize = 25;
+
+/// Reads `table-name`, and defines the placeholder `{table}` unless a setting or variable has that name.
+pub fn read_name(
+    section: &mut Section,
+    config: &Json,
+    settings: &BTreeMap<String, String>,
+    constants: &mut BTreeMap<String, Json>,
+    mistakes: &mut Vec<Mistake>,
+) -> &'static str {
+    let configured = tables::take_name(section, "table-name", mistakes);
+    let (has_placeholder, has_literal) = (mentions(config, "{table"), mentions(config, PLAIN_NAME));
+    let own_constant = constants.get(FIELD).map(|json| json.as_str().map(tables::intern));
+    if configured.is_some() && (!has_placeholder || own_constant.is_some()) {
+        mistakes.push(Mistake {
+            path: section.path("table-name"),
+            message: "`table-name` has no effect, because no request uses it".to_string(),
+            accepted: "`{table}` in the requests, and no setting or variable called `table`".into(),
+        });
+    }
+    // A file that replaces some requests of a recipe may spell the name, and the others must agree.
+    let default = match has_placeholder && !has_literal {
+        true => tables::default_name("splitbrain", settings),
+        false => PLAIN_NAME,
+    };
+    let name = own_constant.flatten().or(configured).unwrap_or(default);
+    if has_placeholder {
+        constants.entry(FIELD.to_string()).or_insert(name.into());
+    }
+    name
+}
+
+/// Whether the requests of a section contain this text.
+fn mentions(config: &Json, text: &str) -> bool {
+    let mut fields = config.as_object().into_iter().flatten();
+    fields
+        .any(|(field, json)| !login::FIELDS.contains(&&**field) && json.to_string().contains(text))
+}
 
 /// A compiled `table` section.
 #[derive(Debug)]
 pub struct Table {
+    pub name: &'static str,
+    /// What `create` creates, if not one object with that name.
+    objects: Vec<String>,
+    /// A request, and its response if an existing table has another schema.
+    schema: Option<(Call, Vec<Condition>)>,
     inspect: Call,
     missing: Vec<Condition>,
     /// The request that `empty` applies to, if not `inspect`.
@@ -35,6 +78,7 @@ pub struct Table {
 impl Table {
     pub fn read(
         mut section: Section,
+        name: &'static str,
         scope: &Scope,
         port: Option<u16>,
         mistakes: &mut Vec<Mistake>,
@@ -64,8 +108,29 @@ impl Table {
         let fail = section.take("fail").map(|json| {
             condition::read(json, &section.path("fail"), Unsaid::SuccessOnly, scope, mistakes)
         });
+        let schema = section.take("schema").and_then(|json| {
+            let mut inside = Section::new(json, section.path("schema"), mistakes)?;
+            let call = Call::read(&mut inside, scope, mistakes);
+            let differs = inside.require("differs", "a condition on the response", mistakes);
+            let differs = differs.map(|json| {
+                condition::read(json, &inside.path("differs"), Unsaid::SuccessOnly, scope, mistakes)
+            });
+            inside.finish(mistakes);
+            call.zip(differs)
+        });
+        let objects = section.take("objects").and_then(|json| {
+            let objects = serde_json::from_value::<Vec<String>>(json.clone()).ok();
+            if objects.is_none() {
+                mistakes.push(section.not_accepted("objects", json, "a list of names"));
+            }
+            objects
+        });
+        let objects = objects.into_iter().flatten().map(|it| it.replace("{table}", name)).collect();
         section.finish(mistakes);
         Some(Table {
+            name,
+            objects,
+            schema,
             inspect: inspect?,
             missing: missing?,
             scan,
@@ -78,29 +143,52 @@ impl Table {
     }
 
     pub fn calls(&self) -> impl Iterator<Item = &Call> {
-        self.create.iter().chain(&self.drop).chain([&self.inspect]).chain(&self.scan)
+        let schema = self.schema.iter().map(|(call, _)| call);
+        self.create.iter().chain(&self.drop).chain([&self.inspect]).chain(&self.scan).chain(schema)
+    }
+
+    pub fn footprint(&self) -> Footprint {
+        match self.objects.is_empty() {
+            true => Footprint::of_tables(&[self.name]),
+            false => Footprint::of_tables(&self.objects),
+        }
+    }
+
+    pub async fn fit(&self, link: &Link, node: &Node) -> Result<TableFit, String> {
+        let state = self.state(link, node).await?;
+        if let Some((call, differs)) = self.schema.as_ref().filter(|_| state != TableState::Missing)
+        {
+            let response = self.send(call, link, node).await?;
+            if holds(differs, &response) {
+                return Ok(TableFit::Foreign(format!(
+                    "it has another schema ({})",
+                    response.summary()
+                )));
+            } else if !self.is_ok(&response) {
+                return Err(response.summary());
+            }
+        }
+        Ok(TableFit::of_state(state))
+    }
+
+    fn is_ok(&self, response: &Answer) -> bool {
+        Condition::success().holds(response) && !holds(&self.fail, response)
     }
 
     pub async fn state(&self, link: &Link, node: &Node) -> Result<TableState, String> {
-        let holds = |conditions: &[Condition], response: &Answer| {
-            conditions.iter().any(|it| it.holds(response))
-        };
-        let is_ok = |response: &Answer| {
-            Condition::success().holds(response) && !holds(&self.fail, response)
-        };
         let mut response = self.send(&self.inspect, link, node).await?;
         if holds(&self.missing, &response) {
             return Ok(TableState::Missing);
         }
         if let Some(scan) = &self.scan {
-            if !is_ok(&response) {
+            if !self.is_ok(&response) {
                 return Err(response.summary());
             }
             response = self.send(scan, link, node).await?;
         }
         if holds(&self.empty, &response) {
             Ok(TableState::Empty)
-        } else if is_ok(&response) {
+        } else if self.is_ok(&response) {
             Ok(TableState::HasRows)
         } else {
             Err(response.summary())
@@ -138,6 +226,10 @@ impl Table {
             Arguments { node, address, key: "", value: nil, expected: nil, new: nil, taken: &[] };
         call.send(link, &arguments).await.map_err(|silence| silence.text)
     }
+}
+
+fn holds(conditions: &[Condition], response: &Answer) -> bool {
+    conditions.iter().any(|it| it.holds(response))
 }
 
 fn read_call(

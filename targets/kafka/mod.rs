@@ -28,6 +28,7 @@ use crate::leaders::leads_most;
 use crate::login::Login;
 use crate::primary::answers;
 use crate::section::Mistake;
+use crate::tables::Footprint;
 
 /// Where a broker listens unless its node says otherwise.
 const PORT: u16 = 9092;
@@ -88,6 +89,10 @@ impl KafkaDriver {
 
 #[async_trait]
 impl Driver for KafkaDriver {
+    fn footprint(&self) -> Footprint {
+        Footprint::of_keys("topics")
+    }
+
     fn client_port(&self) -> Option<u16> {
         Some(PORT)
     }

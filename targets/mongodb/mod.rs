@@ -30,6 +30,7 @@ use crate::driver::{
 };
 use crate::login::Login;
 use crate::section::Mistake;
+use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
 
@@ -175,6 +176,19 @@ impl Driver for MongodbDriver {
             DATABASE_ENTRY => schema::database_state(view.client(&server)).await,
             _ => schema::collection_state(view.client(&server)).await,
         }
+    }
+
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        let view = self.view(cluster, Some(&node.name))?;
+        if table == COLLECTION && schema::is_capped(view.client(&view.primary().await?)).await? {
+            return Ok(TableFit::Foreign("it is capped, so writes would evict documents".into()));
+        }
+        self.table_state(cluster, node, table).await.map(TableFit::of_state)
     }
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {

@@ -45,6 +45,13 @@ pub async fn collection_state(server: &Client) -> Result<TableState, String> {
     Ok(if any { TableState::HasRows } else { TableState::Empty })
 }
 
+pub async fn is_capped(server: &Client) -> Result<bool, String> {
+    let (database, filter) =
+        (server.database(DATABASE), doc! { "name": COLLECTION, "options.capped": true });
+    let names = database.list_collection_names().filter(filter).await.map_err(text)?;
+    Ok(!names.is_empty())
+}
+
 pub async fn database_state(router: &Client) -> Result<TableState, String> {
     match has_document(router, ["config", "databases"], doc! { "_id": DATABASE }).await {
         Ok(false) => Ok(TableState::Missing),

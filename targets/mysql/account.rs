@@ -8,6 +8,7 @@ use crate::connecting::TimeToConnect;
 use crate::driver::Node;
 use crate::login::{Login, Secret};
 use crate::section::{Mistake, Section};
+use crate::tables::take_name;
 use crate::transaction::MAX_CONNECTIONS;
 
 /// Where a node listens unless it says otherwise.
@@ -17,11 +18,13 @@ const MESSAGE_MAX: usize = 1 << 20;
 /// Idle seconds after which a server closes a connection, as servers have it by default.
 const IDLE_MAX_S: usize = 28_800;
 
-/// The section `mysql:` of a target: who logs in, and the database with the table `registers`.
+/// The section `mysql:` of a target: who logs in, and where the tables are.
 #[derive(Debug, Clone)]
 pub struct Account {
     login: Login,
     pub database: String,
+    /// The table of the registers, if the user named it.
+    pub table: Option<&'static str>,
     selects_database: bool,
     pub max_connections: usize,
 }
@@ -44,13 +47,14 @@ impl Account {
         let login = Login::take(&mut section, &mut mistakes);
         let database = section.take_text("database", "the database's name", &mut mistakes);
         let database = database.unwrap_or(OWN_DATABASE).to_string();
+        let table = take_name(&mut section, "table", &mut mistakes);
         let max_connections = section.take_count("max-connections", &mut mistakes);
         let max_connections = max_connections.unwrap_or(MAX_CONNECTIONS);
         section.finish(&mut mistakes);
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
-        Ok(Account { login, database, selects_database: true, max_connections })
+        Ok(Account { login, database, table, selects_database: true, max_connections })
     }
 
     /// For connections that must also work before the driver has created its own database.

@@ -6,6 +6,7 @@
 mod account;
 mod outcome;
 mod queue;
+mod registers;
 mod routes;
 mod schema;
 mod sql;
@@ -24,21 +25,16 @@ use tokio::sync::OnceCell;
 use self::account::{Account, leave_room};
 use self::outcome::{of_a_read, of_a_write};
 use self::queue::QueueClient;
+use self::registers::Registers;
 use self::routes::{Routes, find_writable};
 use self::schema::Schema;
 use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
 use crate::section::Mistake;
+use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
-
-const READ: &str = "SELECT value FROM registers WHERE name = ?";
-const WRITE: &str = "INSERT INTO registers (name, value) VALUES (?, ?) \
-                     ON DUPLICATE KEY UPDATE value = VALUES(value)";
-/// Rows found are counted, not rows changed, so that a value set to itself is no mismatch.
-const COMPARE_AND_SET: &str = "UPDATE registers SET value = ? WHERE name = ? AND value = ?";
-const DELETE: &str = "DELETE FROM registers WHERE name = ?";
 
 /// How often a statement is begun that others get in the way of.
 const ROUNDS_MAX: usize = 10;
@@ -46,6 +42,7 @@ const ROUNDS_MAX: usize = 10;
 /// Servers that speak MySQL's protocol.
 #[derive(Debug)]
 pub struct MysqlDriver {
+    registers: Arc<Registers>,
     routes: Arc<Routes>,
     /// For schema changes and SQL workloads, which do not need the database of the registers.
     schema_routes: Arc<Routes>,
@@ -89,6 +86,7 @@ impl MysqlDriver {
         let skips_locked = choose(QUEUE, &["skip-locked", "compare-and-set"]) == Some(0);
         match account {
             Ok(account) if mistakes.is_empty() => Ok(MysqlDriver {
+                registers: Arc::new(Registers::of(&account, settings)),
                 schema_routes: Arc::new(Routes::new(account.before_creation())),
                 routes: Arc::new(Routes::new(account)),
                 reads_local,
@@ -104,11 +102,16 @@ impl MysqlDriver {
 impl MysqlDriver {
     async fn schema(&self, cluster: &Cluster, node: &Node) -> Result<Schema<'_>, String> {
         let (_, connection) = self.schema_routes.open(cluster, node).await?;
-        Ok(Schema { connection, database: &self.routes.account.database })
+        Ok(Schema {
+            connection,
+            database: &self.routes.account.database,
+            registers: self.registers.table,
+        })
     }
 
     fn client(&self, cluster: &Cluster, node: &Node) -> MysqlClient {
         MysqlClient {
+            registers: self.registers.clone(),
             routes: self.routes.clone(),
             cluster: cluster.clone(),
             node: node.clone(),
@@ -176,7 +179,7 @@ impl Driver for MysqlDriver {
     fn tables(&self) -> Vec<&'static str> {
         let database = (self.routes.account.database == schema::OWN_DATABASE)
             .then_some(schema::DATABASE_ENTRY);
-        [schema::REGISTERS]
+        [self.registers.table]
             .into_iter()
             .chain(self.skips_locked.then_some(queue::TABLE))
             .chain(database)
@@ -201,6 +204,15 @@ impl Driver for MysqlDriver {
         self.schema(cluster, node).await?.state(table).await.map_err(|error| error.to_string())
     }
 
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        self.schema(cluster, node).await?.fit(table).await.map_err(|error| error.to_string())
+    }
+
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         self.schema(cluster, node).await?.remove(table).await.map_err(|error| error.to_string())
     }
@@ -219,6 +231,7 @@ impl Driver for MysqlDriver {
 }
 
 struct MysqlClient {
+    registers: Arc<Registers>,
     routes: Arc<Routes>,
     cluster: Cluster,
     node: Node,
@@ -235,12 +248,12 @@ struct MysqlClient {
 #[async_trait]
 impl Client for MysqlClient {
     async fn request(&mut self, request: &Request) -> Reply {
-        let name = &*request.key;
+        let (name, sql) = (&*request.key, self.registers.clone());
         match &request.f {
             Function::Read => self.read(name, self.reads_local).await,
             Function::ReplicaRead => self.read(name, true).await,
             Function::Write => match value_text(&request.value) {
-                Some(value) => match self.change(WRITE, (name, value)).await {
+                Some(value) => match self.change(&sql.write, (name, value)).await {
                     Ok(_) => Reply::Ok(Value::Nil),
                     Err(reply) => reply,
                 },
@@ -250,7 +263,7 @@ impl Client for MysqlClient {
                 let Some((expected, new)) = pair_texts(&request.value) else {
                     return unsendable("mysql", &request.value);
                 };
-                match self.change(COMPARE_AND_SET, (new, name, expected)).await {
+                match self.change(&sql.compare_and_set, (new, name, expected)).await {
                     Ok(0) => Reply::Mismatch,
                     Ok(_) => Reply::Ok(Value::Nil),
                     Err(reply) => reply,
@@ -261,7 +274,8 @@ impl Client for MysqlClient {
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        match self.change(DELETE, (&**key,)).await {
+        let sql = self.registers.clone();
+        match self.change(&sql.delete, (&**key,)).await {
             Ok(_) => Ok(()),
             Err(reply) => reply.of_a_deletion(),
         }
@@ -270,6 +284,7 @@ impl Client for MysqlClient {
 
 impl MysqlClient {
     async fn read(&mut self, name: &str, local: bool) -> Reply {
+        let sql = self.registers.clone();
         let connection = match local {
             true => self.own().await,
             false => self.writable().await,
@@ -278,7 +293,7 @@ impl MysqlClient {
             Ok(connection) => connection,
             Err(text) => return Reply::Fail(text),
         };
-        match connection.exec_first::<Vec<u8>, _, _>(READ, (name,)).await {
+        match connection.exec_first::<Vec<u8>, _, _>(&*sql.read, (name,)).await {
             Ok(None) => Reply::Ok(Value::Nil),
             Ok(Some(bytes)) => match String::from_utf8(bytes) {
                 Ok(text) => Reply::Ok(text_value(&text)),

@@ -5,13 +5,11 @@ use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Error};
 use splitbrain_checkers::history::Name;
 
+use super::MysqlClient;
 use super::outcome::{is_conflict, of_a_read, of_a_write};
-use super::{MysqlClient, READ, WRITE};
+use super::registers::Registers;
 use crate::driver::{Client, Reply, Request};
 use crate::transaction::{Statements, carry_out, only_reads};
-
-const APPEND: &str = "INSERT INTO registers (name, value) VALUES (?, ?) \
-                      ON DUPLICATE KEY UPDATE value = CONCAT(value, VALUES(value))";
 
 /// A client whose operations are transactions.
 pub struct Transactions {
@@ -22,21 +20,24 @@ pub struct Transactions {
     pub is_committing: bool,
 }
 
+/// A connection inside a transaction.
+struct Open<'a>(&'a mut Conn, &'a Registers);
+
 #[async_trait]
-impl Statements for Conn {
+impl Statements for Open<'_> {
     type Error = Error;
 
     async fn read(&mut self, key: &str) -> Result<Option<String>, Error> {
-        let held: Option<Vec<u8>> = self.exec_first(READ, (key,)).await?;
+        let held: Option<Vec<u8>> = self.0.exec_first(&*self.1.read, (key,)).await?;
         Ok(held.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
     async fn write(&mut self, key: &str, text: &str) -> Result<(), Error> {
-        self.exec_drop(WRITE, (key, text)).await
+        self.0.exec_drop(&*self.1.write, (key, text)).await
     }
 
     async fn append(&mut self, key: &str, text: &str) -> Result<(), Error> {
-        self.exec_drop(APPEND, (key, text)).await
+        self.0.exec_drop(&*self.1.append, (key, text)).await
     }
 }
 
@@ -45,6 +46,7 @@ impl Client for Transactions {
     /// One that only reads goes where reads go, any other to a server that accepts writes.
     async fn request(&mut self, request: &Request) -> Reply {
         self.is_committing = false;
+        let sql = self.client.registers.clone();
         let connection = match only_reads(request) && self.client.reads_local {
             true => self.client.own().await,
             false => self.client.writable().await,
@@ -53,10 +55,10 @@ impl Client for Transactions {
             Ok(connection) => connection,
             Err(why) => return Reply::Fail(why),
         };
-        let statements: &[&str] =
-            if only_reads(request) { &[READ] } else { &[READ, WRITE, APPEND] };
+        let statements = [&*sql.read, &*sql.write, &*sql.append];
+        let statements = if only_reads(request) { &statements[..1] } else { &statements[..] };
         let answer = match begin(connection, statements, self.isolation, "BEGIN").await {
-            Ok(()) => carry_out(connection, request).await,
+            Ok(()) => carry_out(&mut Open(connection, &sql), request).await,
             Err(error) => Err(error),
         };
         self.is_committing = matches!(answer, Ok(Reply::Ok(_)));

@@ -48,8 +48,8 @@ files:
     cluster {{ name: splitbrain, listen: "{ip}:6222", routes: [{routes}] }}
 start: exec nats-server --config {data}/nats.conf
 errors: ["^panic: ", "^fatal error: "]
-# Creates the bucket `registers`, as the NATS CLI would, and the stream `logs`, using the text
-# protocol.
+# Creates the bucket `registers`, as the NATS CLI would, and the stream `splitbrain-logs`, using
+# the text protocol.
 prepare: >
   for attempt in $(seq 60); do
   for ip in {addresses}; do
@@ -57,11 +57,11 @@ prepare: >
   common="\"num_replicas\":{nodes},\"storage\":\"file\",\"allow_direct\":true";
   bucket="{{\"name\":\"KV_registers\",\"subjects\":[\"\$KV.registers.>\"],$common,
   \"max_msgs_per_subject\":1,\"discard\":\"new\",\"allow_rollup_hdrs\":true,\"deny_delete\":true}}";
-  logs="{{\"name\":\"logs\",\"subjects\":[\"logs.>\"],$common}}";
+  logs="{{\"name\":\"splitbrain-logs\",\"subjects\":[\"splitbrain-logs.>\"],$common}}";
   exec 3<>/dev/tcp/$1/4222;
   printf "CONNECT {{\"verbose\":false}}\r\nSUB answer 1\r\n" >&3;
   printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.KV_registers" "${{#bucket}}" "$bucket" >&3;
-  printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.logs" "${{#logs}}" "$logs" >&3;
+  printf "PUB %s answer %s\r\n%s\r\n" "\$JS.API.STREAM.CREATE.splitbrain-logs" "${{#logs}}" "$logs" >&3;
   [ "$(grep -m 2 -c "\"created\":" <&3)" = 2 ]' streams $ip && exit 0;
   done; sleep 0.5; done; echo "no stream was made"; exit 1
 admin:
@@ -69,7 +69,7 @@ admin:
     exec timeout 20 bash -c '
     exec 3<>/dev/tcp/{ip}/4222
     printf "CONNECT {{\"verbose\":false}}\r\nSUB response 1\r\n" >&3
-    for stream in logs KV_registers; do
+    for stream in splitbrain-logs KV_registers; do
       printf "PUB %s response 0\r\n\r\n" "\$JS.API.STREAM.LEADER.STEPDOWN.$stream" >&3
       grep -m 1 stream_leader_stepdown_response <&3 | tee /dev/stderr | grep -q "\"success\":true" || exit 1
     done'

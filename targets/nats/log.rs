@@ -1,4 +1,4 @@
-//! Logs: each is a subject of the stream `logs`, and the number of a message in the stream is its offset.
+//! Logs: each is a subject of one stream, and the number of a message in the stream is its offset.
 
 use async_nats::jetstream::Context;
 use async_nats::jetstream::stream::{DirectGetErrorKind, LastRawMessageErrorKind, Stream};
@@ -6,7 +6,6 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::{Name, Value};
 use tokio::time::Instant;
 
-use super::streams::LOGS as STREAM;
 use super::{NatsClient, Reads, of_a_write, publish};
 use crate::driver::{Client, Reply, Request};
 use crate::text::{text_value, unsendable, value_text};
@@ -24,17 +23,26 @@ impl Client for LogClient {
             Ok(context) => context,
             Err(text) => return Reply::Fail(text),
         };
-        let subject = subject(&request.key);
+        let (stream, key) = (self.0.stream, &*request.key);
         match (request.f.as_str(), &request.value) {
             ("poll", Value::Int(from)) => {
                 let from = u64::try_from(*from).unwrap_or(0);
-                match poll(&context, self.0.reads, &subject, from, deadline).await {
+                match poll(
+                    &context,
+                    self.0.reads,
+                    stream.name,
+                    &stream.subject(key),
+                    from,
+                    deadline,
+                )
+                .await
+                {
                     Ok(messages) => Reply::Ok(Value::list(messages)),
                     Err(text) => Reply::Fail(text),
                 }
             }
             ("send", message) => match value_text(message) {
-                Some(text) => match publish(&context, subject, text).await {
+                Some(text) => match publish(&context, stream, key, text).await {
                     Ok(number) => Reply::Ok(at(number, message.clone())),
                     Err(error) => of_a_write(&error),
                 },
@@ -45,12 +53,8 @@ impl Client for LogClient {
     }
 
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        self.0.purge(STREAM, subject(key)).await
+        self.0.delete(key).await
     }
-}
-
-fn subject(key: &Name) -> String {
-    format!("logs.{key}")
 }
 
 fn at(number: u64, message: Value) -> Value {
@@ -62,11 +66,12 @@ fn at(number: u64, message: Value) -> Value {
 async fn poll(
     context: &Context,
     reads: Reads,
+    stream: &str,
     subject: &str,
     from: u64,
     deadline: Instant,
 ) -> Result<Vec<Value>, String> {
-    let stream = context.get_stream_no_info(STREAM).await.map_err(|error| error.to_string())?;
+    let stream = context.get_stream_no_info(stream).await.map_err(|error| error.to_string())?;
     let mut messages = Vec::new();
     // The first number of a stream is 1.
     let mut from = from.max(1);

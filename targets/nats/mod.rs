@@ -11,22 +11,24 @@ use std::collections::BTreeMap;
 use std::future::pending;
 use std::time::Duration;
 
-use async_nats::ConnectOptions;
+use async_nats::header::NATS_EXPECTED_STREAM;
 use async_nats::jetstream::context::{GetStreamErrorKind, PublishError, PublishErrorKind};
 use async_nats::jetstream::message::StreamMessage;
 use async_nats::jetstream::stream::{DirectGetErrorKind, LastRawMessageErrorKind};
 use async_nats::jetstream::{self, Context, ErrorCode};
+use async_nats::{ConnectOptions, HeaderMap};
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
 use tokio::time::sleep;
 
 use self::log::LogClient;
-use self::streams::REGISTERS as STREAM;
+use self::streams::Stream;
 use crate::connecting::TimeToConnect;
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
 use crate::login::Login;
 use crate::primary::best_answer;
-use crate::section::Mistake;
+use crate::section::{Mistake, Section};
+use crate::tables::{self, Footprint, TableFit};
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 
 /// Where a node listens for clients unless it says otherwise.
@@ -50,10 +52,12 @@ enum Reads {
 pub struct NatsDriver {
     login: Login,
     reads: Reads,
+    bucket: Stream,
+    logs: Stream,
 }
 
 impl NatsDriver {
-    /// `config` is the login, or null.
+    /// `config` has the login and the names `bucket` and `stream`, or is null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -62,17 +66,39 @@ impl NatsDriver {
         settings: &BTreeMap<String, String>,
     ) -> Result<NatsDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
-        let login = Login::alone("nats", config, &mut mistakes);
+        let (mut login, mut bucket, mut logs) = (Login::default(), None, None);
+        if !config.is_null()
+            && let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes)
+        {
+            login = Login::take(&mut section, &mut mistakes);
+            bucket = tables::take_name(&mut section, "bucket", &mut mistakes);
+            logs = tables::take_name(&mut section, "stream", &mut mistakes);
+            section.finish(&mut mistakes);
+        }
         login.require_password("nats", &mut mistakes);
         let accepted = [("read", ["direct", "leader"].as_slice())];
         let [read] = crate::choices(settings, accepted, mistakes)?;
-        Ok(NatsDriver { login, reads: [Reads::Direct, Reads::Leader][read] })
+        Ok(NatsDriver {
+            login,
+            reads: [Reads::Direct, Reads::Leader][read],
+            bucket: Stream::of_bucket(
+                bucket.unwrap_or(tables::default_name("splitbrain", settings)),
+            ),
+            logs: Stream::of_logs(logs.unwrap_or("splitbrain-logs")),
+        })
     }
 }
 
 impl NatsDriver {
+    fn stream(&self, name: &str) -> Result<Stream, String> {
+        let found = [self.bucket, self.logs].into_iter().find(|stream| stream.name == name);
+        found.ok_or_else(|| format!("this driver has no stream `{name}`"))
+    }
+
+    /// A client of the bucket.
     fn client(&self, cluster: &Cluster, node: &Node) -> NatsClient {
         NatsClient {
+            stream: self.bucket,
             login: self.login.clone(),
             address: node.address(PORT).to_string(),
             connect_limit: cluster.surroundings.connect_limit(),
@@ -104,17 +130,17 @@ impl Driver for NatsDriver {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
-        Ok(Box::new(LogClient(self.client(cluster, node))))
+        Ok(Box::new(LogClient(NatsClient { stream: self.logs, ..self.client(cluster, node) })))
     }
 
     /// The stream's leader, as the latest of those who say so.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         let limit = cluster.surroundings.connect_limit();
         let best = best_answer(cluster, |node| {
-            let login = self.login.clone();
+            let (login, bucket, logs) = (self.login.clone(), self.bucket, self.logs);
             async move {
                 let context = open(&login, &node.address(PORT).to_string(), limit).await?;
-                let stream = streams::in_use(&context).await?;
+                let stream = in_use(&context, bucket, logs).await?;
                 let group = stream.cached_info().cluster.clone();
                 // Server names need not be node names, so only the leader itself can identify its node.
                 let own = Some(context.client().server_info().server_name);
@@ -125,7 +151,21 @@ impl Driver for NatsDriver {
     }
 
     fn tables(&self) -> Vec<&'static str> {
-        vec![STREAM, streams::LOGS]
+        vec![self.bucket.name, self.logs.name]
+    }
+
+    fn footprint(&self) -> Footprint {
+        let describe = |it: Stream| format!("the stream `{}` on `{}`", it.name, it.subjects());
+        Footprint { keys: "subjects", tables: [self.bucket, self.logs].map(describe).into() }
+    }
+
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        self.stream(table)?.fit(&self.client(cluster, node).context().await?).await
     }
 
     async fn create_tables(
@@ -135,9 +175,9 @@ impl Driver for NatsDriver {
         node: &Node,
     ) -> Result<(), CreateError> {
         let context = self.client(cluster, node).context().await?;
-        streams::create(&context, STREAM, cluster.nodes.len()).await?;
+        self.bucket.create(&context, cluster.nodes.len()).await?;
         if self.types().contains(&data_type) {
-            streams::create(&context, streams::LOGS, cluster.nodes.len()).await?;
+            self.logs.create(&context, cluster.nodes.len()).await?;
         }
         Ok(())
     }
@@ -148,11 +188,11 @@ impl Driver for NatsDriver {
         node: &Node,
         table: &str,
     ) -> Result<TableState, String> {
-        streams::state(&self.client(cluster, node).context().await?, table).await
+        self.stream(table)?.state(&self.client(cluster, node).context().await?).await
     }
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
-        streams::delete(&self.client(cluster, node).context().await?, table).await
+        self.stream(table)?.delete(&self.client(cluster, node).context().await?).await
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {
@@ -160,6 +200,21 @@ impl Driver for NatsDriver {
         let context = open(&self.login, &node.address(PORT).to_string(), limit).await.ok()?;
         Some(context.client().server_info().version)
     }
+}
+
+/// The stream that has the workload's data. Each stream elects its own leader.
+async fn in_use(
+    context: &Context,
+    bucket: Stream,
+    logs: Stream,
+) -> Result<jetstream::stream::Stream, String> {
+    let registers = context.get_stream(bucket.name).await.map_err(|error| error.to_string())?;
+    if registers.cached_info().state.messages == 0
+        && logs.state(context).await? == TableState::HasRows
+    {
+        return context.get_stream(logs.name).await.map_err(|error| error.to_string());
+    }
+    Ok(registers)
 }
 
 /// A connection to that node and no other, though the node tells its clients of the others.
@@ -182,6 +237,7 @@ async fn open(login: &Login, address: &str, limit: Duration) -> Result<Context, 
 
 /// A logical client with a connection of its own: what it leaves behind goes with it.
 struct NatsClient {
+    stream: Stream,
     login: Login,
     address: String,
     connect_limit: Duration,
@@ -199,12 +255,12 @@ impl Client for NatsClient {
             Ok(context) => context,
             Err(text) => return Reply::Fail(text),
         };
-        let subject = subject(&request.key);
+        let (stream, key) = (self.stream, &*request.key);
         match &request.f {
-            Function::Read => read(&context, self.reads, subject).await,
-            Function::ReplicaRead => read(&context, Reads::Direct, subject).await,
+            Function::Read => read(&context, self.reads, stream, key).await,
+            Function::ReplicaRead => read(&context, Reads::Direct, stream, key).await,
             Function::Write => match value_text(&request.value) {
-                Some(value) => match publish(&context, subject, value).await {
+                Some(value) => match publish(&context, stream, key, value).await {
                     Ok(_) => Reply::Ok(Value::Nil),
                     Err(error) => of_a_write(&error),
                 },
@@ -213,7 +269,7 @@ impl Client for NatsClient {
             Function::Cas => match pair_texts(&request.value) {
                 Some((expected, new)) => {
                     let changed_nothing = &mut self.changed_nothing;
-                    cas(&context, subject, &expected, &new, changed_nothing).await
+                    cas(&context, stream, key, &expected, &new, changed_nothing).await
                 }
                 None => unsendable("nats", &request.value),
             },
@@ -223,7 +279,11 @@ impl Client for NatsClient {
 
     /// A deletion as NATS' own tools make one would leave a message that says so.
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        self.purge(STREAM, subject(key)).await
+        let context = self.context().await?;
+        let stream = context.get_stream_no_info(self.stream.name).await;
+        let stream = stream.map_err(|error| error.to_string())?;
+        let purged = stream.purge().filter(self.stream.subject(key)).await;
+        purged.map(drop).map_err(|error| error.to_string())
     }
 
     fn changed_nothing(&self) -> bool {
@@ -239,27 +299,18 @@ impl NatsClient {
         }
         self.context.clone().ok_or_else(|| "no connection".to_string())
     }
-
-    /// Takes every message of a subject out of a stream.
-    async fn purge(&mut self, stream: &str, subject: String) -> Result<(), String> {
-        let context = self.context().await?;
-        let stream = context.get_stream_no_info(stream).await.map_err(|error| error.to_string())?;
-        let purged = stream.purge().filter(subject).await;
-        purged.map(drop).map_err(|error| error.to_string())
-    }
-}
-
-fn subject(key: &Name) -> String {
-    format!("$KV.registers.{key}")
 }
 
 /// The last message of a subject; `None` if there is none.
 async fn latest(
     context: &Context,
     reads: Reads,
-    subject: String,
+    bucket: Stream,
+    key: &str,
 ) -> Result<Option<StreamMessage>, String> {
-    let stream = context.get_stream_no_info(STREAM).await.map_err(|error| error.to_string())?;
+    let subject = bucket.subject(key);
+    let stream =
+        context.get_stream_no_info(bucket.name).await.map_err(|error| error.to_string())?;
     match reads {
         Reads::Direct => match stream.direct_get_last_for_subject(subject).await {
             Ok(message) => Ok(Some(message)),
@@ -276,21 +327,21 @@ async fn latest(
 
 /// Whether the servers say that they have no such stream. It was there when the run began, so they have
 /// forgotten it, with all that was in it.
-async fn is_forgotten(context: &Context) -> bool {
-    let kind = context.get_stream(STREAM).await.map_err(|error| error.kind());
+async fn is_forgotten(context: &Context, bucket: Stream) -> bool {
+    let kind = context.get_stream(bucket.name).await.map_err(|error| error.kind());
     matches!(kind, Err(GetStreamErrorKind::JetStream(error))
         if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
 }
 
-async fn read(context: &Context, reads: Reads, subject: String) -> Reply {
+async fn read(context: &Context, reads: Reads, bucket: Stream, key: &str) -> Reply {
     let nobody_has_it = async {
         sleep(PATIENCE).await;
-        if !is_forgotten(context).await {
+        if !is_forgotten(context, bucket).await {
             pending::<()>().await;
         }
     };
     let found = tokio::select! {
-        found = latest(context, reads, subject) => found,
+        found = latest(context, reads, bucket, key) => found,
         () = nobody_has_it => Ok(None),
     };
     match found {
@@ -300,9 +351,17 @@ async fn read(context: &Context, reads: Reads, subject: String) -> Reply {
     }
 }
 
-/// Stores a value, and returns its sequence number.
-async fn publish(context: &Context, subject: String, value: String) -> Result<u64, PublishError> {
-    context.publish(subject, value.into()).await?.await.map(|stored| stored.sequence)
+/// Stores a value, and returns its sequence number. Another stream that captures the subject rejects it.
+async fn publish(
+    context: &Context,
+    stream: Stream,
+    key: &str,
+    value: String,
+) -> Result<u64, PublishError> {
+    let mut headers = HeaderMap::new();
+    headers.insert(NATS_EXPECTED_STREAM, stream.name);
+    let sent = context.publish_with_headers(stream.subject(key), headers, value.into()).await?;
+    sent.await.map(|stored| stored.sequence)
 }
 
 /// Sets the value if it still has the number that came with the expected one. If it does not,
@@ -311,20 +370,21 @@ async fn publish(context: &Context, subject: String, value: String) -> Result<u6
 /// looks.
 async fn cas(
     context: &Context,
-    subject: String,
+    bucket: Stream,
+    key: &str,
     expected: &str,
     new: &str,
     changed_nothing: &mut bool,
 ) -> Reply {
     for _ in 0..ROUNDS_MAX {
         *changed_nothing = true;
-        let number = match latest(context, Reads::Leader, subject.clone()).await {
+        let number = match latest(context, Reads::Leader, bucket, key).await {
             Ok(Some(message)) if message.payload == expected.as_bytes() => message.sequence,
             Ok(_) => return Reply::Mismatch,
             Err(text) => return Reply::Fail(text),
         };
         *changed_nothing = false;
-        match conditional::publish(&context.client(), &subject, new, number).await {
+        match conditional::publish(&context.client(), &bucket.subject(key), new, number).await {
             Reply::Mismatch => {}
             reply => return reply,
         }

@@ -11,12 +11,13 @@ use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, Surroundings}
 use crate::login::Login;
 use crate::redis::open;
 use crate::section::Mistake;
+use crate::tables::Footprint;
 use crate::text::{text_value, unsendable, value_text};
 
 /// Where a node listens for clients unless it says otherwise.
 const PORT: u16 = 3320;
-/// The table in which all keys are.
-const MAP: &str = "registers";
+/// The distributed map of all keys. Olric creates it on first use.
+const MAP: &str = "splitbrain";
 
 /// olric.
 #[derive(Debug)]
@@ -41,6 +42,10 @@ impl OlricDriver {
 
 #[async_trait]
 impl Driver for OlricDriver {
+    fn footprint(&self) -> Footprint {
+        Footprint::of_keys("keys in the map `splitbrain`")
+    }
+
     fn client_port(&self) -> Option<u16> {
         Some(PORT)
     }

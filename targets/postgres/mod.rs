@@ -31,6 +31,7 @@ use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::{Login, Tls};
 use crate::section::{Mistake, Section};
+use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 use crate::transaction;
 
@@ -270,6 +271,20 @@ impl Driver for PostgresDriver {
             Err(Trouble::NoTable(_)) => Ok(TableState::Missing),
             Err(trouble) => Err(trouble.text()),
         }
+    }
+
+    async fn table_fit(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        table: &str,
+    ) -> Result<TableFit, String> {
+        const COLUMNS: &str =
+            "SELECT attname::text FROM pg_attribute WHERE attrelid = to_regclass($1)";
+        let found = self.pools(cluster, node).writes.ask(COLUMNS, &[table]).await;
+        let required: &[&str] =
+            if table == TABLE { &["key", "value"] } else { &["number", "key", "item"] };
+        Ok(TableFit::of_columns(&found.map_err(Trouble::text)?, required))
     }
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {

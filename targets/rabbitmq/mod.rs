@@ -25,6 +25,7 @@ use crate::connecting::{Shared, TimeToConnect};
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::{Login, Way};
 use crate::section::Mistake;
+use crate::tables::Footprint;
 use crate::text::{text_value, unsendable, value_text};
 
 /// Where a node listens for clients unless it says otherwise, and where for those that want TLS.
@@ -90,6 +91,10 @@ impl RabbitmqDriver {
 
 #[async_trait]
 impl Driver for RabbitmqDriver {
+    fn footprint(&self) -> Footprint {
+        Footprint::of_keys("queues")
+    }
+
     fn client_port(&self) -> Option<u16> {
         Some(if self.login.tls.is_some() { PORT_OF_TLS } else { PORT })
     }

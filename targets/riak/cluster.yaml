@@ -42,3 +42,5 @@ http:
     headers: { Content-Type: text/plain, X-Riak-Vclock: "{clock}" }
     body: "{value}"
     ok: 204
+
+  cleanup: { method: DELETE, url: "http://{address}/buckets/splitbrain/keys/{key}", ok: [204, 404] }

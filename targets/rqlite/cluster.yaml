@@ -83,26 +83,32 @@ http:
   port: 4001
 
   table:
-    inspect: { method: POST, url: "http://{address}/db/query", body: [SELECT 1 FROM registers LIMIT 1] }
+    inspect: { method: POST, url: "http://{address}/db/query", body: ["SELECT 1 FROM `{table}` LIMIT 1"] }
     missing: { contains: no such table }
     empty: { present: /results/0/columns, absent: /results/0/values }
+    fail: { present: /results/0/error }
+    schema:
+      method: POST
+      url: http://{address}/db/query
+      body: ["SELECT group_concat(name || ':' || pk) FROM pragma_table_info('{table}')"]
+      differs: { present: /results/0/values, not: { pointer: /results/0/values/0/0, equals: "name:1,value:0" } }
     create:
       method: POST
       url: http://{address}/db/execute
-      body: ["CREATE TABLE registers (name TEXT PRIMARY KEY, value)"]
-    drop: { method: POST, url: "http://{address}/db/execute", body: [DROP TABLE registers] }
+      body: ["CREATE TABLE `{table}` (name TEXT PRIMARY KEY, value)"]
+    drop: { method: POST, url: "http://{address}/db/execute", body: ["DROP TABLE `{table}`"] }
 
   delete:
     method: POST
     url: http://{address}/db/execute
-    body: [["DELETE FROM registers WHERE name = ?", "{key}"]]
+    body: [["DELETE FROM `{table}` WHERE name = ?", "{key}"]]
     ok: { present: /results/0, absent: /results/0/error }
 
   # Many errors have status 200 and an "error" field, so success requires a result.
   read:
     method: POST
     url: http://{address}/db/query?level={read}
-    body: [["SELECT value FROM registers WHERE name = ?", "{key}"]]
+    body: [["SELECT value FROM `{table}` WHERE name = ?", "{key}"]]
     value: { pointer: /results/0/values/0/0 }
     missing: { present: /results/0/columns, absent: /results/0/values }
 
@@ -110,7 +116,7 @@ http:
     method: POST
     url: http://{address}/db/execute
     body:
-      - - INSERT INTO registers VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value
+      - - INSERT INTO `{table}` VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value
         - "{key}"
         - "{value}"
     ok: { pointer: /results/0/rows_affected, equals: 1 }
@@ -120,7 +126,7 @@ http:
     method: POST
     url: http://{address}/db/execute
     body:
-      - - UPDATE registers SET value = ? WHERE name = ? AND value = ?
+      - - UPDATE `{table}` SET value = ? WHERE name = ? AND value = ?
         - "{new}"
         - "{key}"
         - "{expected}"
@@ -130,7 +136,7 @@ http:
   replica-read:
     method: POST
     url: http://{address}/db/query?level=none
-    body: [["SELECT value FROM registers WHERE name = ?", "{key}"]]
+    body: [["SELECT value FROM `{table}` WHERE name = ?", "{key}"]]
     value: { pointer: /results/0/values/0/0 }
     missing: { present: /results/0/columns, absent: /results/0/values }
 

@@ -41,25 +41,25 @@ http:
   password: splitbrain-secret
   aws-sigv4: { service: s3, region: us-east-1 }
   table:
-    inspect: { method: GET, url: "http://{address}/registers?list-type=2&max-keys=1" }
+    inspect: { method: GET, url: "http://{address}/{table}?list-type=2&max-keys=1" }
     missing: { status: 404, contains: NoSuchBucket }
     empty: { contains: "<KeyCount>0</KeyCount>" }
-    create: { method: PUT, url: "http://{address}/registers" }
-    drop: { method: DELETE, url: "http://{address}/registers" }
+    create: { method: PUT, url: "http://{address}/{table}" }
+    drop: { method: DELETE, url: "http://{address}/{table}" }
   read:
     method: GET
-    url: http://{address}/registers/{key}
+    url: http://{address}/{table}/{key}
     missing: { status: 404, contains: NoSuchKey }
-  write: { method: PUT, url: "http://{address}/registers/{key}", body: "{value}" }
-  delete: { method: DELETE, url: "http://{address}/registers/{key}" }
+  write: { method: PUT, url: "http://{address}/{table}/{key}", body: "{value}" }
+  delete: { method: DELETE, url: "http://{address}/{table}/{key}" }
   cas:
     first:
       method: GET
-      url: http://{address}/registers/{key}
+      url: http://{address}/{table}/{key}
       missing: { status: 404, contains: NoSuchKey }
       take: { etag: { header: ETag } }
     method: PUT
-    url: http://{address}/registers/{key}
+    url: http://{address}/{table}/{key}
     headers: { If-Match: "{etag}" }
     body: "{new}"
     outdated: [412, { status: 404, contains: NoSuchKey }]
@@ -67,7 +67,7 @@ http:
     names:
       claim:
         method: PUT
-        url: http://{address}/registers/{value}
+        url: http://{address}/{table}/{value}
         headers: { If-None-Match: "*" }
         body: claimed
         mismatch: 412

@@ -30,7 +30,7 @@ async fn the_leader_of_a_log_is_that_of_its_stream() {
     let address = running.cluster.nodes[0].address(4222).to_string();
     let admin = async_nats::connect(address).await.unwrap();
     let old = running.primary().await;
-    admin.request("$JS.API.STREAM.LEADER.STEPDOWN.logs", "".into()).await.unwrap();
+    admin.request("$JS.API.STREAM.LEADER.STEPDOWN.splitbrain-logs", "".into()).await.unwrap();
     let moved = async {
         while running.primary().await == old {
             sleep(Duration::from_millis(100)).await;
@@ -46,15 +46,15 @@ async fn a_poll_of_a_long_backlog_returns_its_start_in_time() {
     let limit = running.cluster.surroundings.timeout;
     let address = running.cluster.nodes[0].address(4222).to_string();
     let stream = async_nats::connect(address).await.unwrap();
-    stream.request("$JS.API.STREAM.DELETE.logs", "".into()).await.unwrap();
-    let mut gets = stream.subscribe("$JS.API.DIRECT.GET.logs").await.unwrap();
+    stream.request("$JS.API.STREAM.DELETE.splitbrain-logs", "".into()).await.unwrap();
+    let mut gets = stream.subscribe("$JS.API.DIRECT.GET.splitbrain-logs").await.unwrap();
     stream.flush().await.unwrap();
     tokio::spawn(async move {
         while let Some(get) = gets.next().await {
             sleep(limit / 20).await;
             let request: serde_json::Value = serde_json::from_slice(&get.payload).unwrap();
             let mut headers = async_nats::HeaderMap::new();
-            headers.insert("Nats-Subject", "logs.k");
+            headers.insert("Nats-Subject", "splitbrain-logs.k");
             headers.insert("Nats-Sequence", request["seq"].to_string());
             headers.insert("Nats-Time-Stamp", "2020-01-01T00:00:00Z");
             stream.publish_with_headers(get.reply.unwrap(), headers, "7".into()).await.unwrap();

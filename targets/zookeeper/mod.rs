@@ -26,6 +26,7 @@ use crate::connecting::TimeToConnect;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, Surroundings};
 use crate::login::Login;
 use crate::section::Mistake;
+use crate::tables::Footprint;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 
 /// Where a node listens for clients unless it says otherwise.
@@ -79,6 +80,10 @@ impl ZooKeeperDriver {
 
 #[async_trait]
 impl Driver for ZooKeeperDriver {
+    fn footprint(&self) -> Footprint {
+        Footprint::of_keys("znodes")
+    }
+
     fn client_port(&self) -> Option<u16> {
         Some(PORT)
     }

@@ -190,6 +190,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             admin: BTreeMap::new(),
             hooks: Default::default(),
             no_primary: false,
+            adopts_table: false,
             version: None,
             second_ip: false,
             in_turn: false,

@@ -87,7 +87,13 @@ async fn examine_pods(target: &TargetSpec) -> Result<Vec<Check>, String> {
 }
 
 async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
-    let driver = drivers::driver(target)?;
+    let driver = match drivers::driver_for_existing(target).await {
+        Ok(driver) => driver,
+        Err(why) => {
+            let (found, fix) = why.split_once("\nhelp: ").unwrap_or((&why, "fix this first"));
+            return Ok(vec![Check::not(Status::Fail, "tables", found, fix)]);
+        }
+    };
     let cluster = drivers::cluster(target);
     let mut checks = Vec::new();
     let probes = async {

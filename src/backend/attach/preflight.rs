@@ -56,11 +56,20 @@ struct Preflight<'a> {
 
 impl Preflight<'_> {
     async fn run(&self) -> Result<(), String> {
-        let (driver, cluster) = (self.driver, self.cluster);
-        passed(join_all(cluster.nodes.iter().map(connects)).await)?;
+        passed(join_all(self.cluster.nodes.iter().map(connects)).await)?;
         self.has_own_processes().await?;
         self.has_direct_links().await?;
         self.has_supervisors().await?;
+        if self.plan.workload.table_type().is_none() {
+            return self.serves_clients().await;
+        }
+        let driver = drivers::driver_for_existing(&self.plan.target).await;
+        let driver = driver.map_err(|why| format!("\n  {why}"))?;
+        Preflight { driver: &*driver, ..*self }.serves_clients().await
+    }
+
+    async fn serves_clients(&self) -> Result<(), String> {
+        let (driver, cluster) = (self.driver, self.cluster);
         let data_types = Vec::from_iter(self.plan.workload.table_type());
         if !self.uses_registers() {
             // The leader may be that of a stream.

@@ -14,7 +14,7 @@ use crate::backend::attach::{self, discovery};
 use crate::drivers;
 use crate::faults::{FaultSpec, Timing};
 use crate::plan::stopped_containers;
-use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, quoted};
+use crate::spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::{duration, engine};
@@ -121,6 +121,10 @@ pub(super) fn check(plan: &RunSpec, runtime: &Runtime) -> Result<Vec<String>, St
     }
     let signalled = runtime.block_on(attach::check_supervision(plan))?;
     drivers::check(&plan.target)?;
+    // With clients in the nodes' namespaces, only the sweeper may be able to inspect the tables.
+    if plan.workload.table_type().is_some() && plan.target.clients == Clients::Outside {
+        runtime.block_on(drivers::driver_for_existing(&plan.target))?;
+    }
     Ok(signalled)
 }
 
@@ -172,16 +176,9 @@ fn announcement(
             let (most, operations) = (limit.per_server, limit.operations_per_node);
             format!("at most {most} per server ({operations} concurrent operations per node)")
         });
-    let driver = drivers::driver(target).ok();
-    let keys = match driver.as_ref().is_some_and(|driver| driver.deletes()) {
-        true => "deleted afterwards",
-        false => "left behind (this driver cannot delete)",
-    };
-    let tables = drivers::table_notice(target);
-    let keys = format!("new keys with the prefix `splitbrain-`, {keys}");
     let (keys, tables) = match plan.workload.sql {
         Some(_) => (None, Some("in a new schema `splitbrain_*`, dropped afterwards".to_string())),
-        None => (target.driver.is_some().then_some(keys), tables),
+        None => (drivers::key_notice(target), drivers::table_notice(target)),
     };
     let is_planned = !matches!(faults, Faults::Interactive | Faults::Drawn);
     let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();

@@ -92,7 +92,10 @@ async fn checks(
     target: &TargetSpec,
     folder: &Path,
 ) -> Result<Vec<Check>, String> {
-    let driver = drivers::driver(target)?;
+    let driver = match inside {
+        Some(_) => drivers::driver(target)?,
+        None => drivers::driver_for_existing(target).await?,
+    };
     let mut cluster = drivers::cluster(target);
     cluster.nodes.retain(|node| target.nodes.serving().contains(&node.name));
     cluster.surroundings.logs = Some(folder.join("driver"));

@@ -292,6 +292,7 @@ impl From<&Target> for TargetSpec {
             needs: needs.iter().map(Into::into).collect(),
             admin,
             no_primary,
+            adopts_table: false,
         }
     }
 }
@@ -326,6 +327,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         no_primary,
         survey,
         applications,
+        adopts_table: _,
         stack,
         errors,
         hooks,

@@ -89,11 +89,10 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     }
     page.gap();
     cluster(&mut page, target);
-    if target.is_attached()
-        && workload.table_type().is_some()
-        && let Some(notice) = crate::drivers::table_notice(target)
-    {
-        line(&mut page, "tables", &notice);
+    if target.is_attached() && workload.table_type().is_some() {
+        use crate::drivers::{key_notice, table_notice};
+        key_notice(target).iter().for_each(|notice| line(&mut page, "writes", notice));
+        table_notice(target).iter().for_each(|notice| line(&mut page, "tables", notice));
     }
     for node in target.nodes.all() {
         page.gap();

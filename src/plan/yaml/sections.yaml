@@ -55,9 +55,9 @@ attached-node:
         port: { type: integer, description: "The client port in the container." }
         ip: { type: string, description: "The container's address. Default: the one that the engine reports." }
 
-postgres: &sql
+postgres:
   examples: [{ database: app }]
-  properties:
+  properties: &sql
     <<: *login
     database: { type: string, description: "The database in which the driver creates its tables.", examples: [app] }
     max-connections:
@@ -65,7 +65,27 @@ postgres: &sql
       description: "Limit on the driver's connections to a server. Default: 64."
       examples: [32]
 
-mysql: *sql
+mysql:
+  examples: [{ database: app }]
+  properties:
+    <<: *sql
+    table:
+      type: string
+      description: "The table of the registers. Default: `splitbrain_registers`, or `registers` in the database `splitbrain`."
+      examples: [test_keys]
+
+nats:
+  examples: [{ bucket: test-keys, stream: test-logs }]
+  properties:
+    <<: *login
+    bucket:
+      type: string
+      description: "The key-value bucket of the registers. Default on an existing cluster: `splitbrain`."
+      examples: [test-keys]
+    stream:
+      type: string
+      description: "The stream of the logs, whose subjects are `NAME.>`. Default: `splitbrain-logs`."
+      examples: [test-logs]
 
 redis-sentinel:
   examples: [{ group: mymaster }]
@@ -261,24 +281,39 @@ http:
       is: operation
       description: "Replaces `delete` for the cleanup. With `first`, it is repeated until {key} is missing."
       examples: [{ method: DELETE, url: "http://{address}/{key}" }]
+    table-name:
+      type: string
+      description: "The value of {table}. Default: `splitbrain` on an existing cluster, and `registers` in the sandbox."
+      examples: [splitbrain-acme]
     table:
       examples:
-        - { inspect: { method: GET, url: "http://{address}/registers" }, missing: 404, empty: { pointer: /rows,
-            equals: 0 }, create: { method: PUT, url: "http://{address}/registers" }, drop: { method: DELETE,
-            url: "http://{address}/registers" } }
-      description: The requests that manage the table, bucket or database `registers`, which holds the keys.
+        - { inspect: { method: GET, url: "http://{address}/{table}" }, missing: 404, empty: { pointer: /rows,
+            equals: 0 }, create: { method: PUT, url: "http://{address}/{table}" }, drop: { method: DELETE,
+            url: "http://{address}/{table}" } }
+      description: The requests that manage the table, bucket or database that holds the keys.
       properties:
         inspect: { is: request, description: "Shows whether the table exists and has rows." }
         missing: { is: condition, description: "The response to `inspect` if the table does not exist." }
         scan:
           is: request
           description: "Shows whether the table has rows, if `inspect` does not."
-          examples: [{ method: GET, url: "http://{address}/registers/rows" }]
+          examples: [{ method: GET, url: "http://{address}/{table}/rows" }]
         empty: { is: condition, description: "The response to `scan`, or else to `inspect`, if the table has no rows." }
         fail:
           is: condition
           description: "Any other response to either that is an error despite its 2xx status."
           examples: [{ present: /error }]
+        schema:
+          description: "Inspects the schema of a table that exists before the run."
+          examples: [{ method: GET, url: "http://{address}/{table}/schema", differs: { absent: /columns/value } }]
+          properties:
+            <<: *request
+            differs: { is: condition, description: "The response if the table has another schema, and must not be used." }
+        objects:
+          type: array
+          items: { type: string }
+          description: "What `create` creates, for the confirmation. Default: {table}."
+          examples: [["{table}.key", "{table}.value"]]
         create: { is: requests, description: "Creates the table before a run, if it is missing." }
         drop: { is: requests, description: "Drops it from an existing cluster, if the run created it and it is empty." }
     first-use:

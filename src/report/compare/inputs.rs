@@ -213,6 +213,7 @@ impl Inputs {
             driver,
             driver_config,
             no_primary,
+            adopts_table: _,
             nodes,
             survey: _,
             applications,

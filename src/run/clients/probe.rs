@@ -99,8 +99,12 @@ impl Beside {
             false => Some(data_type.question(Function::ReplicaRead, objects.keys().first()?)),
         };
         let own = (is_native && !data_type.is_of_registers()).then(own_read).flatten();
-        // A key that the sweeper will delete needs our prefix.
-        let key = if shared.registers.reads_create_keys() { drivers::PROBE_KEY } else { "warm-up" };
+        // Only an existing cluster has a connection limit. A key without our prefix may be the user's there.
+        let key = if shared.cluster.connection_limit().is_some() {
+            drivers::PROBE_KEY
+        } else {
+            "warm-up"
+        };
         let f = if self.duties.runs_workload { Function::Read } else { Function::ReplicaRead };
         let read = Request { f, key: key.into(), value: Value::Nil };
         let own = own.map(|request| Probe::new(&shared.driver, request));

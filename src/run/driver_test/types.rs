@@ -1,6 +1,7 @@
 //! Data types that a database has by its own means: what clients are answered at once, on a healthy cluster, has
 //! to be what the type promises.
 
+use std::sync::mpsc;
 use std::time::Duration;
 
 use splitbrain_checkers::finding::Validity;
@@ -11,7 +12,9 @@ use tokio::time::timeout;
 use super::Subject;
 use super::session::Wrong;
 use crate::backend::doctor::{Check, Status};
-use crate::workload::{DataType, DriverTest, Keys, Objects, Transaction, WorkloadType, rehearse};
+use crate::workload::{
+    DataType, DriverTest, Heard, Keys, Objects, Transaction, WorkloadType, rehearse,
+};
 
 /// Clients that work at the same time.
 const CLIENTS: usize = 4;
@@ -44,11 +47,9 @@ impl Subject<'_> {
     ) -> Result<Check, Wrong> {
         let name = data_type.name;
         let count = if self.driver.has_keys(name) { 2 } else { 1 };
-        let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, None);
-        for key in keys.all() {
-            let used = (data_type.parts)(key).into_iter().chain([key.clone()]);
-            self.keys.borrow_mut().entry(Some(name)).or_default().extend(used);
-        }
+        let (announce, used) = mpsc::channel();
+        let heard: Heard = Box::new(move |key| _ = announce.send(key.clone()));
+        let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, Some(heard));
         let objects = Objects::of(data_type, keys, &Transaction::default());
         let rehearsed = timeout(LIMIT, async {
             let mut clients = Vec::new();
@@ -58,7 +59,9 @@ impl Subject<'_> {
             rehearse(data_type, &objects, clients, 0).await
         });
         let wrong = |did: String| Wrong::new(format!("{}: {did}", node.name), data_type.promise());
-        let rehearsed = match rehearsed.await {
+        let rehearsed = rehearsed.await;
+        self.keys.borrow_mut().entry(Some(name)).or_default().extend(used.try_iter());
+        let rehearsed = match rehearsed {
             Err(_) => {
                 return Err(wrong(format!("{CLIENTS} clients did not finish within {LIMIT:?}")));
             }

@@ -37,6 +37,31 @@ async fn only_a_missing_table_is_created_and_the_result_is_confirmed() {
     }
 }
 
+#[test]
+fn a_name_that_the_user_wrote_is_kept() {
+    let own_names = [(crate::tables::OWN_NAMES.to_string(), String::new())];
+    let name = |[read, table]: [&str; 2], configured: Option<&str>, is_attached: bool| {
+        let call = |name| json!({ "method": "GET", "url": format!("http://{{ip}}/{name}") });
+        let (mut config, mut settings) = (config(1), settings());
+        config["read"]["url"] = format!("http://{{ip}}/{read}/{{key}}").into();
+        config["table"] = json!({
+            "inspect": call(table), "missing": 404, "empty": 204, "create": call(table), "drop": call(table)
+        });
+        if let Some(name) = configured {
+            config["table-name"] = name.into();
+        }
+        settings.extend(own_names.clone().into_iter().filter(|_| is_attached));
+        HttpDriver::new(&config, &settings).ok().map(|driver| driver.tables()[0])
+    };
+    assert_eq!(name(["{table}"; 2], None, true), Some("splitbrain"));
+    assert_eq!(name(["{table}"; 2], None, false), Some("registers"));
+    assert_eq!(name(["{table}"; 2], Some("mine"), true), Some("mine"));
+    assert_eq!(name(["registers"; 2], None, true), Some("registers"));
+    assert_eq!(name(["registers", "{table}"], None, true), Some("registers"));
+    assert_eq!(name(["registers"; 2], Some("mine"), true), None);
+    assert_eq!(name(["{table}"; 2], Some("a/b"), true), None);
+}
+
 #[tokio::test]
 async fn the_cleanup_deletes_every_conflicting_revision() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -157,6 +157,7 @@ impl Recipe {
             driver: self.driver(),
             driver_config: self.driver_config(),
             no_primary: self.driver == "external" && layer.primary == Some(false),
+            adopts_table: false,
             admin: Commands::new(),
             hooks: Hooks::default(),
             nodes: Nodes::new(Vec::new()),
