@@ -35,44 +35,6 @@ fn redis_without_cluster_mode_is_rejected_before_anything_starts() {
     assert!(keys.starts_with("*0"), "{keys}");
 }
 
-#[cfg(feature = "nats")]
-#[test]
-#[ignore = "long: make test-all"]
-fn nats_gets_its_streams_and_keeps_those_of_others() {
-    let program =
-        splitbrain_targets::tools::find("nats-server").expect("splitbrain targets install nats");
-    let namespace = Namespace::new();
-    let (home, mut command) =
-        (home(&namespace, "nats"), namespace.command(program.to_str().unwrap()));
-    let mut server =
-        Server::start("nats", &home, command.args(["--jetstream", "--store_dir", "."]));
-    let streams = || {
-        let entries = std::fs::read_dir(home.join("jetstream/$G/streams")).into_iter().flatten();
-        Vec::from_iter(entries.map(|entry| entry.unwrap().file_name()))
-    };
-    // The unknown command makes the server close the connection.
-    let create = "CONNECT {}\r\nPUB $JS.API.STREAM.CREATE.logs reply 57\r\n\
-                  {\"name\":\"logs\",\"subjects\":[\"logs.>\"],\"allow_direct\":true}\r\nQUIT\r\n";
-    server.wait_until(|| ask(&namespace, "127.0.0.1:4222", "QUIT\r\n").is_some());
-    let target = "{ driver: nats, access: local, nodes: { n1: '127.0.0.1:4222' } }";
-    let run = |workload: &str| {
-        let run = Scene::new(&namespace, target, workload).run(&[]);
-        assert!(
-            run.exit == 0 && run.stderr.contains("may create `KV_registers`, `logs`"),
-            "{}",
-            run.story()
-        );
-    };
-    let log = "{ type: log, phases: [{ healthy: 2s }, { settle: 5s }] }";
-    run(&light(&["healthy: 2s"]));
-    run(log);
-    assert!(streams().is_empty(), "{:?}", streams());
-    ask(&namespace, "127.0.0.1:4222", create);
-    server.wait_until(|| !streams().is_empty());
-    run(log);
-    assert_eq!(streams(), ["logs"]);
-}
-
 #[cfg(any(feature = "mysql", feature = "postgres"))]
 mod sql {
     use super::*;

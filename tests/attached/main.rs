@@ -17,6 +17,7 @@ mod engine;
 mod flags;
 mod foreign;
 mod groups;
+mod harm;
 mod holder;
 mod hosts;
 mod kubernetes;
