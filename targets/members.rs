@@ -1,6 +1,12 @@
 //! The members of a cluster and their roles, as a server [reports](crate::driver::Driver::members) them.
 
+use std::net::{IpAddr, SocketAddrV4};
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
+
+/// The connect timeout of the query. That of an operation is too short for a busy host.
+pub(crate) const CONNECT_LIMIT: Duration = Duration::from_secs(3);
 
 /// Three independent facts about a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +26,8 @@ impl Roles {
     pub const ALL: Roles = Roles::new(true, true, true);
     /// An arbiter, a sentinel, a controller or a coordinator.
     pub const VOTER: Roles = Roles::new(true, false, false);
+    /// A database node that does not vote, or one of a cluster in which no node votes.
+    pub(crate) const NON_VOTER: Roles = Roles::new(false, true, true);
 
     pub const fn new(votes: bool, data: bool, clients: bool) -> Roles {
         Roles { votes, data, clients }
@@ -35,7 +43,7 @@ pub struct Member {
     pub roles: Roles,
     /// Its identity in the cluster. Every server that reports one for this member reports the same.
     pub id: Option<String>,
-    /// The host name or IP address by which the cluster knows it.
+    /// The host name or IP address by which the cluster knows it. Empty if the server does not report one.
     pub host: String,
     /// The port on which the driver can connect to it.
     pub port: Option<u16>,
@@ -64,5 +72,86 @@ impl Member {
             is_supporting: false,
             shard: None,
         }
+    }
+
+    /// The server that was asked, at the address by which the driver reached it.
+    pub(crate) fn asked(kind: &str, roles: Roles, address: SocketAddrV4) -> Member {
+        let member = Member::new(kind, roles, &address.ip().to_string(), Some(address.port()));
+        Member { is_self: true, ..member }
+    }
+}
+
+/// Sets the port of the asked server to `reached`. If it advertises another one, that is a listener for another
+/// protocol or the far end of a port forward, so the driver cannot use the advertised port of any member.
+pub(crate) fn correct_ports(members: &mut [Member], reached: u16) {
+    let is_other = |member: &Member| member.is_self && member.port.is_some_and(|it| it != reached);
+    let is_unusable = members.iter().any(is_other);
+    for member in members {
+        if is_unusable {
+            member.other_ports.extend(member.port.take());
+        }
+        if member.is_self {
+            member.port = Some(reached);
+            member.other_ports.retain(|port| *port != reached);
+        }
+    }
+}
+
+/// Splits `HOST:PORT`. An IPv6 address loses its brackets.
+pub(crate) fn split_address(address: &str) -> Option<(&str, u16)> {
+    let (host, port) = address.rsplit_once(':')?;
+    Some((host.trim_matches(['[', ']']), port.parse().ok()?))
+}
+
+/// Whether a listener's host stands for every interface.
+pub(crate) fn is_wildcard(host: &str) -> bool {
+    host.is_empty() || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+
+    /// One line for each member, such as `self sentinel v-- 10.0.0.1:26379 id=a supporting`. The letters stand
+    /// for votes, data and clients.
+    pub fn lines(members: &[Member]) -> Vec<String> {
+        let line = |member: &Member| {
+            let Roles { votes, data, clients } = member.roles;
+            let roles = [(votes, 'v'), (data, 'd'), (clients, 'c')];
+            let port = member.port.map_or("?".into(), |port| port.to_string());
+            let words = [
+                member.is_self.then(|| "self".into()),
+                Some(member.kind.clone()),
+                Some(roles.iter().map(|(has, letter)| if *has { *letter } else { '-' }).collect()),
+                Some(format!("{}:{port}", member.host)),
+                (!member.other_ports.is_empty()).then(|| format!("{:?}", member.other_ports)),
+                member.id.as_ref().map(|id| format!("id={id}")),
+                member.shard.as_ref().map(|shard| format!("shard={shard}")),
+                member.is_supporting.then(|| "supporting".into()),
+            ];
+            Vec::from_iter(words.into_iter().flatten()).join(" ")
+        };
+        members.iter().map(line).collect()
+    }
+
+    #[test]
+    fn advertised_ports_are_kept_only_if_the_asked_server_was_reached_at_its_own() {
+        let corrected = |reached| {
+            let own = Member::asked("a", Roles::ALL, "10.0.0.1:2381".parse().unwrap());
+            let mut members = [own, Member::new("b", Roles::ALL, "10.0.0.2", Some(2381))];
+            correct_ports(&mut members, reached);
+            lines(&members)
+        };
+        assert_eq!(corrected(2381), ["self a vdc 10.0.0.1:2381", "b vdc 10.0.0.2:2381"]);
+        assert_eq!(corrected(80), ["self a vdc 10.0.0.1:80 [2381]", "b vdc 10.0.0.2:? [2381]"]);
+    }
+
+    #[test]
+    fn an_address_has_a_host_and_a_port() {
+        assert_eq!(split_address("db-1:80"), Some(("db-1", 80)));
+        assert_eq!(split_address("[::1]:80"), Some(("::1", 80)));
+        assert_eq!([split_address("db-1"), split_address("db-1:65536")], [None, None]);
+        assert!(["", "0.0.0.0", "0:0:0:0:0:0:0:0"].into_iter().all(is_wildcard));
+        assert!(!is_wildcard("localhost"));
     }
 }

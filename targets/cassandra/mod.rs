@@ -5,6 +5,7 @@
 //! lightweight transactions too.
 
 mod collections;
+mod members;
 mod outcome;
 mod schema;
 mod session;
@@ -32,6 +33,7 @@ use crate::driver::{
     Request, TableState,
 };
 use crate::login::Login;
+use crate::members::Member;
 use crate::section::Mistake;
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -139,6 +141,14 @@ impl Driver for CassandraDriver {
             return Ok(Box::new(Twins { session, levels }));
         }
         Ok(Box::new(CassandraClient { session, levels }))
+    }
+
+    async fn members(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+    ) -> Option<Result<Vec<Member>, String>> {
+        Some(members::ask(&self.login, node.address(PORT)).await)
     }
 
     fn set_clock(&self, node: &Name, clock: ClientClock) {

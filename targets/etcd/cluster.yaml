@@ -288,4 +288,6 @@ http:
     body: {}
     equal: [/leader, /header/member_id]
 
+  members: etcd
+
   version: { method: GET, url: "http://{address}/version", pointer: /etcdserver }

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Function;
 
+use super::etcd_members::EtcdMembers;
 use super::first_use::{self, FirstUse};
 use super::leader::{Leader, Way};
 use super::operation::{self, CLEANUP, DELETE, OPERATIONS, Operation, field_name, key_alone};
@@ -120,6 +121,7 @@ impl HttpDriver {
             let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Version::read(inside, &scope, &mut mistakes)
         });
+        let members = EtcdMembers::take(&mut section, &login, &mut mistakes);
         let table = section.take(table::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(table::FIELD), &mut mistakes)?;
             let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
@@ -161,7 +163,7 @@ impl HttpDriver {
             .chain(table.iter().flat_map(Table::calls))
             .chain(token.iter().map(|token| &token.call))
             .any(|call| call.slots().contains(&Slot::Address));
-        if config.get("port").is_none() && asks_address {
+        if config.get("port").is_none() && (asks_address || members.is_some()) {
             mistakes.push(no_port());
         }
         let is_empty =
@@ -194,6 +196,7 @@ impl HttpDriver {
                 port,
             }),
             version,
+            members,
             table,
             pools: Mutex::default(),
         })

@@ -5,6 +5,7 @@ mod call;
 mod client;
 mod compile;
 mod condition;
+mod etcd_members;
 mod filter;
 mod first;
 mod first_use;
@@ -41,6 +42,7 @@ use splitbrain_checkers::history::{Function, Name};
 
 use self::call::Link;
 use self::client::HttpClient;
+use self::etcd_members::EtcdMembers;
 use self::first_use::FirstUse;
 use self::leader::Leader;
 use self::operation::Operation;
@@ -58,6 +60,7 @@ use self::version::Version;
 use self::watch::{Watch, WatchClient};
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, TableState};
 use crate::login::{Login, Tls, trusts_nobody};
+use crate::members::Member;
 use crate::tables::{Footprint, TableFit};
 use crate::transaction::TYPES;
 use crate::types::WATCH;
@@ -76,6 +79,7 @@ pub struct HttpDriver {
     token: Option<Arc<Token>>,
     described: Arc<Described>,
     version: Option<Version>,
+    members: Option<EtcdMembers>,
     table: Option<Table>,
     /// One connection pool for the clients of a node on one runtime.
     pools: Mutex<HashMap<(tokio::runtime::Id, Name), Link>>,
@@ -171,6 +175,11 @@ impl Driver for HttpDriver {
             Some(primary) => primary.find(&self.link(cluster), cluster, self.described.port).await,
             None => Err("the `http` section has no `primary`".to_string()),
         }
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        let (members, address) = (self.members.as_ref()?, node.address(self.described.port?));
+        Some(members.ask(&self.link(cluster), node, address).await)
     }
 
     fn knows_primary(&self) -> bool {

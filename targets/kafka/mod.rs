@@ -5,6 +5,7 @@
 
 mod brokers;
 mod client;
+mod members;
 mod outcome;
 mod requests;
 #[cfg(test)]
@@ -26,6 +27,7 @@ use self::wire::Connection;
 use crate::driver::{Client, ClientClock, ClientClocks, Cluster, Driver, Node};
 use crate::leaders::leads_most;
 use crate::login::Login;
+use crate::members::Member;
 use crate::primary::answers;
 use crate::section::Mistake;
 use crate::tables::Footprint;
@@ -110,6 +112,10 @@ impl Driver for KafkaDriver {
             leaders.extend(requests::leaders(&metadata).filter_map(|id| nodes.get(&id).cloned()));
         }
         Ok(leads_most(leaders.iter()))
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        Some(members::ask(&self.login, cluster, node).await)
     }
 
     /// Any broker may become the leader of a topic, so each has to be a node.

@@ -78,6 +78,7 @@ files:
     CREATE USER splitbrain IDENTIFIED BY 'splitbrain';
     GRANT ALL ON splitbrain.* TO splitbrain;
     GRANT ALL ON `splitbrain\_%`.* TO splitbrain;
+    GRANT REPLICATION MASTER ADMIN, REPLICA MONITOR ON *.* TO splitbrain;
     CREATE DATABASE splitbrain;
     CREATE TABLE splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
     SET GLOBAL rpl_semi_sync_master_timeout = IF('{replication}' = 'semi-sync', 2000, 4294967295);

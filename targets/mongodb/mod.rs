@@ -5,6 +5,7 @@
 //! primary itself. Retries are off, except for commits, where the library cannot turn them off.
 
 mod causal;
+mod members;
 mod outcome;
 mod schema;
 mod transactions;
@@ -29,6 +30,7 @@ use crate::driver::{
     Client, Cluster, CreateError, Driver, Node, Reply, Request, SessionToken, TableState,
 };
 use crate::login::Login;
+use crate::members::Member;
 use crate::section::Mistake;
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -199,6 +201,14 @@ impl Driver for MongodbDriver {
     /// The server that says so of itself; of several the one that was elected last.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         Ok(self.view(cluster, None)?.primary().await.ok())
+    }
+
+    async fn members(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+    ) -> Option<Result<Vec<Member>, String>> {
+        Some(members::ask(&self.login, node).await)
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -4,6 +4,7 @@
 //! writable server, which is its own node if possible. Register operations are single autocommit statements.
 
 mod account;
+mod members;
 mod outcome;
 mod queue;
 mod registers;
@@ -31,6 +32,7 @@ use self::schema::Schema;
 use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
+use crate::members::Member;
 use crate::section::Mistake;
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -221,6 +223,14 @@ impl Driver for MysqlDriver {
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         let time = cluster.surroundings.time_to_connect();
         find_writable(&self.routes.account, cluster.nodes.clone(), time).await
+    }
+
+    async fn members(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+    ) -> Option<Result<Vec<Member>, String>> {
+        members::ask(&self.schema_routes.account, node).await.transpose()
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

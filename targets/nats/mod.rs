@@ -5,6 +5,7 @@
 
 mod conditional;
 mod log;
+mod members;
 mod streams;
 
 use std::collections::BTreeMap;
@@ -26,6 +27,7 @@ use self::streams::Stream;
 use crate::connecting::TimeToConnect;
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
 use crate::login::Login;
+use crate::members::Member;
 use crate::primary::best_answer;
 use crate::section::{Mistake, Section};
 use crate::tables::{self, Footprint, TableFit};
@@ -148,6 +150,10 @@ impl Driver for NatsDriver {
             }
         });
         Ok(best.await?.map(|(_, leader)| leader))
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        Some(members::ask(&self.login, cluster, node).await)
     }
 
     fn tables(&self) -> Vec<&'static str> {

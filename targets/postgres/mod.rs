@@ -3,6 +3,7 @@
 //! Writes go to whichever server accepts them, as with a multi-host connection string and
 //! `target_session_attrs=read-write`. Reads go there too, or to the client's own node.
 
+mod members;
 mod outcome;
 mod pool;
 mod primary;
@@ -30,6 +31,7 @@ use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::{Login, Tls};
+use crate::members::Member;
 use crate::section::{Mistake, Section};
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -294,6 +296,14 @@ impl Driver for PostgresDriver {
 
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         primary::find(&self.account, cluster).await
+    }
+
+    async fn members(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+    ) -> Option<Result<Vec<Member>, String>> {
+        members::ask(&self.account, node).await.transpose()
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -3,6 +3,8 @@
 //! Cluster client libraries retry internally, which can apply an operation twice. This driver resends a
 //! command only after `MOVED` or `ASK`, which guarantee that it was not executed.
 
+mod hello;
+mod members;
 mod objects;
 mod outcome;
 mod register;
@@ -25,6 +27,7 @@ pub use self::sentinel::SentinelDriver;
 use crate::connecting::TimeToConnect;
 use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::Login;
+use crate::members::Member;
 use crate::section::Mistake;
 
 /// Where a node listens unless it says otherwise.
@@ -136,6 +139,10 @@ impl Driver for RedisDriver {
 
     async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
         topology::primaries(&self.login, cluster).await
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        Some(members::ask(&self.login, None, cluster, node).await)
     }
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {

@@ -26,6 +26,7 @@ use super::{PORT, connect, node_address, open, read_settings, refuse_across_a_cu
 use crate::connecting::{Shared, TimeToConnect};
 use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::Login;
+use crate::members::Member;
 use crate::primary::best_answer;
 use crate::section::{Mistake, Section};
 
@@ -164,6 +165,10 @@ impl Driver for SentinelDriver {
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {
         topology::version(&self.login, node).await
+    }
+
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        Some(super::members::ask(&self.login, self.sentinels.as_deref(), cluster, node).await)
     }
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {

@@ -104,6 +104,11 @@ impl Sentinels {
         found
     }
 
+    /// The group's name, if it is configured or was learned.
+    pub fn known_group(&self) -> Option<&str> {
+        self.group.get().map(String::as_str)
+    }
+
     /// The group's name. Unless it is known, the sentinel at the other end of `connection` is asked.
     pub async fn group(
         &self,

@@ -87,7 +87,8 @@ async fn info(login: &Login, node: &Node) -> Result<String, String> {
     ask(login, &node.address(PORT).to_string(), &redis::cmd("INFO")).await
 }
 
-fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
+/// A field of the response to `INFO`.
+pub fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     info.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
 }
 

@@ -10,6 +10,7 @@ mod etcd;
 mod logins;
 #[cfg(feature = "mysql")]
 mod mariadb;
+mod members;
 #[cfg(feature = "memcached")]
 mod memcached;
 #[cfg(feature = "mongodb")]

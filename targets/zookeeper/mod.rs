@@ -7,6 +7,7 @@
 
 mod leader;
 mod locks;
+mod members;
 mod outcome;
 mod session;
 #[cfg(test)]
@@ -25,6 +26,7 @@ use self::session::Session;
 use crate::connecting::TimeToConnect;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, Surroundings};
 use crate::login::Login;
+use crate::members::Member;
 use crate::section::Mistake;
 use crate::tables::Footprint;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -120,6 +122,14 @@ impl Driver for ZooKeeperDriver {
 
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         leader::find(&self.login, cluster).await
+    }
+
+    async fn members(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+    ) -> Option<Result<Vec<Member>, String>> {
+        Some(members::ask(&self.login, node.address(PORT)).await)
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {

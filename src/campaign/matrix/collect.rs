@@ -143,6 +143,7 @@ fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
         target.settings.retain(|name, _| run.target.settings.contains_key(name) || is_chosen(name));
         if let Some(section) = target.driver_config.as_object_mut() {
             section.remove("version");
+            section.remove("members");
         }
         for node in target.nodes.all_mut() {
             if let Site::Sandbox(server) = &mut node.site {

@@ -425,6 +425,10 @@ http:
       properties:
         <<: *request
         pointer: { type: string, description: "JSON pointer to the version. Default: the first line of the body." }
+    members:
+      enum: [etcd]
+      description: The API that reports the members of the cluster and their roles.
+      examples: [etcd]
     aws-sigv4:
       examples: [{ service: s3, region: us-east-1 }]
       description: Signs requests with AWS Signature Version 4. `user` is the access key, and `password` the secret key.

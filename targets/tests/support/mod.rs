@@ -76,7 +76,7 @@ fn refuse_missing_programs(recipe: &Json) {
     }
 }
 
-fn first_settings(recipe: &Json) -> BTreeMap<String, String> {
+pub fn first_settings(recipe: &Json) -> BTreeMap<String, String> {
     let settings = recipe["settings"].as_object().into_iter().flatten();
     settings.map(|(name, values)| (name.clone(), text(&values[0]))).collect()
 }

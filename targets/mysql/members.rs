@@ -1,0 +1,293 @@
+//! The members of a Galera cluster or a replication group, or else a server's replicas and sources.
+
+use std::collections::{BTreeSet, HashMap};
+use std::net::SocketAddrV4;
+
+use mysql_async::prelude::Queryable;
+use mysql_async::{Conn, Error, Row};
+
+use super::account::{Account, PORT};
+use crate::connecting::TimeToConnect;
+use crate::driver::Node;
+use crate::members::{CONNECT_LIMIT, Member, Roles, is_wildcard, split_address};
+
+const SYNTAX_ERROR: u16 = 1064;
+/// Access denied to a table, and to an operation.
+const ACCESS_DENIED: [u16; 2] = [1142, 1227];
+
+/// Neither statement needs a privilege.
+const STATE: [&str; 2] = [
+    "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_incoming_addresses', 'wsrep_local_index', \
+     'wsrep_cluster_size', 'Slaves_connected', 'Slaves_running')",
+    "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('server_id', 'server_uuid', 'version', \
+     'group_replication_group_name')",
+];
+const GROUP: &str = "SELECT member_id, member_host, member_port \
+                     FROM performance_schema.replication_group_members";
+/// MariaDB and MySQL before 8.0.22 know only the second spelling, and MySQL 8.4 only the first.
+const REPLICAS: [&str; 2] = ["SHOW REPLICAS", "SHOW SLAVE HOSTS"];
+const SOURCES: [&str; 3] = ["SHOW ALL SLAVES STATUS", "SHOW REPLICA STATUS", "SHOW SLAVE STATUS"];
+
+/// A row by column, or status variables by name. Names are in lower case, and use MySQL's current terms.
+#[derive(Debug, Default)]
+struct Fields(HashMap<String, String>);
+
+impl Fields {
+    fn new<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Fields {
+        let renamed = |name: &str| {
+            name.to_lowercase().replace("master", "source").replace("slave", "replica")
+        };
+        Fields(pairs.into_iter().map(|(name, value)| (renamed(name), value.into())).collect())
+    }
+
+    fn of_row(row: &Row) -> Fields {
+        let pair = |(index, column): (usize, &mysql_async::Column)| {
+            let value: Option<String> = row.get_opt(index).and_then(Result::ok);
+            (column.name_str().into_owned(), value.unwrap_or_default())
+        };
+        let pairs: Vec<_> = row.columns_ref().iter().enumerate().map(pair).collect();
+        Fields::new(pairs.iter().map(|(name, value)| (&**name, &**value)))
+    }
+
+    /// Empty if it is missing or null.
+    fn get(&self, name: &str) -> &str {
+        self.0.get(name).map_or("", String::as_str)
+    }
+
+    fn port(&self, name: &str) -> Option<u16> {
+        self.get(name).parse().ok().filter(|port| *port != 0)
+    }
+}
+
+/// `None` for a compatible server without these statements, such as TiDB.
+pub async fn ask(account: &Account, node: &Node) -> Result<Option<Vec<Member>>, String> {
+    let address = node.address(PORT);
+    let connection = &mut account.open(node, TimeToConnect::new(CONNECT_LIMIT)).await?;
+    let mut pairs: Vec<(String, String)> = Vec::new();
+    for statement in STATE {
+        let rows = connection.query::<(String, String), _>(statement).await;
+        pairs.extend(rows.map_err(|error| format!("{address}: {error}"))?);
+    }
+    let state = Fields::new(pairs.iter().map(|(name, value)| (&**name, &**value)));
+    if !state.get("wsrep_incoming_addresses").is_empty() {
+        return of_galera(&state, address).map(Some);
+    }
+    let (members, privileges) = if !state.get("group_replication_group_name").is_empty() {
+        let members = rows(connection, &[GROUP]).await.map(|rows| of_group(&state, &rows, address));
+        (members, "SELECT ON performance_schema.replication_group_members")
+    } else if state.get("version").contains("MariaDB") {
+        let members = ask_replication(connection, &state, address).await;
+        (members, "REPLICATION MASTER ADMIN, REPLICA MONITOR ON *.*")
+    } else {
+        let members = ask_replication(connection, &state, address).await;
+        (members, "REPLICATION SLAVE, REPLICATION CLIENT ON *.*")
+    };
+    match members {
+        Ok(members) => Ok(Some(members)),
+        Err(Error::Server(error)) if error.code == SYNTAX_ERROR => Ok(None),
+        Err(Error::Server(error)) if ACCESS_DENIED.contains(&error.code) => {
+            Err(format!("{address}: the account needs `GRANT {privileges}` to list the members"))
+        }
+        Err(error) => Err(format!("{address}: {error}")),
+    }
+}
+
+/// The result of the first of these spellings that the server knows.
+async fn rows(connection: &mut Conn, spellings: &[&str]) -> Result<Vec<Fields>, Error> {
+    let mut result = Ok(Vec::new());
+    for statement in spellings {
+        result = connection.query::<Row, _>(*statement).await;
+        if !matches!(&result, Err(Error::Server(error)) if error.code == SYNTAX_ERROR) {
+            break;
+        }
+    }
+    Ok(result?.iter().map(Fields::of_row).collect())
+}
+
+/// All members list the addresses in the same order, so the position is the ID. An arbitrator has an empty
+/// address, or none at Percona, where `wsrep_local_index` then does not apply to the list.
+fn of_galera(status: &Fields, asked: SocketAddrV4) -> Result<Vec<Member>, String> {
+    let mut addresses: Vec<&str> = status.get("wsrep_incoming_addresses").split(',').collect();
+    let size = status.get("wsrep_cluster_size").parse().unwrap_or(0).max(addresses.len());
+    let own = match addresses.len() == size {
+        true => status.get("wsrep_local_index").parse().ok().filter(|index| *index < size),
+        false => addresses.iter().position(|address| *address == asked.to_string()),
+    };
+    let own = own.ok_or_else(|| format!("{asked}: not among the Galera nodes {addresses:?}"))?;
+    addresses.resize(size, "");
+    let member = |(index, address): (usize, &str)| {
+        let (host, port) = split_address(address).unwrap_or((address, 0));
+        // A node that cannot determine its address announces `AUTO`.
+        let host = if host == "AUTO" || is_wildcard(host) { "" } else { host };
+        let member = match address {
+            _ if index == own => Member::asked("node", Roles::ALL, asked),
+            "" => {
+                Member { is_supporting: true, ..Member::new("arbitrator", Roles::VOTER, "", None) }
+            }
+            _ => Member::new("node", Roles::ALL, host, Some(port).filter(|port| *port != 0)),
+        };
+        Member { id: Some(format!("index {index}")), ..member }
+    };
+    Ok(addresses.into_iter().enumerate().map(member).collect())
+}
+
+/// A server that has not joined its group lists only itself, or a row without an ID.
+fn of_group(variables: &Fields, rows: &[Fields], asked: SocketAddrV4) -> Vec<Member> {
+    let own = variables.get("server_uuid");
+    let others = rows.iter().filter(|row| !["", own].contains(&row.get("member_id")));
+    let others = others.map(|row| Member {
+        id: Some(row.get("member_id").into()),
+        ..Member::new("member", Roles::ALL, row.get("member_host"), row.port("member_port"))
+    });
+    let own = Member { id: Some(own.into()), ..Member::asked("member", Roles::ALL, asked) };
+    [own].into_iter().chain(others).collect()
+}
+
+async fn ask_replication(
+    connection: &mut Conn,
+    state: &Fields,
+    asked: SocketAddrV4,
+) -> Result<Vec<Member>, Error> {
+    // MariaDB's counters spare a standalone server the privileges.
+    let (mut replicas, mut sources, mut processes) = (Vec::new(), Vec::new(), Vec::new());
+    if state.get("replicas_connected") != "0" {
+        replicas = rows(connection, &REPLICAS).await?;
+    }
+    if state.get("replicas_running") != "0" {
+        sources = rows(connection, &SOURCES).await?;
+    }
+    if replicas.iter().any(|replica| replica.get("host").is_empty()) {
+        processes = rows(connection, &["SHOW PROCESSLIST"]).await?;
+    }
+    Ok(of_replication(state, &sources, &replicas, only_replica_host(&processes), asked))
+}
+
+/// MySQL knows a replica's host only from `report_host`. Its connection shows the host, but not which replica it
+/// belongs to, so that helps only if all are on one host.
+fn only_replica_host(processes: &[Fields]) -> Option<&str> {
+    let dumps = processes.iter().filter(|it| it.get("command").starts_with("Binlog Dump"));
+    let hosts = dumps.map(|it| split_address(it.get("host")).map_or(it.get("host"), |it| it.0));
+    let hosts: BTreeSet<&str> = hosts.collect();
+    hosts.first().copied().filter(|_| hosts.len() == 1)
+}
+
+fn of_replication(
+    variables: &Fields,
+    sources: &[Fields],
+    replicas: &[Fields],
+    unreported_host: Option<&str>,
+    asked: SocketAddrV4,
+) -> Vec<Member> {
+    // A source that was never reached has the ID 0.
+    let id = |server_id: &str| (server_id != "0").then(|| format!("server_id {server_id}"));
+    let server = |kind, server_id, host, port| Member {
+        id: id(server_id),
+        ..Member::new(kind, Roles::NON_VOTER, host, port)
+    };
+    // A stopped channel may be left over from before a promotion.
+    let sources = sources.iter().filter(|it| it.get("replica_io_running") != "No").map(|it| {
+        server("source", it.get("source_server_id"), it.get("source_host"), it.port("source_port"))
+    });
+    let mut members: Vec<Member> = sources.collect();
+    let kind = if members.is_empty() { "source" } else { "replica" };
+    let own = Member::asked(kind, Roles::NON_VOTER, asked);
+    members.insert(0, Member { id: id(variables.get("server_id")), ..own });
+    for replica in replicas {
+        // Binlog readers register with no port or no UUID, if at all. MariaDB has no such column.
+        let is_server = replica.0.get("replica_uuid").is_none_or(|uuid| !uuid.is_empty());
+        let host = Some(replica.get("host")).filter(|host| !host.is_empty()).or(unreported_host);
+        let replica =
+            server("replica", replica.get("server_id"), host.unwrap_or(""), replica.port("port"));
+        // In circular replication, it is also a source.
+        let is_new = members.iter().all(|member| member.id != replica.id);
+        if is_server && is_new && replica.port.is_some() {
+            members.push(replica);
+        }
+    }
+    members
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::members::tests::lines;
+
+    fn asked() -> SocketAddrV4 {
+        "10.0.0.1:3306".parse().unwrap()
+    }
+
+    /// From `NAME=VALUE NAME=VALUE`.
+    fn fields(text: &str) -> Fields {
+        Fields::new(text.split(' ').map(|pair| pair.split_once('=').unwrap()))
+    }
+
+    #[test]
+    fn a_galera_arbitrator_has_no_address() {
+        let listed = |addresses: &str, index: usize, size: usize| {
+            let status = format!(
+                "wsrep_incoming_addresses={addresses} wsrep_local_index={index} wsrep_cluster_size={size}"
+            );
+            of_galera(&fields(&status), asked()).map(|members| lines(&members))
+        };
+        let mariadb = [
+            "arbitrator v-- :? id=index 0 supporting",
+            "node vdc 10.0.0.2:? id=index 1",
+            "self node vdc 10.0.0.1:3306 id=index 2",
+            "node vdc :? id=index 3",
+        ];
+        assert_eq!(listed(",10.0.0.2:0,10.0.0.1:0,AUTO", 2, 4).unwrap(), mariadb);
+        let percona = [
+            "self node vdc 10.0.0.1:3306 id=index 0",
+            "node vdc 10.0.0.2:3306 id=index 1",
+            "arbitrator v-- :? id=index 2 supporting",
+        ];
+        assert_eq!(listed("10.0.0.1:3306,10.0.0.2:3306", 1, 3).unwrap(), percona);
+        assert!(listed("10.0.0.3:3306,10.0.0.2:3306", 1, 3).is_err());
+    }
+
+    #[test]
+    fn a_group_member_is_listed_once() {
+        let rows = [
+            fields("member_id=a member_host=db-1 member_port=3306"),
+            fields("member_id=b member_host=db-2 member_port=3307"),
+            fields("member_id= member_host= member_port="),
+        ];
+        let expected = ["self member vdc 10.0.0.1:3306 id=a", "member vdc db-2:3307 id=b"];
+        assert_eq!(lines(&of_group(&fields("server_uuid=a"), &rows, asked())), expected);
+    }
+
+    #[test]
+    fn binlog_readers_and_stopped_channels_are_no_members() {
+        let sources = [
+            fields("Master_Host=db-2 Master_Port=3306 Slave_IO_Running=Yes Master_Server_Id=2"),
+            fields("Source_Host=old Source_Port=3306 Replica_IO_Running=No Source_Server_Id=9"),
+        ];
+        let replicas = [
+            fields("Server_id=2 Host=10.0.0.2 Port=3306 Master_id=1"),
+            fields("Server_Id=3 Host= Port=3307 Source_Id=1 Replica_UUID=c"),
+            fields("Server_Id=1001 Host=cdc Port=3306 Source_Id=1 Replica_UUID="),
+            fields("Server_id=1002 Host=cdc Port=0 Master_id=1"),
+        ];
+        let members =
+            of_replication(&fields("server_id=1"), &sources, &replicas, Some("db-3"), asked());
+        let expected = [
+            "self replica -dc 10.0.0.1:3306 id=server_id 1",
+            "source -dc db-2:3306 id=server_id 2",
+            "replica -dc db-3:3307 id=server_id 3",
+        ];
+        assert_eq!(lines(&members), expected);
+    }
+
+    #[test]
+    fn connections_give_the_host_only_if_all_replicas_share_it() {
+        let process = |command, host| Fields::new([("Command", command), ("Host", host)]);
+        let processes = [
+            process("Query", "app:40000"),
+            process("Binlog Dump GTID", "localhost:40001"),
+            process("Binlog Dump", "localhost:40002"),
+            process("Binlog Dump", "db-3:40003"),
+        ];
+        assert_eq!(only_replica_host(&processes[..3]), Some("localhost"));
+        assert_eq!(only_replica_host(&processes), None);
+    }
+}
