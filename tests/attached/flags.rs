@@ -37,7 +37,7 @@ impl Shell {
         Shell { launcher, directory, limit_seconds: 280 }
     }
 
-    fn of(namespace: &Namespace) -> Shell {
+    pub fn of(namespace: &Namespace) -> Shell {
         Shell::new(vec![format!("--net=/proc/{}/ns/net", namespace.process())])
     }
 

@@ -31,6 +31,7 @@ mod namespace;
 mod partitions;
 mod pauses;
 mod podman;
+mod quick_starts;
 mod random;
 mod scene;
 mod servers;
