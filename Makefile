@@ -57,8 +57,8 @@ test: SKIP = $(addprefix --skip ,cassandra:: mongodb:: nats:: olric::)
 # included only if mongod or a conda client is installed.
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
-test-all matrix: TARGETS += etcd-3.6 rqlite patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs)
-test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with)
+test-all matrix: TARGETS += etcd-3.6 rqlite patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
+test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with) $(if $(HAS_CONDA),,--skip mysql_itself)
 test-all: LONG = --include-ignored
 test-all bugs: export SPLITBRAIN = $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)/release/splitbrain
 

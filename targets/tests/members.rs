@@ -3,6 +3,8 @@
 mod etcd;
 #[cfg(feature = "mongodb")]
 mod mongodb;
+#[cfg(feature = "mysql")]
+mod mysql;
 #[cfg(feature = "postgres")]
 mod postgres;
 #[cfg(any(feature = "cassandra", feature = "kafka", feature = "mysql", feature = "nats"))]

@@ -150,7 +150,7 @@ impl Running {
             let content = content.replace("user = root", &format!("user = {}", user.trim()));
             std::fs::write(path, fill(&content, &values)).unwrap();
         }
-        let log = std::fs::File::create(data.join("log")).unwrap();
+        let log = std::fs::File::create(data.join("server.log")).unwrap();
         // These nodes share a network namespace, so each needs its own localhost.
         let [.., process, number] = self.cluster.nodes[index].ip.octets();
         let start = fill(recipe["start"].as_str().unwrap(), &values)
@@ -197,8 +197,9 @@ impl Running {
                 if answer.as_ref().is_some_and(|answer| answer.contains(contains)) {
                     break;
                 }
-                if begin.elapsed() > Duration::from_secs(30) {
-                    let log = std::fs::read_to_string(Path::new(&values["data"]).join("log"));
+                if begin.elapsed() > Duration::from_secs(120) {
+                    let log =
+                        std::fs::read_to_string(Path::new(&values["data"]).join("server.log"));
                     panic!("n{} is not ready: {answer:?}\n{}", index + 1, log.unwrap_or_default());
                 }
                 tokio::time::sleep(Duration::from_millis(100)).await;
