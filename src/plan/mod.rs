@@ -68,7 +68,6 @@ pub(crate) use target::{login as login_fields, program};
 pub(crate) use workload::adapt::decisions::{Feature, decide};
 pub(crate) use workload::adapt::partition_length;
 
-pub(crate) use workload::draw::redraw;
 pub(crate) use workload::expectations::add_expectations;
 pub(crate) use workload::maelstrom;
 pub(crate) use workload::maelstrom::set_node_count;

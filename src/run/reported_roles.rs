@@ -9,7 +9,7 @@ use splitbrain_targets::driver::{Cluster, Driver};
 use splitbrain_targets::members::Roles;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::plan::{plan_file, redraw};
+use crate::plan::plan_file;
 use crate::spec::{RunSpec, role_list};
 use crate::store::{PLAN, RunFolder};
 use crate::support::error::HarnessFault;
@@ -68,19 +68,9 @@ pub(super) fn apply(
     if updated == *plan {
         return Ok(updated);
     }
-    let topology = updated.target.nodes.topology();
-    redraw(&mut updated.workload.phases, &topology, plan.seed);
+    plan_file::fit_to_roles(&mut updated).map_err(HarnessFault::Sandbox)?;
     let yaml =
         plan_file::to_yaml(&updated).map_err(|error| HarnessFault::History(error.to_string()))?;
-    if let Some(roles) = topology.describe_roles()
-        && let Err(mistakes) = plan_file::parse(PLAN, &yaml)
-    {
-        let each = mistakes.iter().map(|it| format!("\n  {} ({})", it.message, it.accepted));
-        return Err(HarnessFault::Sandbox(format!(
-            "the workload is not valid for the roles that the cluster reports, {roles}{}",
-            each.collect::<String>()
-        )));
-    }
     folder.write(PLAN, yaml.as_bytes()).map_err(HarnessFault::unwritten)?;
     Ok(updated)
 }
@@ -127,6 +117,10 @@ mod tests {
     impl Driver for Script {
         async fn connect(&self, _: &Cluster, _: &Node) -> Result<Box<dyn Client>, String> {
             Err("the query opens no client".into())
+        }
+
+        async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
+            Ok(None)
         }
 
         async fn members(&self, _: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {

@@ -318,9 +318,8 @@ async fn nodes_that_still_differ_are_read_one_after_another() {
     let clients = [1, 2]
         .map(|index| NodeClients::spawn(stage.shared.clone(), node(index), || Ok(())).unwrap());
     let keys: Vec<Name> = (0..KEYS).map(|number| format!("last{number}").into()).collect();
-    Replicas { nodes: &[&clients[0], &clients[1]], data_type: &REGISTER_TYPE }
-        .settle(&keys, &Default::default(), Duration::ZERO)
-        .await;
+    let replicas = Replicas { nodes: &[&clients[0], &clients[1]], data_type: &REGISTER_TYPE };
+    replicas.settle(replicas.nodes, &keys, &Default::default(), Duration::ZERO).await;
     let mut events = stage.events(2 * KEYS).await;
     events.retain(|event| {
         event["type"] == "invoke"

@@ -161,17 +161,20 @@ impl Nodes {
         .with_roles(known.collect())
     }
 
-    /// Gives the database nodes without stated roles those that they reported. It changes nothing behind front
+    /// Gives the nodes without stated roles those that the cluster reported. It changes nothing behind front
     /// ends, which may pose as a single server, or if no node would have clients.
     pub fn add_reported_roles(&mut self, reported: &BTreeMap<Name, Roles>) {
-        if reported.is_empty() || self.has_storage() {
+        if self.has_storage() {
             return;
         }
-        // Where no node votes, one that did not respond must not become the only voter.
-        let silent = reported.values().all(|it| !it.votes).then_some(Roles::new(false, true, true));
+        // Where no database node votes, one that did not respond must not become a voter.
+        let votes =
+            self.database().iter().filter_map(|it| Some(reported.get(&it.name)?.votes)).max();
+        let silent = (votes == Some(false)).then_some(Roles::new(false, true, true));
         let mut updated = self.clone();
-        for node in updated.0.iter_mut().filter(|node| node.role == NodeRole::Database) {
-            node.roles = node.roles.or(reported.get(&node.name).copied()).or(silent);
+        for node in &mut updated.0 {
+            let assumed = silent.filter(|_| node.role == NodeRole::Database);
+            node.roles = node.roles.or(reported.get(&node.name).copied()).or(assumed);
         }
         if !updated.serving().is_empty() {
             *self = updated;

@@ -45,6 +45,7 @@ fn outcome(ChildRunArgs { results, command }: &ChildRunArgs) -> Outcome {
         let runtime = runtime().map_err(|_| RunError::new("cannot start the async runtime"))?;
         consent::check(&plan, &runtime).map_err(RunError::new)?;
         runtime.block_on(discovery::survey(&mut plan.target)).map_err(RunError::new)?;
+        plan_file::fit_to_roles(&mut plan).map_err(RunError::new)?;
     }
     let resources = run::prepare(&mut plan, None).map_err(RunError::new)?;
     let folder = RunFolder::for_run(results, &plan)

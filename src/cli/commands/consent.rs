@@ -13,7 +13,7 @@ use super::{outlook, refuse, runtime};
 use crate::backend::attach::{self, discovery};
 use crate::drivers;
 use crate::faults::{FaultSpec, Timing};
-use crate::plan::stopped_containers;
+use crate::plan::{plan_file, stopped_containers};
 use crate::spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -57,9 +57,13 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
         )));
     }
     let runtime = runtime()?;
-    let signalled = check(plan, &runtime).map_err(refuse)?;
+    let mut signalled = check(plan, &runtime).map_err(refuse)?;
     if !plan.target.has_pods() {
+        let planned = plan.workload.phases.clone();
         survey(plan, &runtime)?;
+        if plan.workload.phases != planned {
+            signalled = runtime.block_on(attach::check_supervision(plan)).map_err(refuse)?;
+        }
     }
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
@@ -72,6 +76,7 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
 
 fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
     runtime.block_on(discovery::survey(&mut plan.target)).map_err(refuse)?;
+    plan_file::fit_to_roles(plan).map_err(refuse)?;
     let fatal = plan.missing_voters().map(|reason| format!("the run cannot pass: {reason}"));
     for warning in fatal.into_iter().chain(plan.survey_warnings()) {
         say(format!("splitbrain: warning: {warning}"));

@@ -104,6 +104,21 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
     }
 }
 
+/// Call when the cluster has reported its roles. Repeats the random choices that do not fit them.
+///
+/// # Errors
+/// Why the workload is not valid for these roles, such as a limit for a node without clients.
+pub fn fit_to_roles(plan: &mut RunSpec) -> Result<(), String> {
+    let topology = plan.target.nodes.topology();
+    let Some(roles) = topology.describe_roles() else { return Ok(()) };
+    draw::redraw(&mut plan.workload.phases, &topology, plan.seed);
+    let yaml = to_yaml(plan).map_err(|error| error.to_string())?;
+    parse("plan.yaml", &yaml).map(drop).map_err(|mistakes| {
+        let each = mistakes.iter().map(|it| format!("\n  {} ({})", it.message, it.accepted));
+        format!("the workload is not valid for the roles {roles}{}", each.collect::<String>())
+    })
+}
+
 /// Where a part of the workload stands in a `plan.yaml`.
 fn path(subject: &Subject, phases: &[PhaseSpec]) -> Vec<String> {
     let steps = match subject {

@@ -3,7 +3,7 @@
 use splitbrain_targets::members::Roles;
 
 use super::{TARGET, good, load_texts, registry};
-use crate::plan::{Plan, load_target_spec};
+use crate::plan::{Plan, load_target_spec, plan_file};
 use crate::spec::{RunSpec, TargetRef, TargetSource, TargetSpec};
 
 const WORKLOAD: &str =
@@ -31,7 +31,10 @@ fn errors(target: &str) -> Vec<String> {
 #[test]
 fn roles_apply_to_recipes_extensions_and_existing_clusters() {
     let nodes = "nodes: { n1: 127.0.0.1:7001, n2: 127.0.0.1:7002, n3: 127.0.0.1:7003 }";
-    let attach = || TargetSource::Attach("127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003".into());
+    let attach = || TargetSource::Attach {
+        addresses: "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003".into(),
+        supporting: Vec::new(),
+    };
     for (head, source) in [
         (TARGET.to_string(), TargetSource::Recipe),
         (TARGET.to_string(), attach()),
@@ -71,4 +74,19 @@ fn impossible_roles_are_rejected_together() {
             "unknown role `vote`",
         ]
     );
+}
+
+#[test]
+fn a_plan_is_fitted_to_the_roles_that_the_cluster_reports() {
+    let fitted = |limit: &str| {
+        let workload = format!("{}expect: [\"{limit}\"]\n", super::WORKLOAD);
+        let mut plan = good(&workload, TARGET, &[], None);
+        let arbiter = plan.workload.phases[1].faults()[0].drawn[0].clone();
+        plan.target.nodes.add_reported_roles(&[(arbiter.clone(), Roles::VOTER)].into());
+        plan_file::fit_to_roles(&mut plan)
+            .map(|()| plan.workload.phases[1].faults()[0].drawn != [arbiter])
+    };
+    assert_eq!(fitted("available(majority)>=99%"), Ok(true));
+    let error = fitted("available(n1,n2,n3)>=99%").unwrap_err();
+    assert!(error.contains("has no clients"), "{error}");
 }

@@ -51,12 +51,14 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     if target.is_remote() && !matching::missing(&identities, &reports).is_empty() {
         add_interfaces(target, &mut identities).await;
     }
-    for (node, identity) in nodes.iter_mut().zip(&identities) {
-        node.roles = node.roles.or_else(|| roles(identity, &reports));
-    }
+    let reported = nodes.iter().zip(&identities);
+    let reported =
+        reported.filter_map(|(node, it)| Some((node.name.clone(), roles(it, &reports)?)));
+    let reported = reported.collect();
     let missing = matching::missing(&identities, &reports);
     let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
     target.nodes = nodes.into_iter().collect();
+    target.nodes.add_reported_roles(&reported);
     target.survey = Survey { missing, refusal };
     Ok(())
 }
@@ -101,7 +103,7 @@ async fn add_interfaces(target: &TargetSpec, identities: &mut [Identity]) {
     }
 }
 
-/// `None` for a node with the default roles, or that nothing is known of.
+/// `None` for a node that nothing is known of, or a supporting node that does not vote.
 fn roles(node: &Identity, reports: &[Reported]) -> Option<Roles> {
     // A sentinel beside a database node gives it no vote, so that it counts as in the sandbox.
     let is_it =
@@ -109,7 +111,7 @@ fn roles(node: &Identity, reports: &[Reported]) -> Option<Roles> {
     let roles = node.own.as_ref().or_else(|| Some(&reports.iter().find(is_it)?.member))?.roles;
     match node.is_supporting {
         true => roles.votes.then_some(Roles::VOTER),
-        false => (roles != Roles::ALL).then_some(roles),
+        false => Some(roles),
     }
 }
 
