@@ -19,9 +19,9 @@ use crate::support::screen::Screen;
 /// Columns beside a line of the file: its number and the frame.
 const FRAME: usize = 10;
 /// A hint that starts with one of these words is a sentence. Any other names what was expected.
-const SENTENCE_STARTS: [&str; 14] = [
-    "add", "check", "choose", "close", "create", "did", "move", "quote", "remove", "rename",
-    "replace", "save", "set", "use",
+const SENTENCE_STARTS: [&str; 15] = [
+    "add", "check", "choose", "close", "create", "did", "list", "move", "quote", "remove",
+    "rename", "replace", "save", "set", "use",
 ];
 
 /// The whole text of one mistake.

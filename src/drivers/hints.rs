@@ -62,7 +62,7 @@ const CAUSES: [(&[&str], &str); 16] = [
             "authorization_failed",
             "permissions violation",
         ],
-        "the user lacks a privilege. Grant it, or set another `user` in the target file",
+        "the user lacks a privilege. Grant it, or set `user` and `password` in a target file",
     ),
     (
         &[
@@ -93,7 +93,7 @@ const CAUSES: [(&[&str], &str); 16] = [
     ),
     (
         &["no sentinel responded"],
-        "check the ports in `sentinels`. A sentinel has its own, 26379 by default",
+        "check the sentinels' addresses. A sentinel has its own port, 26379 by default",
     ),
 ];
 const REQUIRES_TLS: &str = "the server requires TLS. Set `tls` in a target file";

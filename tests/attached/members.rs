@@ -1,6 +1,7 @@
 //! Members and other processes that are not nodes, `--discover`, and supporting nodes outside Compose.
 
 use std::fs;
+use std::time::Duration;
 
 use crate::access::on_hosts;
 use crate::flags::Shell;
@@ -9,7 +10,7 @@ use crate::hosts::Hosts;
 use crate::namespace::{Namespace, Network};
 use crate::scene::{Footprint, Run, Scene, light};
 use crate::servers::{Server, etcd_in_namespaces, etcd_on_loopback, home, redis_replication};
-use crate::support::{ask, need};
+use crate::support::{ask, holds_within, need};
 
 const ISOLATE_LEADER: [&str; 3] =
     ["healthy: 1s", "{ partition: { isolate: leader }, for: 3s }", "healthy: 1s"];
@@ -22,10 +23,6 @@ fn reasons(run: &Run) -> String {
     run.verdict["outcome"]["reasons"].to_string()
 }
 
-fn responds(namespace: &Namespace, address: &str, command: &str, text: &str) -> bool {
-    ask(namespace, address, &format!("{command}\r\nQUIT\r\n")).is_some_and(|it| it.contains(text))
-}
-
 /// A Redis primary on port 6379, and a replica on 6380.
 fn local_replication(namespace: &Namespace) -> [Server; 2] {
     need("redis-server", "redis-server");
@@ -35,8 +32,8 @@ fn local_replication(namespace: &Namespace) -> [Server; 2] {
         command.args(["--replicaof", "127.0.0.1", "6379"].iter().filter(|_| port != "6379"));
         Server::start("redis", &home(namespace, port), &mut command)
     });
-    servers[1]
-        .wait_until(|| responds(namespace, "127.0.0.1:6380", "INFO", "master_link_status:up"));
+    let state = || ask(namespace, "127.0.0.1:6380", "INFO\r\nQUIT\r\n").unwrap_or_default();
+    servers[1].wait_until(|| state().contains("master_link_status:up"));
     servers
 }
 
@@ -148,11 +145,9 @@ fn sentinels_on_other_hosts_are_discovered_and_partitioned() {
     let mut cluster = redis_replication(network);
     cluster.servers.truncate(2);
     cluster.addresses.truncate(1);
-    let mut sentinels = [1, 2, 3].map(|index| sentinel(network.node(index), &primary));
-    for (index, sentinel) in (1..).zip(&mut sentinels) {
-        let address = format!("{}:5000", hosts.ip(index));
-        sentinel.wait_until(|| responds(network.controller(), &address, "INFO", "sentinels=3"));
-    }
+    let sentinels = [1, 2, 3].map(|index| sentinel(network.node(index), &primary));
+    let have_met = || sentinels.iter().all(|it| it.log().matches("+sentinel").count() == 2);
+    assert!(holds_within(Duration::from_secs(60), have_met));
     let shell = shell(network.controller());
     shell.write("one.yaml", &on_hosts("redis-sentinel", &hosts, &cluster));
     // Its checks fail, because the sentinels are not listed yet.

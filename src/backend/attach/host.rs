@@ -43,13 +43,9 @@ impl Host {
         self.programs.get(&process).map_or("", String::as_str)
     }
 
-    /// The file names of its program and, for an interpreter, of its script or module.
+    /// Its [`program_names`], and the kernel's name for it.
     pub fn names(&self, process: u32) -> Vec<String> {
-        let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
-        let line = String::from_utf8_lossy(&line);
-        let words = line.split('\0').filter(|word| !word.starts_with('-')).take(2);
-        let files = words.filter_map(|word| Path::new(word).file_name()?.to_str());
-        files.chain([self.program(process)]).map(str::to_string).collect()
+        [program_names(process), vec![self.program(process).into()]].concat()
     }
 
     /// The process, followed by its ancestors for as long as they run the same program.
@@ -107,6 +103,18 @@ impl Host {
         };
         open().filter_map(connection).collect()
     }
+}
+
+/// The file names of the program of a process and, for an interpreter, of its script or module.
+fn program_names(process: u32) -> Vec<String> {
+    let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
+    let line = String::from_utf8_lossy(&line);
+    let words = line.split('\0').filter(|word| !word.starts_with('-')).take(2);
+    words.filter_map(|word| Some(Path::new(word).file_name()?.to_str()?.into())).collect()
+}
+
+pub fn is_patroni(process: u32) -> bool {
+    program_names(process).iter().any(|name| ["patroni", "patroni.py"].contains(&&**name))
 }
 
 fn owner(socket: &Socket) -> Option<u32> {

@@ -7,6 +7,7 @@ use futures::future::join_all;
 use splitbrain_checkers::history::Name;
 use tokio::time::{Instant, sleep};
 
+use super::host::is_patroni;
 use super::keeper::Keeper;
 use super::{AttachedCluster, processes};
 use crate::backend::cluster::monitor::Monitor;
@@ -23,6 +24,8 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub struct Sighting {
     /// The processes that listen at its address.
     listeners: Vec<u32>,
+    /// The Patroni process beside it, which restarts the server to demote it.
+    manager: Option<u32>,
     /// The OOM kills of its machine since boot.
     oom_kills: Option<u64>,
 }
@@ -51,7 +54,9 @@ impl AttachedCluster {
                     sleep(PAUSE).await;
                     now = self.sighting(number).await?;
                 }
-                let is_explained = monitor.was_restarted(name) || self.managed.is_some();
+                let is_explained = monitor.was_restarted(name)
+                    || self.managed.is_some()
+                    || before.manager.is_some() && before.manager == now.manager;
                 let (status, cause) = compare(before, &now, is_explained)?;
                 let last_sign = monitor.last_response(name).filter(|_| now.listeners.is_empty());
                 let exit =
@@ -74,11 +79,14 @@ impl AttachedCluster {
             // A process named in the target would be returned even if it is gone.
             *process = None;
         }
-        let listeners = processes::roots(&node, &keeper.sockets().await.ok()?).unwrap_or_default();
+        let sockets = keeper.sockets().await.ok()?;
+        let listeners = processes::roots(&node, &sockets).unwrap_or_default();
+        let manager = processes::companions(&node, &sockets).into_iter().find(|it| is_patroni(*it));
         let vmstat = keeper.machine().read("/proc/vmstat").await.unwrap_or_default();
         let count = |line: &str| line.strip_prefix("oom_kill ")?.parse().ok();
         Some(Sighting {
             listeners,
+            manager,
             oom_kills: String::from_utf8_lossy(&vmstat).lines().find_map(count),
         })
     }
@@ -107,8 +115,12 @@ mod tests {
     #[test]
     fn a_server_that_is_gone_crashed_and_one_that_was_replaced_may_have() {
         let cause = |listeners: &[u32], oom_kills, was_restarted| {
-            let before = Sighting { listeners: vec![7, 8], oom_kills: Some(1) };
-            let now = Sighting { listeners: listeners.to_vec(), oom_kills: Some(oom_kills) };
+            let before = Sighting { listeners: vec![7, 8], manager: None, oom_kills: Some(1) };
+            let now = Sighting {
+                listeners: listeners.to_vec(),
+                manager: None,
+                oom_kills: Some(oom_kills),
+            };
             compare(&before, &now, was_restarted).map(|(_, cause)| cause)
         };
         assert_eq!(cause(&[7, 9], 2, false), None);

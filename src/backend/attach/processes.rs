@@ -6,6 +6,7 @@ use splitbrain_checkers::history::Name;
 
 use super::sockets::{NOT_IN_FILE, Protocol, Socket};
 use crate::spec::{NodeSpec, Site};
+use crate::support::text;
 
 /// Programs that hold a port on behalf of a server elsewhere. A fault would miss the server, and may hit the
 /// container engine. A final `*` matches any rest; the kernel truncates names to 15 bytes.
@@ -114,15 +115,15 @@ pub fn strangers(nodes: &[&Server], sockets: &[Socket]) -> Vec<String> {
             .map(|node| &node.name)
             .collect();
         if !names.is_empty() {
-            let text = format!("{} ({program}, process {process})", stranger.local);
+            let place = format!("{} ({program}, process {process})", stranger.local);
             // One that listens at several ports is told once.
-            found.entry(*process).or_insert((text, BTreeSet::new())).1.extend(names);
+            found.entry(*process).or_insert((place, BTreeSet::new())).1.extend(names);
         }
     }
     let sentence = |(address, names): (String, BTreeSet<&Name>)| {
         let names: Vec<&str> = names.into_iter().map(|name| &**name).collect();
         let verb = if names.len() == 1 { "communicates" } else { "communicate" };
-        format!("{} {verb} with {address}, {NOT_IN_FILE}", names.join(" and "))
+        format!("{} {verb} with {address}, {NOT_IN_FILE}", text::list(&names))
     };
     found.into_values().map(sentence).collect()
 }

@@ -6,7 +6,7 @@ mod target_file;
 use super::loading::{self, existing_cluster};
 use super::{discover, fault, refuse, runtime};
 use crate::backend::attach::{self, discovery};
-use crate::backend::doctor::{Check, Status, examine, render};
+use crate::backend::doctor::{Check, Status, examine, healthy, render};
 use crate::cli::{Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::doctor;
 use crate::spec::{TargetRef, TargetSpec};
@@ -90,7 +90,10 @@ fn of_a_cluster(named: &TargetRef, mut target: TargetSpec) -> Result<Vec<Check>,
         runtime.block_on(discovery::survey(&mut target)).map_err(refuse)?;
     }
     let mut checks = runtime.block_on(attach::examine_cluster(&target)).map_err(fault)?;
-    checks.extend(of_members(named, &target));
+    // If a node cannot be used, a refused query for the members has the same cause.
+    if healthy(&checks) || !target.survey.missing.is_empty() {
+        checks.extend(of_members(named, &target));
+    }
     if !target.has_pods() {
         checks.extend(runtime.block_on(attach::links::support::examine(&target)));
     }

@@ -106,7 +106,9 @@ pub(super) fn play(
     if plan.request.target.attaches() || plan.target.has_pods() {
         attach::preflight(&prepared).map_err(refuse)?;
     }
-    (plan.target.nodes, plan.target.survey) = (prepared.target.nodes, prepared.target.survey);
+    // The survey has completed the plan. The last phase of `prepared` may hold the faults of `--allow`.
+    prepared.workload.phases.truncate(plan.workload.phases.len());
+    let plan = prepared;
     let folder = RunFolder::for_run(settings.results, &plan)
         .map_err(|error| refuse(unwritable(settings.results, &error)))?;
     if purpose != Purpose::Test {

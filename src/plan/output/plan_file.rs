@@ -112,11 +112,23 @@ pub fn fit_to_roles(plan: &mut RunSpec) -> Result<(), String> {
     let topology = plan.target.nodes.topology();
     let Some(roles) = topology.describe_roles() else { return Ok(()) };
     draw::redraw(&mut plan.workload.phases, &topology, plan.seed);
-    let yaml = to_yaml(plan).map_err(|error| error.to_string())?;
-    parse("plan.yaml", &yaml).map(drop).map_err(|mistakes| {
-        let each = mistakes.iter().map(|it| format!("\n  {} ({})", it.message, it.accepted));
-        format!("the workload is not valid for the roles {roles}{}", each.collect::<String>())
-    })
+    let mistakes = |plan: &RunSpec| {
+        let yaml = to_yaml(plan).map_err(|error| error.to_string())?;
+        let found = parse("plan.yaml", &yaml).err();
+        let found = found.iter().flat_map(Mistakes::iter);
+        Ok::<_, String>(Vec::from_iter(found.map(|it| format!("{} ({})", it.message, it.accepted))))
+    };
+    // The plan of a confirmation joins several schedules, and is invalid with any roles.
+    let mut without_roles = plan.clone();
+    without_roles.target.nodes.all_mut().iter_mut().for_each(|node| node.roles = None);
+    let (mut new, others) = (mistakes(plan)?, mistakes(&without_roles)?);
+    new.retain(|it| !others.contains(it));
+    match new.is_empty() {
+        true => Ok(()),
+        false => {
+            Err(format!("the workload is not valid for the roles {roles}\n  {}", new.join("\n  ")))
+        }
+    }
 }
 
 /// Where a part of the workload stands in a `plan.yaml`.

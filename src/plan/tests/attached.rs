@@ -10,7 +10,7 @@ use splitbrain_checkers::verdict::Kind as Verdict;
 
 use super::super::{Mistakes, load_matrix, load_recipe_needs, load_target_spec, partition_length};
 use super::{TARGET, WORKLOAD, good as plan, load_texts, registry, with};
-use crate::faults::KINDS;
+use crate::faults::{KINDS, Network};
 use crate::spec::{Clients, Site, SshHost, TargetSpec};
 
 const LOCAL: &str = "\
@@ -308,5 +308,36 @@ fn an_adaptive_workload_awaits_recovery_unless_it_declines() {
             expected,
             "{fields}"
         );
+    }
+}
+
+#[test]
+fn supporting_nodes_are_services_without_clients() {
+    let services = format!(
+        "supporting: {{ sentinel: [127.0.0.1:5000, 127.0.0.1:5001], watcher: {} }}\n",
+        std::process::id()
+    );
+    let target = good(&(LOCAL.to_string() + &services));
+    assert_eq!(target.nodes.all_names().join(" "), "n1 n2 sentinel-1 sentinel-2 watcher");
+    assert_eq!(target.nodes.database().len(), 2);
+    assert_eq!(target.nodes.topology().lookup("sentinel").len(), 2);
+
+    let hosts = good(
+        "driver: store\naccess: ssh\nnodes: { n1: 192.0.2.1:1, n2: 192.0.2.2:1 }\n\
+         supporting: { etcd: [192.0.2.2:2379, 192.0.2.3:2379] }\n",
+    );
+    let networks = Vec::from_iter(hosts.nodes.all()[2..].iter().map(|it| it.network().clone()));
+    assert_eq!(networks, [Network::Of("n2".into()), Network::Own]);
+}
+
+#[test]
+fn all_errors_of_supporting_nodes_are_reported() {
+    let services = "supporting: { Big: 127.0.0.1:1, none: [], twice: 127.0.0.1:7001, bad: [x] }\n";
+    let mistakes = load(&(LOCAL.to_string() + services)).unwrap_err();
+    let messages = Vec::from_iter(mistakes.iter().map(|it| &*it.message)).join("\n");
+    for expected in
+        ["name `Big`", "`none` has no nodes", "n1 and twice have the same", "`x` is not"]
+    {
+        assert!(messages.contains(expected), "{messages}");
     }
 }

@@ -44,6 +44,7 @@ fn check_sections(target: &str) {
         let file = kind.replace("NAME", target);
         let plain = match directory.load(&file, flags) {
             Err(error) if error.contains("it describes an existing cluster") => continue,
+            Err(error) if error.contains("needs a program to run") => continue,
             loaded => loaded.unwrap_or_else(|error| panic!("{file}{flags}: {error}")),
         };
         let driver = plain.driver_name();
@@ -81,15 +82,29 @@ fn a_section_applies_or_is_rejected_with_every_built_in_target() {
 
 #[test]
 fn every_top_level_field_has_an_effect() {
-    // They are not part of a `TargetSpec`, or the flag replaces them.
-    let elsewhere = ["about", "access", "claim", "matrix", "hunt", "max-value-size"];
-    // Where the schema's example is the default, or is not used by anything.
+    let elsewhere = [
+        // A flag replaces them.
+        &["access", "nodes"][..],
+        // They are for other commands, or take effect through the workload or another field.
+        &[
+            "about",
+            "claim",
+            "matrix",
+            "hunt",
+            "max-value-size",
+            "keeps-data",
+            "names",
+            "lists",
+            "versions",
+        ],
+    ]
+    .concat();
+    // Where the schema's example is the default.
     let examples = [
         ("warm-up", "7s"),
         ("failover-allowance", "7s"),
         ("operations", "[write]"),
         ("clients", "beside"),
-        ("nodes", "2"),
         ("primary", "{ command: own-leader }"),
     ];
     let (directory, mut ignored) = (Directory::new(), Vec::new());
@@ -123,7 +138,7 @@ fn a_section_that_is_named_after_the_target_gets_the_name_of_the_driver() {
     for field in ["driver", "extends"] {
         let file = format!("{field}: patroni\npatroni: {{ database: a }}\n");
         let error = Directory::new().load(&file, ATTACH).unwrap_err();
-        assert!(error.contains("the section of this target is `postgres:`"), "{error}");
+        assert!(error.contains("rename it to `postgres:`"), "{error}");
     }
 }
 

@@ -280,7 +280,8 @@ impl<'a> Controller<'a> {
         let (session, now) = (self.session, self.applied.1);
         let partition = session.shared.tally.seen.latest_partition()?;
         self.end_baseline(std::slice::from_ref(&partition));
-        self.outlook.is_void |= session.shared.tally.seen.has_unverified_partition();
+        self.outlook.is_void |= session.shared.tally.seen.has_unverified_partition()
+            || self.plan.target.survey.missing_voters().is_some();
         let missing = self.missing_with(self.outlook, &partition)?;
         let mut refuted = self.outlook;
         refuted.is_refuted = true;

@@ -82,8 +82,12 @@ pub(crate) async fn discover(target: &TargetSpec) -> Result<Vec<Discovered>, Str
         explorer.follow(reported).await;
     }
     let mut found = explorer.found;
-    // Stable, so the listed nodes keep their order.
+    // Stable, so the listed database nodes keep their order.
     found.sort_by_key(|it| match &it.place {
+        Place::Listed(index) if it.member.is_supporting => {
+            let node = &target.nodes.all()[*index];
+            (1, node.port.map(|port| SocketAddrV4::new(node.ip, port)))
+        }
         Place::Listed(_) => (0, None),
         Place::At(address) | Place::Shared(address) => (1, Some(*address)),
         Place::Elsewhere(_) | Place::Unknown(_) => (2, None),

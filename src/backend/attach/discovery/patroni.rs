@@ -10,7 +10,7 @@ use splitbrain_targets::http::client_builder;
 use splitbrain_targets::members::{Member, Roles};
 
 use crate::backend::attach::examine::PATIENCE;
-use crate::backend::attach::host::Host;
+use crate::backend::attach::host::{Host, is_patroni};
 
 /// The [kind](Member::kind) of a server of the DCS, such as etcd. Other clusters may share it.
 pub const COORDINATOR: &str = "coordinator";
@@ -41,9 +41,6 @@ struct Listed {
 
 impl Patroni {
     pub async fn find(host: &Host) -> Patroni {
-        let is_patroni = |process: &u32| {
-            host.names(*process).iter().any(|name| ["patroni", "patroni.py"].contains(&&**name))
-        };
         let manager = async |process: u32| {
             let api = *host.listening(process).first()?;
             Some(Manager {
@@ -52,7 +49,8 @@ impl Patroni {
                 members: listed(api).await.unwrap_or_default(),
             })
         };
-        let managers = join_all(host.servers().into_iter().filter(is_patroni).map(manager)).await;
+        let managers =
+            join_all(host.servers().into_iter().filter(|it| is_patroni(*it)).map(manager)).await;
         Patroni(managers.into_iter().flatten().collect())
     }
 

@@ -58,7 +58,7 @@ pub fn target_file(named: &TargetRef, listed: &TargetSpec, members: &[Discovered
                 (None, address.as_str().into())
             }
             _ => {
-                notes.extend(omission(found).map(|note| format!("Not included: {note}.")));
+                notes.extend(omission(found).map(|note| format!("Note: {note}.")));
                 continue;
             }
         };

@@ -46,7 +46,7 @@ impl Flag<'_> {
         let Some(addresses) = addresses.into_iter().collect::<Option<Vec<_>>>() else { return };
         let place = |node: Node| self.placed(node, addresses[0]);
         let nodes = Vec::from_iter(nodes.into_iter().map(place));
-        let mut services = self.services(file, supporting, recipe);
+        let mut services = self.services(file, supporting, self.bytes.start + list.len(), recipe);
         let mut is_valid = true;
         for service in &mut services {
             let placed = Vec::from_iter(replicas(&service.value).iter().cloned().map(place));
@@ -79,14 +79,20 @@ impl Flag<'_> {
         None
     }
 
-    /// The supporting services of the target file, with those of each `[SERVICE=]NODE,...` in `flags`.
-    fn services(&self, file: &Reader, flags: &[String], recipe: &Recipe) -> Vec<Entry> {
+    /// The supporting services of the target file, with those of each `[SERVICE=]NODE,...` in `flags`. These
+    /// follow the position `end` of the line.
+    fn services(
+        &self,
+        file: &Reader,
+        flags: &[String],
+        mut end: usize,
+        recipe: &Recipe,
+    ) -> Vec<Entry> {
         let field = self.file.entry(SUPPORTING.0);
         let written = field.and_then(|it| file.entries(&it.value, SUPPORTING.0, &["SERVICE"]));
         let mut services = written.unwrap_or_default().to_vec();
         services.iter_mut().for_each(|service| service.place_at(&self.bytes));
         let unnamed = if recipe.driver == "redis-sentinel" { SENTINEL } else { SUPPORTING.0 };
-        let mut end = self.bytes.end;
         for flag in flags {
             end += " --supporting ".len() + flag.len();
             let (name, list) = flag.split_once('=').unwrap_or((unnamed, flag));

@@ -11,14 +11,14 @@ pub fn apply(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut
     let driver = &*recipe.driver;
     let value = |name: &str| fields.all().iter().find(|it| it.key == name)?.value.as_text();
     let named = value("driver").unwrap_or(driver);
-    let rename = format!("the section of this target is `{driver}:`");
+    let rename = format!("rename it to `{driver}:`, the section of this target's driver");
     for entry in fields.all() {
         let key = &*entry.key;
         if key == driver {
             recipe.section = merged(entry, recipe.section.take());
         } else if registry.drivers.contains(&key) {
             let message = format!("the section `{key}:` does not match `driver: {named}`");
-            let accepted = format!("{rename}. Rename or remove it, or use `driver: {key}`");
+            let accepted = format!("remove the section, use `driver: {key}`, or {rename}");
             reader.refuse(&entry.key_bytes, message, accepted);
         } else if (key == named || value("extends") == Some(key)) && !fields.accepts(key) {
             reader.replace_hint(&entry.key_bytes, &rename);
