@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::cells::quorum;
 use super::probes::{Sides, acknowledged_before, invoked_between};
 use super::{Context, Failover, Inputs};
 use crate::availability::Class;
@@ -48,7 +49,8 @@ pub fn suspected_bypass(
     }
     let writing = writing_sides(inputs.history, partition);
     let leader = context.leader_before(partition).and_then(|node| partition.side(node));
-    let (sides, total) = (Sides::of(partition), partition.components.iter().flatten().count());
+    let sides = Sides::of(partition);
+    let majority = quorum(partition, &inputs.availability.nodes, &[], context.voters);
     writing.iter().find_map(|&side| {
         let nodes = &partition.components[side];
         // The only side that writes has the leader. Where all sides write, there may be none.
@@ -59,7 +61,7 @@ pub fn suspected_bypass(
         };
         let containers: BTreeSet<&String> =
             bypasses.iter().filter(spans).flat_map(|bypass| &bypass.containers).collect();
-        (leads && 2 * nodes.len() <= total && !containers.is_empty()).then(|| {
+        (leads && majority != Some(nodes) && !containers.is_empty()).then(|| {
             format!(
                 "both sides stayed connected to {}, and the isolated leader ({}) kept \
                  acknowledging writes; only nodes are partitioned, so it may not have been cut off",

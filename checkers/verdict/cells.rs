@@ -19,6 +19,8 @@ pub(super) struct Cells {
     majority: Option<Vec<Name>>,
     /// All nodes of that side. Empty if there is none.
     quorum: Vec<Name>,
+    /// Whether it is known which nodes vote.
+    pub knows_voters: bool,
     all: Vec<Cell>,
     /// The share of the partition in which the host was short of CPU.
     busy_share: f64,
@@ -35,9 +37,13 @@ fn busy_share(partition: &Partition, overloads: &[Range<Time>]) -> f64 {
     overlaps.filter(|it| !it.is_zero()).map(|it| it.div_duration_f64(to.since(from))).sum()
 }
 
-/// The side with more than half of the [voters](super::Context::voters).
-fn quorum<'p>(partition: &'p Partition, standard: &Standard) -> Option<&'p Vec<Name>> {
-    let Standard { nodes, storage, voters, .. } = standard;
+/// The side with more than half of the [voters](super::Context::voters). `nodes` have clients.
+pub(super) fn quorum<'p>(
+    partition: &'p Partition,
+    nodes: &[Name],
+    storage: &[Name],
+    voters: &[Name],
+) -> Option<&'p Vec<Name>> {
     let compare = |side: &[Name], counts: &dyn Fn(&Name) -> bool| {
         let total = partition.components.iter().flatten().filter(|it| counts(it)).count();
         (2 * side.iter().filter(|it| counts(it)).count()).cmp(&total)
@@ -66,11 +72,12 @@ impl Cells {
                 Vec::from_iter(side.iter().filter(|it| standard.nodes.contains(it)).cloned());
             (!nodes.is_empty()).then_some(nodes)
         };
-        let quorum = quorum(partition, standard);
+        let quorum = quorum(partition, &standard.nodes, &standard.storage, &standard.voters);
         Cells {
             sides: partition.components.iter().filter_map(with_clients).collect(),
             majority: quorum.and_then(with_clients),
             quorum: quorum.cloned().unwrap_or_default(),
+            knows_voters: !standard.voters.is_empty() || !standard.storage.is_empty(),
             all: standard.cells(operations, partition, classes),
             busy_share: busy_share(partition, overloads),
             split: Split::of(partition, standard),

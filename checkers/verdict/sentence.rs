@@ -45,7 +45,7 @@ pub(super) fn sentence(is_single: bool, partitions: &[Exercised], decision: &Dec
 /// Whether, in every partition, a side with most of the nodes was available and no other side was.
 fn only_majorities_served(partitions: &[Exercised]) -> bool {
     exercised(partitions).all(|(_, cells)| {
-        if cells.split.is_some() {
+        if cells.knows_voters {
             return cells.is_majority_served()
                 && cells.sides().iter().filter(|it| cells.is_served(it)).count() == 1;
         }

@@ -75,8 +75,11 @@ pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<String> {
         TargetSource::Recipe => " under `supporting`",
         _ => "",
     };
+    let voters = recorded.plan.target.nodes.topology().known_voters();
+    let mut context = context(recorded, &leaders);
+    context.voters = &voters;
     let sentence = |partition: &Partition| {
-        let reason = suspected_bypass(inputs, &context(recorded, &leaders), partition)?;
+        let reason = suspected_bypass(inputs, &context, partition)?;
         Some(format!(
             "partition \"{}\" may have been bypassed: {reason}. Make them nodes{how}. If they take no part in \
              failovers, list them under `applications` in the target file, or set `failover: false` there",

@@ -19,7 +19,13 @@ fn the_side_with_most_voters_is_the_majority() {
     let voters = ["n1", "arbiter", "n2"];
     let verdict = run(sides, &voters, minority_only);
     assert_eq!(verdict.kind, Kind::CP);
-    assert!(verdict.sentence.ends_with("; no follower was isolated"), "{}", verdict.sentence);
+    assert!(
+        verdict
+            .sentence
+            .ends_with("only the majority side stayed available; no follower was isolated"),
+        "{}",
+        verdict.sentence
+    );
     // The old leader serves without a quorum, so a failover could still show a split brain.
     assert_eq!(run(sides, &voters, majority_only).kind, Kind::Inconclusive);
 
@@ -41,4 +47,21 @@ fn isolating_a_node_without_data_gives_no_verdict() {
     };
     assert_eq!(kind(&["n2", "n3"]), Kind::Inconclusive);
     assert_eq!(kind(&["n1", "n3"]), Kind::CP);
+}
+
+#[test]
+fn a_bypass_is_suspected_if_the_writing_side_lacks_the_votes() {
+    let kind = |voters: &[&str], ends: fn(&str, Class) -> Ends| {
+        let (nodes, proxy) = (names(&NODES).into_iter().collect(), ["proxy".to_string()].into());
+        let bypasses = vec![Bypass::new(ms(8000), nodes, proxy)];
+        Run { bypasses, voters: names(voters), ..Run::cut(valid(), ends) }.verdict().kind
+    };
+    assert_eq!(
+        [kind(&["n1"], minority_only), kind(&[], minority_only)],
+        [Kind::CP, Kind::Inconclusive]
+    );
+    assert_eq!(
+        [kind(&["n1"], majority_only), kind(&[], majority_only)],
+        [Kind::Inconclusive, Kind::CP]
+    );
 }
