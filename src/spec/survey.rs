@@ -41,6 +41,8 @@ pub(crate) enum Reach {
     Shared,
     /// The user must give access to its host, container or pod.
     Elsewhere,
+    /// The user must name it, because the cluster does not report its address.
+    Unlocated,
 }
 
 impl Survey {
@@ -67,6 +69,9 @@ impl Survey {
         let with = |reach| self.missing.iter().filter(move |it| it.reach == reach);
         let doctor = || format!("splitbrain doctor {} --discover", target.arguments());
         match &target.source {
+            _ if with(Reach::Unlocated).next().is_some() => {
+                "Name them with `--supporting`, or under `supporting` in the target file".into()
+            }
             TargetSource::Attach { addresses, supporting }
                 if with(Reach::Elsewhere).next().is_none() =>
             {

@@ -35,7 +35,10 @@ impl QuickStart {
         fs::set_permissions(namespace.folder(), fs::Permissions::from_mode(0o711)).unwrap();
         home(&namespace, name);
         foreign_rules(&namespace);
-        let cluster = QuickStart { name, shell: Shell::of(&namespace), namespace, _groups };
+        let mut shell = Shell::of(&namespace);
+        // Each of the two partitions may last three minutes.
+        shell.limit_seconds = 600;
+        let cluster = QuickStart { name, shell, namespace, _groups };
         cluster.shell.succeed(TCP_DEFAULTS);
         succeed(&mut cluster.script("start"));
         cluster
@@ -60,7 +63,8 @@ impl QuickStart {
         let data = || succeed(&mut self.script("data"));
         let (before, footprint) = (data(), self.footprint());
         assert!(before.contains("precious"), "{before}");
-        let results = self.namespace.folder().join("results");
+        // Its own directory, because the runs of different workloads do not sort by time.
+        let results = tempfile::tempdir_in(self.namespace.folder()).unwrap().keep();
         let command =
             format!("splitbrain run {arguments} --yes --json --results {}", results.display());
         let run = Run::of(&self.shell.output(&command), &results);

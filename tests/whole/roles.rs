@@ -1,7 +1,7 @@
 //! Real clusters with arbiters, observers and learners, whose roles the driver has to ask for.
 
 use crate::scene::Scene;
-use crate::support::{Run, run_until_decided, splitbrain};
+use crate::support::{self, Run, splitbrain};
 
 const KILL: &str = "{ kill: n2, for: 5s }";
 
@@ -12,7 +12,8 @@ fn run(scene: &Scene, target: &str, fault: &str, more: &[&str], roles: &str) -> 
          phases: [{{ healthy: 3s }}, {fault}, {{ healthy: 10s }}, {{ settle: 20s }}]\n"
     );
     let (workload, target) = (scene.file("w.yaml", &workload), scene.file("t.yaml", target));
-    let run = run_until_decided(&scene.results(), &workload, &target, more);
+    let start = if more.contains(&"CP") { support::run_until_decided } else { support::run };
+    let run = start(&scene.results(), &workload, &target, more);
     let report = splitbrain().arg("report").arg(&run.folder).output().unwrap();
     assert_eq!(report.status.code(), Some(run.exit), "{}", run.story());
     let printed = String::from_utf8_lossy(&report.stdout);

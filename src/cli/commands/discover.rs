@@ -53,7 +53,13 @@ pub fn select(flags: &TargetArgs, usage: TargetUse) -> Result<Selection, Exit> {
 
 /// An error has been printed.
 pub fn members(listed: &TargetSpec) -> Result<Vec<Discovered>, Exit> {
-    runtime()?.block_on(discovery::discover(listed)).map_err(refuse)
+    let members = runtime()?.block_on(discovery::discover(listed)).map_err(refuse)?;
+    let is_usable = |it: &Discovered| listed.is_remote() || omission(it).is_none();
+    if members.iter().any(|it| !it.member.is_supporting && is_usable(it)) {
+        return Ok(members);
+    }
+    let notes = members.iter().filter_map(omission).map(|note| format!("\n  {note}"));
+    Err(refuse(format!("no database node was found on this host{}", notes.collect::<String>())))
 }
 
 /// Why the member does not become a node of this host's cluster, if so.

@@ -15,7 +15,7 @@ use crate::support::names::instead_of;
 
 pub const FIELD: Field = (
     "roles",
-    "{ n3: [votes], n4: [data, clients] }",
+    "{ n2: [data, clients], n3: [votes] }",
     Shape::Named(&Shape::Words(|| ROLE_NAMES.into())),
 );
 

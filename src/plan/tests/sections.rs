@@ -85,18 +85,10 @@ fn every_top_level_field_has_an_effect() {
     let elsewhere = [
         // A flag replaces them.
         &["access", "nodes"][..],
-        // They are for other commands, or take effect through the workload or another field.
-        &[
-            "about",
-            "claim",
-            "matrix",
-            "hunt",
-            "max-value-size",
-            "keeps-data",
-            "names",
-            "lists",
-            "versions",
-        ],
+        // Other commands read them.
+        &["about", "claim", "matrix", "hunt"],
+        // They take effect through the workload, a flag or another field.
+        &["max-value-size", "keeps-data", "names", "members", "admin", "lists", "versions"],
     ]
     .concat();
     // Where the schema's example is the default.
@@ -105,6 +97,7 @@ fn every_top_level_field_has_an_effect() {
         ("failover-allowance", "7s"),
         ("operations", "[write]"),
         ("clients", "beside"),
+        ("sysctl", "{ net.ipv4.tcp_retries2: 7 }"),
         ("primary", "{ command: own-leader }"),
     ];
     let (directory, mut ignored) = (Directory::new(), Vec::new());

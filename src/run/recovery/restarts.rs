@@ -45,7 +45,7 @@ pub async fn confirm(session: &Session) {
     join_all(each).await;
     // Nodes without clients are probed later, for `recovers`.
     let settled = session.topology.all().iter().filter_map(|node| {
-        let has_clients = session.clients.iter().any(|clients| clients.node == *node);
+        let has_clients = session.topology.serving().contains(node);
         let uptime = if has_clients { SHORTEST_UPTIME } else { STABLE_UPTIME };
         Some(
             monitor.unconfirmed_restart(node).filter(|_| !monitor.has_finished(node))?.time

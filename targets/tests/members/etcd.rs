@@ -44,10 +44,11 @@ async fn with_a_learner(program: &str, number: u8) {
     {
         servers.run(&format!("{etcdctl} {step}")).await;
     }
-    let app = driver("etcd", json!({ "user": "app", "password": "hush" }));
-    servers.expect(&app, 2379, &[voter, "learner 2479"]).await;
-    servers.expect(&app, 2479, &["self learner 2479"]).await;
-    let mut client = app.connect(&cluster, &cluster.nodes[0]).await.unwrap();
+    // A driver keeps its tokens by the node's name, which is the same here for both servers.
+    let app = || driver("etcd", json!({ "user": "app", "password": "hush" }));
+    servers.expect(&app(), 2379, &[voter, "learner 2479"]).await;
+    servers.expect(&app(), 2479, &["self learner 2479"]).await;
+    let mut client = app().connect(&cluster, &cluster.nodes[0]).await.unwrap();
     let reply = client.request(&replica_read("k")).await;
     assert!(matches!(&reply, Reply::Fail(error) if error.contains("learner")), "{reply:?}");
 }

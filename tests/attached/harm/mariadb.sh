@@ -1,6 +1,8 @@
 TARGET='driver: mariadb
 nodes: { n1: "127.0.0.1:3306" }
 mysql: { user: app, password: app, database: app }'
+# The default isolation level is not serializable.
+MAY_FAIL='bank list-append rw-register'
 
 serve() {
     # A copy is not confined by the packaged AppArmor profile.

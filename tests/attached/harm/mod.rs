@@ -9,7 +9,7 @@
 //! - `precreate` replaces the user's `registers` with an empty table as the manual of earlier releases had it.
 //! - `occupy` gives one of the driver's names to an object that the driver must reject.
 //!
-//! The last two are optional.
+//! The last two are optional. `MAY_FAIL` lists the data types whose invariants the server does not guarantee.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -209,7 +209,9 @@ impl Database {
         }
         // A busy host can leave a check unknown, which is exit code 2.
         let (exit, output) = (run.end(), run.stderr());
-        assert!([0, 2].contains(&exit), "{data_type}: exit {exit}: {output}");
+        let is_excused =
+            exit == 1 && self.script.succeeds(&format!("echo \"$MAY_FAIL\" | grep -w {data_type}"));
+        assert!([0, 2].contains(&exit) || is_excused, "{data_type}: exit {exit}: {output}");
         assert!(data_type == "sql" || output.contains(announced), "{data_type}: {output}");
         assert!(!output.contains("splitbrain: keys with"), "{data_type}: {output}");
         // Some servers delete asynchronously.

@@ -1,5 +1,7 @@
 TARGET='driver: olric
 nodes: { n1: "127.0.0.1:3320" }'
+# Olric has no compare-and-set.
+MAY_FAIL='names stock'
 
 serve() {
     cat > olricd.yaml <<END

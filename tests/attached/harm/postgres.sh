@@ -1,5 +1,7 @@
 TARGET='driver: postgres
 nodes: { n1: "127.0.0.1:5432" }'
+# The default isolation level is not serializable.
+MAY_FAIL='bank list-append rw-register'
 PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
 
 serve() {

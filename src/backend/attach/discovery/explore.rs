@@ -10,7 +10,7 @@ use splitbrain_targets::members::{Member, Roles};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::inquiry::{Inquiry, advertised};
+use super::inquiry::{Inquiry, advertised, is_unlocated};
 use super::matching::{Identity, Reported};
 use super::patroni::COORDINATOR;
 use super::survey::{identity, is_accessible, report};
@@ -135,10 +135,14 @@ impl Explorer<'_> {
     }
 
     async fn follow(&mut self, reported: Reported) {
-        // A sentinel on a listed host shares the faults of that node.
-        let is_known = self.identities.iter().any(|node| node.includes(&reported))
+        // A sentinel on the host of a database node is listed too, so that the driver knows its port.
+        let is_database = |node: &Identity| node.own.as_ref().is_some_and(|own| !own.is_supporting);
+        let is_separate = reported.member.is_supporting && !self.inquiry.target.is_local();
+        let mut nodes = self.identities.iter().filter(|node| !(is_separate && is_database(node)));
+        let is_known = nodes.any(|node| node.includes(&reported))
             || self.seen.iter().any(|earlier| earlier.is_same(&reported));
-        if is_known {
+        // The survey of the run reports a member without an address.
+        if is_known || is_unlocated(&reported.member) {
             return;
         }
         self.seen.push(reported.clone());

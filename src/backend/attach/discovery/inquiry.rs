@@ -66,14 +66,20 @@ pub async fn addresses(member: &Member, reporter: &NodeSpec) -> BTreeSet<IpAddr>
         if !is_local && (ip.is_loopback() || ip.is_unspecified()) { reporter.into() } else { ip }
     };
     let mut addresses: BTreeSet<IpAddr> = found.map(|it| meant(it.ip().to_canonical())).collect();
-    addresses.extend(host.is_empty().then_some(IpAddr::from(reporter)));
+    addresses.extend((host.is_empty() && member.port.is_some()).then_some(IpAddr::from(reporter)));
     addresses
+}
+
+/// Whether the cluster knows only that the member exists, as of a Galera arbitrator.
+pub fn is_unlocated(member: &Member) -> bool {
+    member.host.is_empty() && member.port.is_none()
 }
 
 /// `HOST:PORT`, or the host alone.
 pub fn advertised(member: &Member) -> String {
     match member.port {
         Some(port) => format!("{}:{port}", member.host),
+        None if is_unlocated(member) => "at an unknown address".into(),
         None => member.host.clone(),
     }
 }

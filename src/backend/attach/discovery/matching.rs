@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use splitbrain_targets::members::Member;
+use splitbrain_targets::members::{Member, Roles};
 
 /// How a node can be recognised.
 #[derive(Debug, Default)]
@@ -76,6 +76,24 @@ impl Identity {
     }
 }
 
+/// The roles of one of the `nodes`. A database node also has the vote of a sentinel beside it, unless that is a
+/// node itself. `None` if nothing is known of it, or it is a supporting node that does not vote.
+pub fn roles(node: &Identity, nodes: &[Identity], reports: &[Reported]) -> Option<Roles> {
+    let is_claimed = |report: &Reported| {
+        let class = report.member.is_supporting;
+        class != node.is_supporting
+            && nodes.iter().any(|other| other.is_supporting == class && other.includes(report))
+    };
+    let included = reports.iter().filter(|it| node.includes(it) && !is_claimed(it));
+    let mut members = included.map(|it| &it.member);
+    if node.is_supporting {
+        return members.any(|member| member.roles.votes).then_some(Roles::VOTER);
+    }
+    let mut roles = node.own.as_ref().or(members.clone().find(|it| !it.is_supporting))?.roles;
+    roles.votes |= members.any(|member| member.is_supporting && member.roles.votes);
+    Some(roles)
+}
+
 /// The members that are no node, each once.
 ///
 /// Behind NAT, or under a name that does not resolve here, a node is reported with an address that we do not
@@ -110,8 +128,6 @@ pub fn missing<'a>(nodes: &[Identity], reports: &'a [Reported]) -> Vec<&'a Repor
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_targets::members::Roles;
-
     use super::*;
 
     /// `HOST:PORT`, optionally followed by `=ID`. Sentinels have a port from 26379 on.
@@ -162,6 +178,17 @@ mod tests {
         let pod = Identity { hosts: vec!["redis-0".into()], ..host("192.0.2.1", Some("a:1=a")) };
         let reports = "192.0.2.1:26379=s redis-0.redis.test.svc:26379=t 192.0.2.9:26379=u";
         assert_eq!(found(&[pod], reports), "192.0.2.9:26379");
+    }
+
+    #[test]
+    fn the_vote_of_a_sentinel_goes_to_its_own_node_or_else_to_its_host() {
+        let mut reports =
+            ["192.0.2.1:6379", "192.0.2.2:6379", "192.0.2.1:26379", "192.0.2.2:26379"].map(report);
+        reports.iter_mut().for_each(|it| it.member.roles.votes = it.member.is_supporting);
+        let listed = Identity { is_supporting: true, ..host("192.0.2.2", None) };
+        let nodes = [host("192.0.2.1", None), host("192.0.2.2", None), listed];
+        let votes = |node| roles(node, &nodes, &reports).map(|it| it.votes);
+        assert_eq!(nodes.each_ref().map(votes), [Some(true), Some(false), Some(true)]);
     }
 
     #[test]

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use futures::future::join_all;
-use splitbrain_targets::members::{Member, Roles};
+use splitbrain_targets::members::Member;
 
-use super::inquiry::{Inquiry, addresses, advertised};
+use super::inquiry::{Inquiry, addresses, advertised, is_unlocated};
 use super::matching::{self, Identity, Reported};
 use super::patroni::COORDINATOR;
 use crate::backend::attach::{addresses as interfaces, open_machines, pods, processes};
@@ -52,8 +52,9 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
         add_interfaces(target, &mut identities).await;
     }
     let reported = nodes.iter().zip(&identities);
-    let reported =
-        reported.filter_map(|(node, it)| Some((node.name.clone(), roles(it, &reports)?)));
+    let reported = reported.filter_map(|(node, it)| {
+        Some((node.name.clone(), matching::roles(it, &identities, &reports)?))
+    });
     let reported = reported.collect();
     let missing = matching::missing(&identities, &reports);
     let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
@@ -103,18 +104,6 @@ async fn add_interfaces(target: &TargetSpec, identities: &mut [Identity]) {
     }
 }
 
-/// `None` for a node that nothing is known of, or a supporting node that does not vote.
-fn roles(node: &Identity, reports: &[Reported]) -> Option<Roles> {
-    // A sentinel beside a database node gives it no vote, so that it counts as in the sandbox.
-    let is_it =
-        |it: &&Reported| (node.is_supporting || !it.member.is_supporting) && node.includes(it);
-    let roles = node.own.as_ref().or_else(|| Some(&reports.iter().find(is_it)?.member))?.roles;
-    match node.is_supporting {
-        true => roles.votes.then_some(Roles::VOTER),
-        false => Some(roles),
-    }
-}
-
 /// Whether `--attach` can use this address together with the target's nodes.
 pub(super) fn is_accessible(target: &TargetSpec, ip: IpAddr) -> bool {
     match target.nodes.all().first().map(|node| &node.site) {
@@ -132,6 +121,7 @@ fn missing_member(target: &TargetSpec, reported: &Reported) -> MissingMember {
     let reach = match addresses.iter().any(|ip| is_accessible(target, *ip)) {
         true if member.kind == COORDINATOR => Reach::Shared,
         true => Reach::Discoverable,
+        false if is_unlocated(member) => Reach::Unlocated,
         false => Reach::Elsewhere,
     };
     let (kind, votes) = (member.kind.clone(), member.roles.votes);

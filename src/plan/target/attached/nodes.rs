@@ -141,7 +141,8 @@ impl Nodes<'_> {
                 }
             },
         };
-        let beside = get(BESIDE.0).map_or(&[][..], |entry| replicas(&entry.value));
+        let beside = (self.access == Access::Local).then(|| get(BESIDE.0)).flatten();
+        let beside = beside.map_or(&[][..], |entry| replicas(&entry.value));
         let beside = Vec::from_iter(beside.iter().map(|port| port_of(self.reader, port)));
         let ((_, address), beside) = (address?, beside.into_iter().collect::<Option<_>>()?);
         let (ip, port) = (*address.ip(), Some(address.port()));

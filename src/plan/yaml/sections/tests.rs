@@ -69,6 +69,10 @@ fn every_field_has_an_example_that_its_driver_accepts() {
         let path = [driver.to_string()];
         let mut section = value_of(&path);
         (section["user"], section["password"]) = (json!("app"), json!("secret"));
+        if driver == "http" {
+            // `table-name` requires a request with the placeholder.
+            section["cleanup"] = json!({ "method": "DELETE", "url": "http://{address}/{table}" });
+        }
         let schema = get(&TREE, driver).or(get(&TREE, LOGIN)).unwrap();
         accepted += check(schema, &path, &section, &mut failures);
     }
