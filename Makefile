@@ -85,6 +85,7 @@ style:
 	cargo fmt --all --check
 	scripts/check-javascript
 	scripts/check-python
+	scripts/check-shell
 
 # Lints change with every Rust release, so they are no part of `make test`. .ci/run names the toolchain.
 CLIPPY := cargo clippy --workspace --profile quick --locked
