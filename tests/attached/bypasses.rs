@@ -79,8 +79,8 @@ fn idle_connections_count_without_an_engine() {
     ]);
     let target = format!("-t redis-replication --attach {}", cluster.addresses.join(","));
     let run = shell.run(&light(&ISOLATE_PRIMARY), &target);
-    // The workload asks for no CAP verdict.
-    assert_eq!(run.exit, 0, "{}", run.story());
+    // The partition is unverified, although the workload asks for no CAP verdict.
+    assert_eq!(run.exit, 2, "{}", run.story());
     assert_names(&run, "container 10.88.0.4");
 }
 

@@ -156,7 +156,8 @@ fn sentinels_on_other_hosts_are_discovered_and_partitioned() {
     assert_eq!((file.matches(":6379").count(), file.matches(":5000").count()), (2, 3), "{file}");
 
     let phases = ["healthy: 1s", "{ partition: { isolate: leader }, for: 12s }", "healthy: 2s"];
-    let run = Scene::new(network.controller(), &file, &light(&phases)).run(&[]);
+    let scene = Scene::new(network.controller(), &file, &light(&phases));
+    let run = scene.run(&[]);
     assert_eq!((run.exit, &*run.finding("linearizable")), (1, "invalid"), "{}", run.story());
     run.assert_cuts(1);
 }
