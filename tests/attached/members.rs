@@ -23,16 +23,18 @@ fn reasons(run: &Run) -> String {
     run.verdict["outcome"]["reasons"].to_string()
 }
 
-/// A Redis primary on port 6379, and a replica on 6380.
-fn local_replication(namespace: &Namespace) -> [Server; 2] {
+/// A Redis primary on port 6379, and a replica on port 6380 of this address.
+fn local_replication(namespace: &Namespace, ip: &str) -> [Server; 2] {
     need("redis-server", "redis-server");
     let mut servers = ["6379", "6380"].map(|port| {
         let mut command = namespace.command("redis-server");
         command.args(["--port", port, "--save", "", "--repl-diskless-sync-delay", "0"]);
-        command.args(["--replicaof", "127.0.0.1", "6379"].iter().filter(|_| port != "6379"));
+        command.args(
+            ["--bind", ip, "--replicaof", "127.0.0.1", "6379"].iter().filter(|_| port != "6379"),
+        );
         Server::start("redis", &home(namespace, port), &mut command)
     });
-    let state = || ask(namespace, "127.0.0.1:6380", "INFO\r\nQUIT\r\n").unwrap_or_default();
+    let state = || ask(namespace, &format!("{ip}:6380"), "INFO\r\nQUIT\r\n").unwrap_or_default();
     servers[1].wait_until(|| state().contains("master_link_status:up"));
     servers
 }
@@ -64,7 +66,7 @@ fn sentinel(namespace: &Namespace, primary: &str) -> Server {
 #[test]
 fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
-    let (cluster, shell) = (etcd_on_loopback(&namespace), shell(&namespace));
+    let (mut cluster, shell) = (etcd_on_loopback(&namespace), shell(&namespace));
     let [first, second, third] = &cluster.addresses[..] else { panic!("three members") };
     let workload =
         light(&["healthy: 1s", "{ partition: { isolate: n1 }, for: 2s }", "healthy: 2s"]);
@@ -82,12 +84,17 @@ fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
     assert_eq!(file, format!("driver: etcd\naccess: local\n{nodes}"));
     shell.write("cluster.yaml", &file);
     assert!(!shell.succeed("splitbrain doctor -t cluster.yaml").contains("members"));
+
+    drop(cluster.servers.pop());
+    let output = shell.output(&format!("splitbrain doctor -t etcd --attach {first} --discover"));
+    let checks = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(1) && checks.contains("FAIL  members"), "{checks}");
 }
 
 #[test]
 fn a_process_at_both_sides_prevents_a_pass_unless_it_is_named() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
-    let (_servers, shell) = (local_replication(&namespace), shell(&namespace));
+    let (_servers, shell) = (local_replication(&namespace, "127.0.0.1"), shell(&namespace));
     let watcher = watcher(&namespace, &["127.0.0.1/6379".into(), "127.0.0.1/6380".into()]);
     let run = |fields: &str, flags: &str| {
         shell.write("cluster.yaml", &format!("driver: redis-replication\n{fields}"));
@@ -107,6 +114,16 @@ fn a_process_at_both_sides_prevents_a_pass_unless_it_is_named() {
     node.assert_cuts(1);
     assert_eq!(node.partitions()[0]["cut"].as_array().unwrap().len(), 4, "{}", node.story());
     assert_eq!(Footprint::of(&namespace, &[watcher.process()]), before);
+}
+
+#[test]
+fn a_replica_is_found_at_the_address_that_it_listens_on() {
+    let namespace = Namespace::new();
+    let _servers = local_replication(&namespace, "127.0.0.2");
+    let doctor =
+        "splitbrain doctor -t redis-replication --attach 127.0.0.1:6379 --discover || true";
+    let file = shell(&namespace).succeed(doctor);
+    assert!(file.contains("n2: \"127.0.0.2:6380\""), "{file}");
 }
 
 #[test]

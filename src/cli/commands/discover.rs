@@ -38,8 +38,7 @@ pub fn select(flags: &TargetArgs, usage: TargetUse) -> Result<Selection, Exit> {
     let listed = loading::target(&target, &selection.set)?;
     let members = members(&listed)?;
     let target = with_members(&target, &listed, &members);
-    let is_unknown = |it: &&Discovered| matches!(it.place, Place::Unknown(_));
-    if let Some(unknown) = members.iter().find(is_unknown).and_then(omission) {
+    if let Some(unknown) = not_found(&members) {
         return Err(refuse(format!(
             "{unknown}. Start it, or replace `--discover` with the address of every node. These were found: {}",
             target.arguments()
@@ -55,11 +54,19 @@ pub fn select(flags: &TargetArgs, usage: TargetUse) -> Result<Selection, Exit> {
 pub fn members(listed: &TargetSpec) -> Result<Vec<Discovered>, Exit> {
     let members = runtime()?.block_on(discovery::discover(listed)).map_err(refuse)?;
     let is_usable = |it: &Discovered| listed.is_remote() || omission(it).is_none();
-    if members.iter().any(|it| !it.member.is_supporting && is_usable(it)) {
+    if members.iter().any(|it| it.member.roles.clients && is_usable(it)) {
         return Ok(members);
     }
     let notes = members.iter().filter_map(omission).map(|note| format!("\n  {note}"));
-    Err(refuse(format!("no database node was found on this host{}", notes.collect::<String>())))
+    Err(refuse(format!(
+        "found no node on this host that serves clients. Start from the address of one{}",
+        notes.collect::<String>()
+    )))
+}
+
+/// The first member of this host whose server was not found, as a sentence.
+pub fn not_found(members: &[Discovered]) -> Option<String> {
+    members.iter().find(|it| matches!(it.place, Place::Unknown(_))).and_then(omission)
 }
 
 /// Why the member does not become a node of this host's cluster, if so.

@@ -13,6 +13,8 @@ use crate::spec::{TargetRef, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
+const MEMBERS: &str = "members";
+
 pub(crate) fn execute(target: &TargetArgs, json: bool) -> Exit {
     let examined = match target.discovers() {
         true => discovered(target).map(|(checks, file)| (checks, Some(file))),
@@ -59,7 +61,12 @@ fn discovered(flags: &TargetArgs) -> Result<(Vec<Check>, String), Exit> {
     };
     let members = discover::members(&listed)?;
     let named_all = discover::with_members(&named, &listed, &members);
-    let checks = of_a_cluster(&named_all, loading::target(&named_all, &set)?)?;
+    let mut checks = of_a_cluster(&named_all, loading::target(&named_all, &set)?)?;
+    if let Some(found) = discover::not_found(&members) {
+        checks.retain(|check| check.name != MEMBERS);
+        let fix = "start it, or remove it from the cluster";
+        checks.push(Check::not(Status::Fail, MEMBERS, found, fix));
+    }
     Ok((checks, target_file::target_file(&named, &listed, &members)))
 }
 
@@ -73,7 +80,7 @@ fn of_members(named: &TargetRef, target: &TargetSpec) -> Option<Check> {
         None => survey.missing_others().or(survey.refused())?,
     };
     let fix = if survey.missing.is_empty() { "check that every member is listed" } else { &remedy };
-    Some(Check::not(Status::Warn, "members", found, fix))
+    Some(Check::not(Status::Warn, MEMBERS, found, fix))
 }
 
 fn of_this_host() -> Result<Vec<Check>, Exit> {

@@ -185,7 +185,10 @@ impl Explorer<'_> {
             return Err(Place::Shared(SocketAddrV4::new(ip, usual)));
         }
         if member.port.is_some() || !target.is_local() {
-            return Ok(vec![SocketAddrV4::new(ip, usual)]);
+            // Redis reports a replica by its source address, which need not be the one that it listens on.
+            let bound = host.server_with(usual).into_iter().flat_map(|it| host.listening(it));
+            let bound = bound.filter(|address| address.port() == usual && *address.ip() != ip);
+            return Ok([SocketAddrV4::new(ip, usual)].into_iter().chain(bound).collect());
         }
         let server = member.other_ports.iter().find_map(|port| host.server_with(*port));
         let mut addresses = server.map(|process| host.listening(process)).unwrap_or_default();
