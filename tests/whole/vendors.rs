@@ -175,7 +175,7 @@ fn a_doubtful_selection_is_the_only_error() {
     for (driver, services, expected) in [
         ("etcd", ["a x 1", "b x 3"], "none is named after `etcd` or declares port 2379"),
         ("redis", ["a redis 3", "b valkey 3"], "`a` and `b` both match `redis`"),
-        ("redis", ["a redis 3", "b redis 1 sh seed.sh"], "one or several of a, b"),
+        ("redis", ["a redis 3", "replica redis 1 sh join.sh"], "one or several of a, replica"),
         ("redis, service: c", ["a redis 3", "b x 1"], "unknown service `c`"),
         ("cassandra", ["a x 1", "b x 3"], "one or several of a, b"),
         ("rdis", ["a redis 3", "b x 1"], "`rdis`"),
