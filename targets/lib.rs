@@ -24,6 +24,7 @@ pub mod bounded;
 pub mod braces;
 #[cfg(feature = "cassandra")]
 pub mod cassandra;
+mod cluster;
 pub mod connecting;
 pub mod containers;
 mod crdt;

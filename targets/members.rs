@@ -27,7 +27,7 @@ impl Roles {
     /// An arbiter, a sentinel, a controller or a coordinator.
     pub const VOTER: Roles = Roles::new(true, false, false);
     /// A database node that does not vote, or one of a cluster in which no node votes.
-    pub(crate) const NON_VOTER: Roles = Roles::new(false, true, true);
+    pub const NON_VOTER: Roles = Roles::new(false, true, true);
 
     pub const fn new(votes: bool, data: bool, clients: bool) -> Roles {
         Roles { votes, data, clients }
@@ -54,8 +54,8 @@ pub struct Member {
     pub is_self: bool,
     /// It is a separate program that the driver's clients do not work on, such as a sentinel.
     pub is_supporting: bool,
-    /// The shard of which it is the primary or a replica, in a sharded cluster.
-    pub shard: Option<String>,
+    /// Other clusters may depend on it, as on Patroni's etcd.
+    pub is_shared: bool,
 }
 
 impl Member {
@@ -70,7 +70,7 @@ impl Member {
             other_ports: Vec::new(),
             is_self: false,
             is_supporting: false,
-            shard: None,
+            is_shared: false,
         }
     }
 
@@ -126,7 +126,6 @@ pub(crate) mod tests {
                 Some(format!("{}:{port}", member.host)),
                 (!member.other_ports.is_empty()).then(|| format!("{:?}", member.other_ports)),
                 member.id.as_ref().map(|id| format!("id={id}")),
-                member.shard.as_ref().map(|shard| format!("shard={shard}")),
                 member.is_supporting.then(|| "supporting".into()),
             ];
             Vec::from_iter(words.into_iter().flatten()).join(" ")

@@ -29,11 +29,10 @@ pub fn apply(node: &mut Node, text: &str) {
 
 /// `None` for an ordinary entry, which includes a quoted `"<<"` and one whose value has no maps.
 fn merged_by(entry: &Entry, text: &str) -> Option<Vec<Entry>> {
-    let maps = match &entry.value.kind {
-        _ if text.get(entry.key_bytes.clone()) != Some("<<") => return None,
-        Kind::List(items) => &items[..],
-        _ => std::slice::from_ref(&entry.value),
-    };
+    if text.get(entry.key_bytes.clone()) != Some("<<") {
+        return None;
+    }
+    let maps = entry.value.one_or_many();
     Some(maps.iter().map(Node::as_map).collect::<Option<Vec<_>>>()?.concat())
 }
 

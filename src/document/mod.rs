@@ -102,6 +102,14 @@ impl Node {
         }
     }
 
+    /// The items of a list, or else the value itself.
+    pub(crate) fn one_or_many(&self) -> &[Node] {
+        match &self.kind {
+            Kind::List(items) => items,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
     /// The value without its places. A key that occurs twice keeps its last value.
     pub fn to_json(&self) -> serde_json::Value {
         use serde_json::Value;

@@ -113,8 +113,7 @@ const UNANSWERED: [&str; 2] = ["cannot connect: no response", "connection timed 
 
 /// The fix for `error`, if its cause is known. `section` is the driver's.
 pub fn fix(error: &str, section: &Json) -> Option<&'static str> {
-    // The http driver starts every error of its token request like this, whatever the cause.
-    let error = error.replace("authentication failed: ", "").to_lowercase();
+    let error = error.to_lowercase();
     let has = |parts: &[&str]| parts.iter().any(|part| error.contains(part));
     let has_tls = !matches!(section["tls"], Json::Null | Json::Bool(false));
     match CAUSES.iter().find(|(parts, _)| has(parts)) {
@@ -142,26 +141,22 @@ mod tests {
     fn each_cause_has_its_own_fix() {
         for (error, tls, part) in [
             (
-                "authentication failed: 400 CommonName of client sending a request against gateway",
+                "cannot get a token: 400 CommonName of client sending a request against gateway",
                 true,
                 "common name",
             ),
             (
-                "authentication failed: 400 etcdserver: authentication failed, invalid user ID",
+                "cannot get a token: 400 etcdserver: authentication failed, invalid user ID",
                 false,
                 "rejected the login",
             ),
             (
-                "authentication failed: connection closed before message completed",
+                "cannot get a token: connection closed before message completed",
                 false,
                 "requires TLS",
             ),
-            ("authentication failed: tls handshake eof", true, "Remove `tls`"),
-            (
-                "authentication failed: received fatal alert: BadCertificate",
-                true,
-                "`cert` and `key`",
-            ),
+            ("cannot get a token: tls handshake eof", true, "Remove `tls`"),
+            ("cannot get a token: received fatal alert: BadCertificate", true, "`cert` and `key`"),
             (
                 "cannot connect: invalid peer certificate: UnknownIssuer",
                 true,
@@ -181,7 +176,7 @@ mod tests {
             let found = fix(error, &json!({ "tls": tls }));
             assert!(found.is_some_and(|it| it.contains(part)), "{error}: {found:?}");
         }
-        for error in ["authentication failed: Connection refused", "no response within 5 s"] {
+        for error in ["cannot get a token: Connection refused", "no response within 5 s"] {
             assert_eq!(fix(error, &json!({ "tls": true })), None, "{error}");
         }
     }

@@ -77,7 +77,7 @@ pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub use splitbrain_injectors::disk::{At, FileCall as Call};
 pub(crate) use topology::{
-    Network, NodeRole, ROLE_NAMES, Service, Topology, is_keyword, node_names, role_list,
+    Network, NodeRole, ROLE_NAMES, Service, Topology, is_keyword, node_names, role_list, role_names,
 };
 pub(crate) use trigger::{Edge, Firing, TriggerRecord};
 pub use trigger::{Trigger, TriggerEvent};

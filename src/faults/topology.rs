@@ -10,7 +10,7 @@ use splitbrain_targets::members::Roles;
 
 use super::{Choice, is_role};
 use crate::sandbox::hosts::CLIENTS;
-pub(crate) use roles::{ROLE_NAMES, role_list};
+pub(crate) use roles::{ROLE_NAMES, role_list, role_names};
 
 /// Marks a name as that of a service, even if it is also a keyword or a node: `service:primary`.
 const EXPLICIT: &str = "service:";

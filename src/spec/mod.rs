@@ -41,7 +41,9 @@ mod workload;
 pub use crate::faults::partition::shape::Partition;
 pub(crate) use crate::faults::recipe::{Configuration, ServerSpec};
 pub use crate::faults::recipe::{Process, Ready, ReadyProbe};
-pub(crate) use crate::faults::{NodeRole, ROLE_NAMES, Service, Topology, node_names, role_list};
+pub(crate) use crate::faults::{
+    NodeRole, ROLE_NAMES, Service, Topology, node_names, role_list, role_names,
+};
 pub(crate) use crate::image::spec::{
     ContainerSpec, Hook, ImageRef, ImageSource, Mount, MountOptions, MountSource, Tmpfs,
 };

@@ -130,8 +130,8 @@ pub fn is_pod(process: u32) -> bool {
 
 /// Whether a kubelet runs in the namespace of a process.
 pub fn has_kubelet(process: u32) -> bool {
-    let mut names = members(process).flat_map(|id| fs::read_to_string(format!("/proc/{id}/comm")));
-    names.any(|name| name.trim_end() == "kubelet" || name.starts_with("k3s"))
+    let mut names = members(process).filter_map(super::process::name);
+    names.any(|name| name == "kubelet" || name.starts_with("k3s"))
 }
 
 fn members(process: u32) -> impl Iterator<Item = u32> {

@@ -123,10 +123,8 @@ impl Token {
         if let Some(token) = of_node.as_ref().filter(|token| Some(*token) != refused) {
             return Ok(token.clone());
         }
-        let none = |text: String| NoAnswer {
-            unsent: true,
-            text: format!("authentication failed: {text}"),
-        };
+        let none =
+            |text: String| NoAnswer { unsent: true, text: format!("cannot get a token: {text}") };
         let asked = self.call.send_with(pool, arguments, HeaderMap::new()).await;
         let answer = asked.map_err(|silence| none(silence.text))?;
         if !Condition::success().holds(&answer) {

@@ -65,31 +65,26 @@ pub fn sentinel(host: &str, port: Option<u16>, id: Option<&str>) -> Member {
 
 /// From `CLUSTER NODES`: `ID IP:PORT@BUS_PORT[,HOSTNAME] FLAGS PRIMARY PING PONG EPOCH LINK SLOT-SLOT ...`.
 ///
-/// A failed node stays in the list until it is forgotten, and matters only while it has slots. A shard is named
-/// after its first slots, which a failover does not change.
+/// A failed node stays in the list until it is forgotten, and matters only while it has slots.
 fn of_cluster(nodes: &str, asked: SocketAddrV4) -> Vec<Member> {
-    let lines: Vec<Vec<&str>> = nodes.lines().map(|line| line.split(' ').collect()).collect();
-    let slots_of = |id: &str| {
-        let line = lines.iter().find(|line| line[0] == id)?;
-        line.get(8).copied().filter(|slots| !slots.starts_with('['))
-    };
-    let member = |line: &Vec<&str>| {
-        let [id, address, flags, primary, ..] = line[..] else { return None };
+    let member = |line: &str| {
+        let words = Vec::from_iter(line.split(' '));
+        let [id, address, flags, ..] = words[..] else { return None };
+        let has_slots = words.get(8).is_some_and(|slots| !slots.starts_with('['));
         let has = |flag: &str| flags.split(',').any(|it| it == flag);
-        if has("handshake") || (has("fail") || has("noaddr")) && slots_of(id).is_none() {
+        if has("handshake") || (has("fail") || has("noaddr")) && !has_slots {
             return None;
         }
-        let (kind, primary) = if has("slave") { ("replica", primary) } else { ("primary", id) };
+        let kind = if has("slave") { "replica" } else { "primary" };
         let (host, port) = split_address(address.split(['@', ',']).next()?)?;
         let mut member = match has("myself") {
             true => Member::asked(kind, Roles::ALL, asked),
             false => Member::new(kind, Roles::ALL, host, Some(port).filter(|port| *port != 0)),
         };
         member.id = Some(id.into());
-        member.shard = Some(slots_of(primary).unwrap_or(primary).into());
         Some(member)
     };
-    lines.iter().filter_map(member).collect()
+    nodes.lines().filter_map(member).collect()
 }
 
 /// From `INFO`: the server, its primary and its replicas. `redis-cli --rdb` and other tools that replicate
@@ -155,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn cluster_nodes_have_shards_and_failed_ones_count_only_with_slots() {
+    fn failed_cluster_nodes_count_only_with_slots() {
         let nodes = "a :6379@16379 myself,master - 0 0 1 connected 0-5460 [7->-b]\n\
                      b 10.0.0.2:7001@17001,db-2 master,fail - 1 1 2 disconnected 5461-16383\n\
                      c 10.0.0.3:7002@17002,,shard-id=9f slave a 0 1 1 connected\n\
@@ -164,10 +159,10 @@ mod tests {
                      f :0@0 master,noaddr - 1 1 3 disconnected\n\
                      g 10.0.0.7:7006@17006 handshake - 1 0 0 disconnected\n";
         let expected = [
-            "self primary vdc 10.0.0.1:6379 id=a shard=0-5460",
-            "primary vdc 10.0.0.2:7001 id=b shard=5461-16383",
-            "replica vdc 10.0.0.3:7002 id=c shard=0-5460",
-            "primary vdc 10.0.0.4:7003 id=d shard=d",
+            "self primary vdc 10.0.0.1:6379 id=a",
+            "primary vdc 10.0.0.2:7001 id=b",
+            "replica vdc 10.0.0.3:7002 id=c",
+            "primary vdc 10.0.0.4:7003 id=d",
         ];
         assert_eq!(lines(&of_cluster(nodes, asked())), expected);
     }

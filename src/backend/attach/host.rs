@@ -1,7 +1,6 @@
 //! The processes of this host and their sockets, at one instant.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 
@@ -9,6 +8,7 @@ use super::keeper::{self, KeeperError};
 use super::processes;
 use super::sockets::{End, Protocol, Socket};
 use crate::backend::access::local::LocalMachine;
+use crate::support::process;
 
 #[derive(Debug, Default)]
 pub struct Host {
@@ -16,6 +16,8 @@ pub struct Host {
     pub parents: BTreeMap<u32, u32>,
     /// The kernel's name of each process, which has at most 15 bytes.
     programs: BTreeMap<u32, String>,
+    /// The [`program_names`] of the processes that own a socket.
+    file_names: BTreeMap<u32, Vec<String>>,
 }
 
 /// An established TCP connection, seen from one end.
@@ -32,20 +34,20 @@ impl Host {
     pub async fn read() -> Result<Host, KeeperError> {
         let sockets = keeper::sockets(&LocalMachine::new()).await?;
         let parents = processes::parents();
-        let program = |process: &u32| {
-            let name = fs::read_to_string(format!("/proc/{process}/comm")).ok()?;
-            Some((*process, name.trim_end().to_string()))
-        };
-        Ok(Host { programs: parents.keys().filter_map(program).collect(), sockets, parents })
+        let programs = parents.keys().filter_map(|id| Some((*id, process::name(id)?))).collect();
+        let owners = BTreeSet::from_iter(sockets.iter().filter_map(owner));
+        let file_names = owners.into_iter().map(|id| (id, program_names(id))).collect();
+        Ok(Host { sockets, parents, programs, file_names })
     }
 
     pub fn program(&self, process: u32) -> &str {
         self.programs.get(&process).map_or("", String::as_str)
     }
 
-    /// Its [`program_names`], and the kernel's name for it.
-    pub fn names(&self, process: u32) -> Vec<String> {
-        [program_names(process), vec![self.program(process).into()]].concat()
+    /// Whether `name` is one of its [`program_names`], or the kernel's name for it.
+    pub fn is_named(&self, process: u32, name: &str) -> bool {
+        self.program(process) == name
+            || self.file_names.get(&process).is_some_and(|all| all.iter().any(|it| it == name))
     }
 
     /// The process, followed by its ancestors for as long as they run the same program.
@@ -107,9 +109,8 @@ impl Host {
 
 /// The file names of the program of a process and, for an interpreter, of its script or module.
 fn program_names(process: u32) -> Vec<String> {
-    let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
-    let line = String::from_utf8_lossy(&line);
-    let words = line.split('\0').filter(|word| !word.starts_with('-')).take(2);
+    let line = process::command_line(process);
+    let words = line.iter().filter(|word| !word.starts_with('-')).take(2);
     words.filter_map(|word| Some(Path::new(word).file_name()?.to_str()?.into())).collect()
 }
 
@@ -150,6 +151,7 @@ impl Host {
             sockets: super::sockets::parse(&table).unwrap(),
             parents: processes.iter().map(|(id, parent, _)| (*id, *parent)).collect(),
             programs: processes.iter().map(|(id, _, name)| (*id, name.to_string())).collect(),
+            file_names: BTreeMap::new(),
         }
     }
 }

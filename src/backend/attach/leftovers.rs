@@ -13,6 +13,7 @@ use crate::backend::access::local::LocalMachine;
 use crate::backend::access::namespace::NamespaceMachine;
 use crate::backend::doctor::{Check, Status};
 use crate::compat::backend::owner;
+use crate::support::process;
 
 /// A run that lives is heard every five seconds; on a busy machine, so many may pass.
 const HEARD: u64 = 12;
@@ -182,7 +183,7 @@ fn is_gone(owner: &str) -> bool {
     let here = nix::unistd::gethostname().unwrap_or_default();
     let is_here = host == here.to_string_lossy();
     // One that nobody has waited for has no command line.
-    let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
+    let line = process::command_line(process);
     is_here && line.is_empty()
 }
 

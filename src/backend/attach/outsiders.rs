@@ -42,7 +42,7 @@ pub fn bypasses(
     };
     let ours = processes::descendants(&[own], &host.parents);
     let is_outsider = |process: u32| {
-        let is_application = |name: &String| host.names(process).contains(name);
+        let is_application = |name: &String| host.is_named(process, name);
         node_of(process).is_none()
             && !ours.contains(&process)
             && !applications.iter().any(is_application)
@@ -79,8 +79,8 @@ pub fn bypasses(
 mod tests {
     use super::*;
 
-    /// Beyond Linux's limit, so that no real process has a command line for it.
-    const BASE: u32 = 5_000_000;
+    /// Process 1 is init, which never counts as the owner of a socket.
+    const BASE: u32 = 100;
     const PROCESSES: [(u32, u32, &str); 9] = [
         (1, 0, "store"),
         (2, 0, "store"),

@@ -10,10 +10,14 @@ use super::{NodeRole, Topology};
 /// The fields of [`Roles`], as target files spell them.
 pub(crate) const ROLE_NAMES: [&str; 3] = ["votes", "data", "clients"];
 
+pub(crate) fn role_names(roles: Roles) -> Vec<&'static str> {
+    let names = ROLE_NAMES.into_iter().zip([roles.votes, roles.data, roles.clients]);
+    names.filter_map(|(name, has)| has.then_some(name)).collect()
+}
+
 /// As a target file lists them: `[data, clients]`.
 pub(crate) fn role_list(roles: Roles) -> String {
-    let names = ROLE_NAMES.into_iter().zip([roles.votes, roles.data, roles.clients]);
-    format!("[{}]", Vec::from_iter(names.filter_map(|(name, has)| has.then_some(name))).join(", "))
+    format!("[{}]", role_names(roles).join(", "))
 }
 
 impl Topology {

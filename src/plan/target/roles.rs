@@ -7,7 +7,6 @@ use std::ops::Range;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::members::Roles;
 
-use crate::document::Kind;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
 use crate::spec::{NodeRole, ROLE_NAMES, Topology};
@@ -42,10 +41,7 @@ impl StatedRoles {
         let known = ROLE_NAMES.map(|name| (name, name));
         let mut entries = Vec::new();
         for entry in reader.entries(&field.value, "`roles`", &["n1", "n2"]).unwrap_or_default() {
-            let items = match &entry.value.kind {
-                Kind::List(items) => &items[..],
-                _ => std::slice::from_ref(&entry.value),
-            };
+            let items = entry.value.one_or_many();
             let words = Vec::from_iter(items.iter().map(|it| reader.word(it, "role", &known)));
             let roles = words.into_iter().collect::<Option<Vec<_>>>().map(|words| {
                 let [votes, data, clients] = ROLE_NAMES.map(|name| words.contains(&name));

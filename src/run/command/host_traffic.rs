@@ -244,7 +244,7 @@ fn own_connections() -> impl Iterator<Item = Connection> {
 
 fn runs_a_gateway(supervisor: u32) -> bool {
     let processes = family::of(&[Pid::from_raw(supervisor as i32)]).unwrap_or_default().into_keys();
-    let mut names = processes.filter_map(|id| fs::read_to_string(format!("/proc/{id}/comm")).ok());
+    let mut names = processes.filter_map(crate::support::process::name);
     names.any(|name| GATEWAYS.iter().any(|gateway| name.starts_with(gateway)))
 }
 

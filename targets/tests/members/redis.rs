@@ -82,7 +82,7 @@ async fn a_server_reports_its_sentinel_and_no_backup() {
 
 #[tokio::test]
 #[ignore = "long: make test-all"]
-async fn a_cluster_has_shards() {
+async fn a_cluster_has_primaries_and_replicas() {
     let mut servers = Servers::new(5);
     let cli = |port: u16, command: &str| format!("redis-cli -e -h {{ip}} -p {port} {command}");
     for port in 7000..7003 {
@@ -101,11 +101,5 @@ async fn a_cluster_has_shards() {
         "primary 7001 votes data clients",
         "self replica 7002 votes data clients",
     ];
-    let has_shards = async || {
-        let mut members = servers.expect(&driver, 7002, &expected).await;
-        members.sort_by_key(|member| member.port);
-        let shards = Vec::from_iter(members.iter().filter_map(|member| member.shard.as_deref()));
-        if shards == ["0-99", "100-16383", "100-16383"] { Ok(()) } else { Err(shards.join(" ")) }
-    };
-    servers.eventually(has_shards).await;
+    servers.expect(&driver, 7002, &expected).await;
 }

@@ -12,7 +12,6 @@ use tokio::time::timeout;
 
 use super::inquiry::{Inquiry, advertised, is_unlocated};
 use super::matching::{Identity, Reported};
-use super::patroni::COORDINATOR;
 use super::survey::{identity, is_accessible, report};
 use crate::backend::attach::examine::PATIENCE;
 use crate::drivers;
@@ -181,7 +180,7 @@ impl Explorer<'_> {
         let Some(ip) = accessible else {
             return Err(Place::Elsewhere(format!("{}:{usual}", member.host)));
         };
-        if member.kind == COORDINATOR {
+        if member.is_shared {
             return Err(Place::Shared(SocketAddrV4::new(ip, usual)));
         }
         if member.port.is_some() || !target.is_local() {

@@ -12,9 +12,6 @@ use splitbrain_targets::members::{Member, Roles};
 use crate::backend::attach::examine::PATIENCE;
 use crate::backend::attach::host::{Host, is_patroni};
 
-/// The [kind](Member::kind) of a server of the DCS, such as etcd. Other clusters may share it.
-pub const COORDINATOR: &str = "coordinator";
-
 #[derive(Default)]
 pub struct Patroni(Vec<Manager>);
 
@@ -56,12 +53,14 @@ impl Patroni {
 
     /// The process that manages the PostgreSQL server on this local port. Without its API, a connection tells.
     fn manager(&self, host: &Host, port: u16) -> Option<&Manager> {
-        let connections = host.connections();
         self.0.iter().find(|manager| {
             let is_own = |it: &Listed| it.port == Some(port) && it.api_port() == Some(manager.port);
-            let mut own = connections.iter().filter(|it| it.process == manager.process);
             match &manager.members[..] {
-                [] => own.any(|it| it.peer.is_some() && it.socket.peer.port == Some(port)),
+                [] => host.connections().iter().any(|it| {
+                    it.process == manager.process
+                        && it.peer.is_some()
+                        && it.socket.peer.port == Some(port)
+                }),
                 members => members.iter().any(is_own),
             }
         })
@@ -76,7 +75,7 @@ impl Patroni {
     pub fn members(&self, host: &Host, port: u16) -> Vec<Member> {
         let Some(manager) = self.manager(host, port) else { return Vec::new() };
         let server = |it: &Listed| {
-            Some(Member::new("standby", Roles::new(false, true, true), it.host.as_ref()?, it.port))
+            Some(Member::new("standby", Roles::NON_VOTER, it.host.as_ref()?, it.port))
         };
         let servers = manager.members.iter().filter(|it| it.port != Some(port)).filter_map(server);
         servers.chain(self.coordinators(host, manager, port)).collect()
@@ -110,8 +109,8 @@ impl Patroni {
             .iter()
             .filter_map(|it| Some((it.socket.peer.ip?.to_string(), it.socket.peer.port)));
         let member = |(address, port): (String, Option<u16>)| {
-            let mut member = Member::new(COORDINATOR, Roles::VOTER, &address, port);
-            member.is_supporting = true;
+            let mut member = Member::new("coordinator", Roles::VOTER, &address, port);
+            (member.is_supporting, member.is_shared) = (true, true);
             member
         };
         BTreeSet::from_iter(local.chain(remote)).into_iter().map(member).collect()

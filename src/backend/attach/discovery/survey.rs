@@ -8,7 +8,6 @@ use splitbrain_targets::members::Member;
 
 use super::inquiry::{Inquiry, addresses, advertised, is_unlocated};
 use super::matching::{self, Identity, Reported};
-use super::patroni::COORDINATOR;
 use crate::backend::attach::{addresses as interfaces, open_machines, pods, processes};
 use crate::drivers;
 use crate::spec::{MissingMember, NodeRole, NodeSpec, Reach, Site, Survey, TargetSpec};
@@ -48,15 +47,16 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
         reports.extend(join_all(members.into_iter().map(|member| report(member, node))).await);
     }
     let mut identities = Vec::from_iter(nodes.iter().zip(own).map(|it| identity(&inquiry, it)));
-    if target.is_remote() && !matching::missing(&identities, &reports).is_empty() {
+    let mut missing = matching::missing(&identities, &reports);
+    if target.is_remote() && !missing.is_empty() {
         add_interfaces(target, &mut identities).await;
+        missing = matching::missing(&identities, &reports);
     }
     let reported = nodes.iter().zip(&identities);
     let reported = reported.filter_map(|(node, it)| {
         Some((node.name.clone(), matching::roles(it, &identities, &reports)?))
     });
     let reported = reported.collect();
-    let missing = matching::missing(&identities, &reports);
     let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
     target.nodes = nodes.into_iter().collect();
     target.nodes.add_reported_roles(&reported);
@@ -119,7 +119,7 @@ pub(super) fn is_accessible(target: &TargetSpec, ip: IpAddr) -> bool {
 fn missing_member(target: &TargetSpec, reported: &Reported) -> MissingMember {
     let Reported { member, addresses, .. } = reported;
     let reach = match addresses.iter().any(|ip| is_accessible(target, *ip)) {
-        true if member.kind == COORDINATOR => Reach::Shared,
+        true if member.is_shared => Reach::Shared,
         true => Reach::Discoverable,
         false if is_unlocated(member) => Reach::Unlocated,
         false => Reach::Elsewhere,

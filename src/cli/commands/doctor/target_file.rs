@@ -8,7 +8,9 @@ use splitbrain_targets::members::Roles;
 
 use crate::backend::attach::discovery::{Discovered, Place};
 use crate::cli::commands::discover::omission;
-use crate::spec::{NodeRole, NodeSpec, ROLE_NAMES, Site, TargetRef, TargetSource, TargetSpec};
+use crate::spec::{
+    NodeRole, NodeSpec, ROLE_NAMES, Site, TargetRef, TargetSource, TargetSpec, role_names,
+};
 use crate::support::{netns, screen};
 
 /// The fields that are printed first, and those that are printed last.
@@ -67,9 +69,7 @@ pub fn target_file(named: &TargetRef, listed: &TargetSpec, members: &[Discovered
             false => name.or_else(|| free.next()).unwrap_or_default(),
         };
         if member.roles != Roles::ALL {
-            let Roles { votes, data, clients, .. } = member.roles;
-            let all = ROLE_NAMES.into_iter().zip([votes, data, clients]);
-            roles.entry(&name).or_insert(all.filter(|it| it.1).map(|it| it.0).collect());
+            roles.entry(&name).or_insert(role_names(member.roles).into());
         }
         match member.is_supporting {
             true => services.entry(name).or_default().push(node),
@@ -105,7 +105,8 @@ fn own_fields(named: &TargetRef, listed: &TargetSpec) -> (Map<String, Value>, Ve
         let note = format!("Add the login and the driver's section of {}.", named.base);
         return (with_driver(listed.driver_name()), vec![note]);
     };
-    let mut notes = vec![format!("Relative paths start in the directory of {}.", named.base)];
+    let mut notes =
+        vec![format!("Save this file beside {}, where its relative paths start.", named.base)];
     if replace_passwords(&mut fields) {
         notes.push("Set DB_PASSWORD to the password.".into());
     }

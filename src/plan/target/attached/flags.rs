@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::compose::{self, DriverPort};
 use super::nodes::DOCKER;
-use super::supporting::{FIELD as SUPPORTING, SENTINEL, replicas};
+use super::supporting::{FIELD as SUPPORTING, SENTINEL};
 use super::values::address_of;
 use super::{Access, Attached, FIELDS, Rejection, clients, kube, read_nodes};
 use crate::document::{Entry, Kind, Node};
@@ -49,7 +49,7 @@ impl Flag<'_> {
         let mut services = self.services(file, supporting, self.bytes.start + list.len(), recipe);
         let mut is_valid = true;
         for service in &mut services {
-            let placed = Vec::from_iter(replicas(&service.value).iter().cloned().map(place));
+            let placed = Vec::from_iter(service.value.one_or_many().iter().cloned().map(place));
             is_valid &= placed.iter().all(Option::is_some);
             service.value.kind = Kind::List(placed.into_iter().flatten().collect());
         }
@@ -101,7 +101,7 @@ impl Flag<'_> {
                 _ => node,
             };
             let earlier = services.extract_if(.., |service| service.key == name).next();
-            let earlier = earlier.iter().flat_map(|service| replicas(&service.value)).cloned();
+            let earlier = earlier.iter().flat_map(|service| service.value.one_or_many()).cloned();
             let nodes = earlier.chain(items(list, end - list.len()).into_iter().map(process));
             let bytes = end - flag.len()..end;
             services.push(entry(name, Node { bytes, kind: Kind::List(nodes.collect()) }));

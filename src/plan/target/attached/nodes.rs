@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use splitbrain_checkers::history::Name;
 
 use super::Access;
-use super::supporting::replicas;
 use super::values::{address_of, ip_of, port_of, process_of, ssh};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
@@ -142,7 +141,7 @@ impl Nodes<'_> {
             },
         };
         let beside = (self.access == Access::Local).then(|| get(BESIDE.0)).flatten();
-        let beside = beside.map_or(&[][..], |entry| replicas(&entry.value));
+        let beside = beside.map_or(&[][..], |entry| entry.value.one_or_many());
         let beside = Vec::from_iter(beside.iter().map(|port| port_of(self.reader, port)));
         let ((_, address), beside) = (address?, beside.into_iter().collect::<Option<_>>()?);
         let (ip, port) = (*address.ip(), Some(address.port()));

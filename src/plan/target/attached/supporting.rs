@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 use super::Access;
 use super::nodes::{Nodes, valid_name};
 use super::values::process_of;
-use crate::document::{Entry, Kind, Node};
+use crate::document::{Entry, Kind};
 use crate::faults::Network;
 use crate::plan::yaml::fields::Field;
 use crate::plan::yaml::shape::Shape;
@@ -19,14 +19,6 @@ pub const FIELD: Field =
 /// The service of the sentinels, which the driver `redis-sentinel` asks for the primary.
 pub const SENTINEL: &str = "sentinel";
 
-/// The replicas in a value of the field: one node, or a list.
-pub fn replicas(value: &Node) -> &[Node] {
-    match &value.kind {
-        Kind::List(items) => items,
-        _ => std::slice::from_ref(value),
-    }
-}
-
 impl Nodes<'_> {
     /// Appends them to the database nodes. Returns whether all are valid.
     pub(super) fn add_supporting(&self, nodes: &mut Vec<NodeSpec>) -> bool {
@@ -37,11 +29,11 @@ impl Nodes<'_> {
         };
         let mut listed = Vec::new();
         for entry in services {
-            if replicas(&entry.value).is_empty() {
+            if entry.value.one_or_many().is_empty() {
                 let message = format!("the service `{}` has no nodes", entry.key);
                 self.reader.refuse(&entry.value.bytes, message, "list its addresses, or remove it");
             }
-            let numbered = (1..).zip(replicas(&entry.value));
+            let numbered = (1..).zip(entry.value.one_or_many());
             listed
                 .extend(numbered.map(|(number, it)| (Service::new(&entry.key, number), entry, it)));
         }

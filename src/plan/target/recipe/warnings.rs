@@ -140,11 +140,7 @@ fn check_requests(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) 
             "the slashes in `matches: {pattern}` are literal. Remove them, and use `(?i)` to ignore case"
         ));
     }
-    let items = match &value.kind {
-        Kind::List(items) => &items[..],
-        _ => std::slice::from_ref(value),
-    };
-    items.iter().flat_map(entries).for_each(|entry| check_requests(entry, warnings));
+    value.one_or_many().iter().flat_map(entries).for_each(|entry| check_requests(entry, warnings));
 }
 
 /// Whether an HTTP condition matches a response with this status. `None` if that depends on the body.

@@ -1,13 +1,13 @@
 //! What discovery knows about one container of a Compose project.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::net::Ipv4Addr;
 
 use crate::plan::target::naming;
 use crate::spec::Labels;
 use crate::support::engine::{Inspected, Listed};
 use crate::support::netns;
+use crate::support::process;
 
 const SERVICE: &str = "com.docker.compose.service";
 const REPLICA: &str = "com.docker.compose.container-number";
@@ -117,8 +117,7 @@ impl Container {
 }
 
 fn running(process: u32, ip: Option<Ipv4Addr>) -> Running {
-    let arguments = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
-    let arguments = String::from_utf8_lossy(&arguments).replace('\0', " ");
+    let arguments = process::command_line(process).join(" ");
     Running { process, ip, ports: netns::listening_ports(process), arguments }
 }
 
