@@ -1,6 +1,7 @@
 //! What an existing cluster reported about its members before a run.
 
 use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
 
 use super::command::with_command;
 use super::request::command;
@@ -16,6 +17,9 @@ pub(crate) struct Survey {
     /// The first error of a node that did not report the members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
+    /// Those of several nodes that share no cluster with another one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub standalone: Vec<Name>,
 }
 
 /// A member of the cluster that is not a node, so that no fault applies to it.
@@ -103,8 +107,14 @@ impl Survey {
         ))
     }
 
-    /// The refusal, as a clause.
-    pub fn refused(&self) -> Option<String> {
+    /// Why the nodes may not be one whole cluster, as a clause.
+    pub fn doubt(&self) -> Option<String> {
+        if !self.standalone.is_empty() {
+            let nodes = text::list(&self.standalone);
+            return Some(format!(
+                "the nodes may not form one cluster: {nodes} reported no other member"
+            ));
+        }
         let error = self.refusal.as_ref()?;
         Some(format!("it is unknown whether every member of the cluster is a node ({error})"))
     }
@@ -136,6 +146,6 @@ impl RunSpec {
             None => (survey.missing_voters().or(survey.missing_others()))
                 .map(|clause| format!("{clause}. {}", self.members_remedy())),
         };
-        missing.into_iter().chain(survey.refused().map(|clause| clause + ".")).collect()
+        missing.into_iter().chain(survey.doubt().map(|clause| clause + ".")).collect()
     }
 }

@@ -37,7 +37,14 @@ pub async fn ask(
             }
             Some("sentinel") => {
                 let group = sentinels.group(cluster, connection).await?;
-                ask_sentinel(connection, group, address).await
+                // From Redis 6.2.
+                let id = query(connection, &["SENTINEL", "MYID"]).await.ok();
+                let own = Member {
+                    id,
+                    is_supporting: true,
+                    ..Member::asked("sentinel", Roles::VOTER, address)
+                };
+                Ok([vec![own], ask_sentinel(connection, group).await?].concat())
             }
             _ => {
                 let clients: Option<String> = query(connection, &["CLIENT", "LIST"]).await.ok();
@@ -110,19 +117,16 @@ fn of_replication(info: &str, asked: SocketAddrV4) -> Vec<Member> {
     members
 }
 
-async fn ask_sentinel(
+/// The servers of a group, and its other sentinels.
+pub async fn ask_sentinel(
     connection: &mut MultiplexedConnection,
     group: &str,
-    asked: SocketAddrV4,
 ) -> Result<Vec<Member>, String> {
-    // From Redis 6.2.
-    let id = query(connection, &["SENTINEL", "MYID"]).await.ok();
-    let own = Member { id, is_supporting: true, ..Member::asked("sentinel", Roles::VOTER, asked) };
     let mut instances = vec![query(connection, &["SENTINEL", "MASTER", group]).await?];
     for kind in ["REPLICAS", "SENTINELS"] {
         instances.extend(query::<Vec<Instance>>(connection, &["SENTINEL", kind, group]).await?);
     }
-    Ok([own].into_iter().chain(instances.iter().filter_map(of_instance)).collect())
+    Ok(instances.iter().filter_map(of_instance).collect())
 }
 
 /// A sentinel never forgets a replica or another sentinel, so those that it cannot reach are left out.

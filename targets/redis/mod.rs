@@ -3,6 +3,7 @@
 //! Cluster client libraries retry internally, which can apply an operation twice. This driver resends a
 //! command only after `MOVED` or `ASK`, which guarantee that it was not executed.
 
+mod group;
 mod hello;
 mod members;
 mod objects;

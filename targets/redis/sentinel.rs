@@ -22,7 +22,9 @@ use tokio::time::{Instant, timeout_at};
 use super::outcome::{Trouble, classify};
 use super::sentinels::{Location, Sentinels, connect_to};
 use super::topology::{self, LIMIT, ask};
-use super::{PORT, connect, node_address, open, read_settings, refuse_across_a_cut, register};
+use super::{
+    PORT, connect, group, node_address, open, read_settings, refuse_across_a_cut, register,
+};
 use crate::connecting::{Shared, TimeToConnect};
 use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::Login;
@@ -180,6 +182,13 @@ impl Driver for SentinelDriver {
                 "{why}. Find the sentinels with `--discover`, name them with `--supporting`, or use \
                  `redis-replication` if there are none."
             )),
+            Ok(Some(primary)) if !group::has_a_node(&self.login, sentinels, cluster).await => {
+                Err(format!(
+                    "no node belongs to the sentinels' group `{}`, whose primary is {primary}. Set \
+                     `group` or `sentinels` in the section `redis-sentinel` to those of the nodes.",
+                    sentinels.known_group().unwrap_or_default()
+                ))
+            }
             _ => Ok(()),
         }
     }

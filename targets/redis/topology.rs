@@ -83,7 +83,7 @@ pub async fn version(login: &Login, node: &Node) -> Option<String> {
     field(&info, "valkey_version").or(field(&info, "redis_version")).map(str::to_string)
 }
 
-async fn info(login: &Login, node: &Node) -> Result<String, String> {
+pub async fn info(login: &Login, node: &Node) -> Result<String, String> {
     ask(login, &node.address(PORT).to_string(), &redis::cmd("INFO")).await
 }
 

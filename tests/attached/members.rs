@@ -64,6 +64,33 @@ fn sentinel(namespace: &Namespace, primary: &str) -> Server {
 }
 
 #[test]
+fn an_unrelated_server_is_named_and_never_stands_in_for_a_node() {
+    let (_groups, namespace) = (Groups::new(), Namespace::new());
+    let (_servers, shell) = (local_replication(&namespace, "127.0.0.1"), shell(&namespace));
+    let mut command = namespace.command("redis-server");
+    command.args(["--port", "6390", "--save", ""]);
+    let mut unrelated = Server::start("redis", &home(&namespace, "6390"), &mut command);
+    let mut sentinel = sentinel(&namespace, "127.0.0.1");
+    let info = |port: u16| {
+        ask(&namespace, &format!("127.0.0.1:{port}"), "INFO all\r\nQUIT\r\n").unwrap_or_default()
+    };
+    unrelated.wait_until(|| info(6390).contains("role:master"));
+    sentinel.wait_until(|| info(5000).contains("slaves=1"));
+
+    let flags = "-t redis-sentinel --supporting 127.0.0.1:5000 --attach";
+    let doctor = |nodes: &str| shell.succeed(&format!("splitbrain doctor --json {flags} {nodes}"));
+    assert!(!doctor("127.0.0.1:6379,127.0.0.1:6380").contains("no other member"));
+    let checks = doctor("127.0.0.1:6379,127.0.0.1:6380,127.0.0.1:6390");
+    assert!(checks.contains("n3 reported no other member"), "{checks}");
+
+    shell.succeed("redis-cli config resetstat");
+    let run = shell.run(&light(&["healthy: 1s"]), &format!("{flags} 127.0.0.1:6390"));
+    assert!(run.exit == 254 && run.stderr.contains("no node belongs"), "{}", run.story());
+    let commands = info(6379);
+    assert!(!commands.contains("cmdstat_get") && !commands.contains("cmdstat_set"), "{commands}");
+}
+
+#[test]
 fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let (mut cluster, shell) = (etcd_on_loopback(&namespace), shell(&namespace));

@@ -77,9 +77,13 @@ fn of_members(named: &TargetRef, target: &TargetSpec) -> Option<Check> {
         survey.remedy(named, |it, flag| format!("splitbrain doctor {}{flag}", it.arguments()));
     let found = match survey.missing_voters() {
         Some(reason) => format!("a run with partitions cannot pass: {reason}"),
-        None => survey.missing_others().or(survey.refused())?,
+        None => survey.missing_others().or(survey.doubt())?,
     };
-    let fix = if survey.missing.is_empty() { "check that every member is listed" } else { &remedy };
+    let fix = if survey.missing.is_empty() {
+        "check that the nodes are all members of one cluster, and that none is missing"
+    } else {
+        &remedy
+    };
     Some(Check::not(Status::Warn, MEMBERS, found, fix))
 }
 

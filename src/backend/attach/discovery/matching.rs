@@ -126,6 +126,12 @@ pub fn missing<'a>(nodes: &[Identity], reports: &'a [Reported]) -> Vec<&'a Repor
     unmatched
 }
 
+/// Whether a node knows of no other member, and no other database node knows of it. `reported` is the number of
+/// its own reports.
+pub fn is_standalone(node: &Identity, reported: usize, reports: &[Reported]) -> bool {
+    node.own.is_some() && reported == 0 && !reports.iter().any(|report| node.includes(report))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

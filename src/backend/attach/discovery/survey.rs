@@ -26,6 +26,7 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     let responses = join_all(cluster.nodes.iter().map(|node| inquiry.ask(&cluster, node))).await;
     let mut nodes = target.nodes.all().to_vec();
     let (mut own, mut reports, mut refusal) = (vec![None; nodes.len()], Vec::new(), None);
+    let mut counts = Vec::new();
     for ((node, own), response) in nodes.iter_mut().zip(&mut own).zip(responses) {
         let mut members = response.unwrap_or(Ok(Vec::new())).unwrap_or_else(|error| {
             refusal.get_or_insert(format!("{}: {error}", node.name));
@@ -44,6 +45,7 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
                 node.address()
             ));
         }
+        counts.push(members.len());
         reports.extend(join_all(members.into_iter().map(|member| report(member, node))).await);
     }
     let mut identities = Vec::from_iter(nodes.iter().zip(own).map(|it| identity(&inquiry, it)));
@@ -58,9 +60,15 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     });
     let reported = reported.collect();
     let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
+    let mut standalone = Vec::new();
+    for ((node, identity), count) in nodes.iter().zip(&identities).zip(&counts) {
+        if counts.len() > 1 && matching::is_standalone(identity, *count, &reports) {
+            standalone.push(node.name.clone());
+        }
+    }
     target.nodes = nodes.into_iter().collect();
     target.nodes.add_reported_roles(&reported);
-    target.survey = Survey { missing, refusal };
+    target.survey = Survey { missing, refusal, standalone };
     Ok(())
 }
 
