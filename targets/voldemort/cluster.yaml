@@ -10,6 +10,8 @@ nodes:
   n3: 192.0.2.3:8080
 operations: [read, write]
 primary: false
+settings:
+  store: [splitbrain, registers]
 failover-allowance: 2s
 claim: { verdict: AP, says: "AP: the application resolves conflicts" }
 matrix:
@@ -23,6 +25,7 @@ external:
 
     start = json.loads(sys.stdin.readline())
     COORDINATOR = start["node"]["port"] or 8080
+    STORE = start["settings"].get("store", "splitbrain")
     SERVER = 8085  # serves only its local replica
     own = threading.local()  # per-thread connections
 
@@ -36,7 +39,7 @@ external:
             "X-VOLD-Request-Origin-Time-ms": str(int(time.time() * 1000)),
         }
         name = base64.urlsafe_b64encode(key.encode()).decode()
-        own.__dict__[port].request(method, f"/registers/{name}", body, headers)
+        own.__dict__[port].request(method, f"/{STORE}/{name}", body, headers)
         answer = own.__dict__[port].getresponse()
         return answer.status, answer.read()
 

@@ -77,5 +77,5 @@ async fn voldemort_is_asked_at_the_port_of_its_node() {
     let (replies, sent) =
         run_recipe("voldemort", &[(Function::Read, Value::Nil)], &[MISSING]).await;
     assert_eq!(replies, [Reply::Ok(Value::Nil)]);
-    assert!(sent[0].starts_with("GET /registers/eA== "), "{sent:?}");
+    assert!(sent[0].starts_with("GET /splitbrain/eA== "), "{sent:?}");
 }
