@@ -10,7 +10,7 @@ BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
 # Without Rust nothing is installed, and the host check that follows fails.
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
 
-.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole whole-faults whole-rest attached bugs matrix bench fuzz clean
+.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole system attached bugs matrix bench fuzz clean
 
 # Windows has no uname.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
@@ -62,23 +62,27 @@ test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with)
 test-all: LONG = --include-ignored
 test-all bugs: export SPLITBRAIN = $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)/release/splitbrain
 
-# Cluster tests mostly wait, so two groups run at a time. Each group's output is printed when it ends.
+# `make test-all SHARD=1/4` runs the first quarter of the tests.
 test test-all:
 	$(DEPENDENCIES) $@
 	@scripts/check-host test $(QUICK)
 	$(MAKE) targets TARGETS="$(TARGETS)"
 	$(if $(LONG),$(MAKE) build FEATURES=--all-features)
-	$(MAKE) unit docs LONG=$(LONG)
-	$(MAKE) whole-rest parts attached whole-faults oracles --jobs=2 --keep-going --output-sync SKIP="$(SKIP)" LONG=$(LONG)
+	$(MAKE) unit LONG=$(LONG)
+	$(MAKE) system SKIP="$(SKIP)" LONG=$(LONG)
 	$(if $(LONG),$(MAKE) msrv semver)
 
 # Every test command selects the same packages and features, so that they share one build.
 TEST := scripts/with-apparmor-profile cargo test --workspace --all-features --profile quick --locked
+ALL_TESTS := --lib --bins --examples --test '*'
+# The arguments are a profile of .config/nextest.toml, and Cargo's targets.
+nextest = scripts/nextest $(1) --workspace --all-features --cargo-profile quick --locked $(2) \
+	$(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(SKIP) $(ONLY)
 
 # Builds all tests, and the program with all drivers.
 tested:
 	scripts/install-dependencies run
-	$(TEST) --lib --bins --examples --test '*' --no-run
+	$(TEST) $(ALL_TESTS) --no-run
 	@scripts/link-quick-build "$(BUILT)"
 
 style:
@@ -104,8 +108,9 @@ msrv:
 semver:
 	scripts/check-semver
 
+# Includes the tests of the manual and of the released API.
 unit:
-	$(TEST) --lib --bins --examples -- $(LONG)
+	$(call nextest,unit,$(ALL_TESTS))
 	$(TEST) --doc
 
 # Checks the links and the command lines of all Markdown files.
@@ -116,32 +121,23 @@ docs:
 quick:
 	scripts/with-apparmor-profile cargo test --lib --locked $(FEATURES) -- --quiet $(ONLY)
 
-# The oracles brute-force thousands of histories, at low priority so that they do not disturb cluster tests.
-oracles:
-	nice $(TEST) --test oracles
+oracles whole:
+	$(call nextest,system,--test $@)
 
-# End-to-end tests run one at a time, because they share the CPUs with their clusters. `make test` runs them in two
-# groups, so that its two jobs take about equally long.
-FAULT_TESTS := faults:: disks:: clocks:: crash_points:: command::
-whole-faults: GROUP = $(FAULT_TESTS)
-whole-rest: GROUP = $(addprefix --skip ,$(FAULT_TESTS))
-
-whole whole-faults whole-rest:
-	$(TEST) --test whole -- --test-threads=1 $(GROUP) $(SKIP) $(LONG)
-
-# Tests of single components: the released API, drivers against real servers, the sandbox and the fault injectors.
+# Tests of single components: drivers against real servers, the sandbox and the fault injectors.
 parts:
-	$(TEST) --no-fail-fast --test compat --test servers --test sandbox --test clock --test disk --test links -- --test-threads=1 $(SKIP) $(LONG)
+	$(call nextest,system,$(addprefix --test ,servers sandbox clock disk links))
 
-# Tests of existing clusters create their own network namespaces, which requires root.
-attached:
-	$(if $(HAS_CONDA),,@echo "skipped: the Kubernetes tests require micromamba, mamba or conda")
-	$(TEST) --test attached --config "target.'cfg(all())'.runner='scripts/as-root'" -- --test-threads=1 $(LONG) \
-		$(if $(HAS_CONDA),,--skip kubernetes::)
+# `system` has all of the above. Tests of existing clusters require root, and cannot ask for a password themselves.
+system attached:
+	$(if $(HAS_CONDA),,@echo "skipped: the Docker and Kubernetes tests require micromamba, mamba or conda")
+	@scripts/as-root true
+	$(call nextest,system,$(if $(filter system,$@),$(ALL_TESTS),--test $@)) \
+		$(if $(HAS_CONDA),,--skip kubernetes:: --skip compose::a_partition_blocks)
 
 # Runs every seeded bug of the reference store, and the same command without the bug.
 bugs: build
-	$(TEST) --test whole -- --test-threads=1 --ignored bugs::
+	$(MAKE) whole LONG=--ignored ONLY=bugs::
 
 # Measures every target with every setting three times, including the slow ones that `make test` omits.
 # Takes hours. Rows that already have a verdict are skipped.

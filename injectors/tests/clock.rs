@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use libtest_mimic::{Arguments, Trial};
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::{SigEvent, SigSet, SigevNotify, Signal};
 use nix::sys::time::TimeSpec;
@@ -58,6 +59,27 @@ fn main() {
     {
         return inside(what, rest);
     }
+    let trials = TESTS.map(|(name, test)| {
+        Trial::test(name, move || {
+            with_clocks(test);
+            Ok(())
+        })
+    });
+    // With one thread, the tests run on the main thread.
+    let arguments = Arguments { test_threads: Some(1), ..Arguments::from_args() };
+    libtest_mimic::run(&arguments, trials.into()).exit();
+}
+
+/// Runs a test in a child process, so that its namespace and threads do not outlast it.
+fn with_clocks(test: Test) {
+    // SAFETY: this process has one thread.
+    if let ForkResult::Parent { child } = unsafe { fork() }.unwrap() {
+        return assert_eq!(wait().unwrap(), WaitStatus::Exited(child, 0));
+    }
+    std::process::exit(std::panic::catch_unwind(|| in_user_namespace(test)).is_err().into());
+}
+
+fn in_user_namespace(test: Test) {
     assert_eq!(refusal(), None);
     let (user, group) = (geteuid(), getegid());
     unshare(CloneFlags::CLONE_NEWUSER).unwrap();
@@ -67,12 +89,8 @@ fn main() {
     let folder = tempfile::tempdir().unwrap();
     let clocks = Clocks::start().unwrap();
     let maker = Watchmaker { clocks, folder: folder.path(), made: AtomicU32::new(0) };
-    for (name, test) in TESTS {
-        let began = Instant::now();
-        test(&maker);
-        assert_eq!(maker.clocks.complaints(), [""; 0], "{name}");
-        println!("{name} ... ok ({:.1} s)", began.elapsed().as_secs_f64());
-    }
+    test(&maker);
+    assert_eq!(maker.clocks.complaints(), [""; 0]);
     // The keeper ends with the last who could need it.
     drop(maker);
     assert!(matches!(wait().unwrap(), WaitStatus::Exited(_, 0)));

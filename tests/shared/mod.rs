@@ -10,13 +10,18 @@ pub fn binary() -> PathBuf {
         .map_or_else(|| env!("CARGO_BIN_EXE_splitbrain").into(), PathBuf::from)
 }
 
+/// Prints the line by which `scripts/nextest` counts retries.
+pub fn report_retry(reason: &str) {
+    println!("\nRETRY: {}", reason.trim());
+}
+
 /// Runs once more, and says so, if `spoilt` tells why the machine kept the first run from deciding
 /// anything. Who needs a third run has a bug, here or in the product.
 #[track_caller]
 pub fn decided<R>(mut run: impl FnMut() -> R, spoilt: impl Fn(&R) -> Option<String>) -> R {
     let first = run();
     let Some(why) = spoilt(&first) else { return first };
-    println!("runs again: {why}");
+    report_retry(&why);
     let second = run();
     match spoilt(&second) {
         None => second,

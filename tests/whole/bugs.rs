@@ -104,7 +104,7 @@ fn every_seeded_bug_is_found_and_only_where_it_is() {
     // Some show only if a fault meets an operation at the right instant.
     let missed = rows.iter().filter(|row| !row.is_found(&runs[&row.arguments]));
     let missed: Vec<Vec<String>> = missed.map(|row| row.arguments.clone()).collect();
-    missed.iter().for_each(|arguments| println!("runs again: {}", arguments.join(" ")));
+    missed.iter().for_each(|arguments| crate::shared::report_retry(&arguments.join(" ")));
     let again = run_all(&results.path().join("again"), missed);
     let mut wrong = Vec::new();
     for row in &rows {

@@ -1,6 +1,6 @@
 //! Real databases from Debian's packages get the verdicts that they deserve.
 //!
-//! Run by `make whole`, one at a time: each brings up a cluster on the cores of this machine.
+//! Run by `make whole`. Each brings up a cluster on the cores of this machine.
 
 use std::collections::BTreeSet;
 use std::path::Path;
