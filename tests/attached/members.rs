@@ -71,9 +71,7 @@ fn an_unrelated_server_is_named_and_never_stands_in_for_a_node() {
     command.args(["--port", "6390", "--save", ""]);
     let mut unrelated = Server::start("redis", &home(&namespace, "6390"), &mut command);
     let mut sentinel = sentinel(&namespace, "127.0.0.1");
-    let info = |port: u16| {
-        ask(&namespace, &format!("127.0.0.1:{port}"), "INFO all\r\nQUIT\r\n").unwrap_or_default()
-    };
+    let info = |port: u16| shell.succeed(&format!("redis-cli -p {port} info all || true"));
     unrelated.wait_until(|| info(6390).contains("role:master"));
     sentinel.wait_until(|| info(5000).contains("slaves=1"));
 

@@ -48,8 +48,9 @@ start: sed -i '/^server.[45]=/s/$/:observer/' zoo.cfg; {inherited}
 "#;
     let (scene, fault) =
         (Scene::new(), "{ partition: { groups: [[n1, n2], [n3, n4, n5]] }, for: 25s }");
-    let limits = ["--expect", "CP", "--expect", "failover<20s"];
-    let run = run(&scene, target, fault, &limits, "n4, n5: [data, clients]");
+    // Rating a node requires 381 reads and as many writes.
+    let flags = ["--rate", "250", "--expect", "CP", "--expect", "failover<20s"];
+    let run = run(&scene, target, fault, &flags, "n4, n5: [data, clients]");
     assert_eq!((run.kind(), run.exit), ("CP", 0), "{}", run.story());
     assert!(!run.verdict.to_string().contains("no failover"), "{}", run.story());
 }
