@@ -52,7 +52,7 @@ JAVA=(java -Xmx128m -XX:-UsePerfData -XX:TieredStopAtLevel=1
     -cp /usr/share/java/zookeeper.jar:/usr/share/java/commons-cli.jar)
 
 zookeeper_status() {
-    exec 3<>"/dev/tcp/127.0.0.1/$1" && echo srvr >&3 && cat <&3
+    exec 3<>"/dev/tcp/127.0.0.1/$1" && echo srvr >&3 && timeout 5 cat <&3
 }
 
 # "Running replicated ZooKeeper" in the Getting Started guide. Only one server could have the admin server's port.

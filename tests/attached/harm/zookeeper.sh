@@ -9,7 +9,8 @@ serve() {
 
 client() { $JAVA org.apache.zookeeper.ZooKeeperMain -server 127.0.0.1:2181; }
 
-is_ready() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181 && echo srvr >&3 && grep Mode: <&3'; }
+# A starting server may leave the connection open.
+is_ready() { timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181 && echo srvr >&3 && grep Mode: <&3'; }
 
 NODES='/registers /registers/k1 /k1 /warm-up /locks /splitbrain /splitbrain-theirs'
 
