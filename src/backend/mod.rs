@@ -20,6 +20,7 @@ use crate::sandbox::NodeEntry;
 use crate::spec::NodeSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
+use crate::support::pulse::Heart;
 use crate::support::secrets::Secrets;
 use attach::Managed;
 use cluster::RunningNode;
@@ -36,6 +37,17 @@ pub(crate) trait Backend {
     /// a real fault.
     async fn finish_bootstrap(&self) -> Result<(), HarnessFault> {
         Ok(())
+    }
+
+    /// Starts to measure the load of the host.
+    fn heart(&self, clock: Clock) -> Heart {
+        Heart::start(clock)
+    }
+
+    /// Whether it runs on Tokio's paused clock, which client threads would not follow.
+    #[cfg(test)]
+    fn is_simulated(&self) -> bool {
+        false
     }
 
     /// How the client thread of a node enters its network.
@@ -68,6 +80,8 @@ pub(crate) struct Handles {
     pub nodes: Vec<Arc<RunningNode>>,
     /// `None` unless the nodes are containers of an engine, or pods.
     pub managed: Option<Managed>,
+    #[cfg(test)]
+    pub simulated_probes: Vec<(Name, Arc<dyn Readiness>)>,
 }
 
 impl Handles {
@@ -75,6 +89,8 @@ impl Handles {
     pub fn readiness(&self) -> Vec<(Name, Arc<dyn Readiness>)> {
         let probed = self.nodes.iter().filter(|node| node.ready_within().is_some());
         let probed = probed.map(|node| (node.name().clone(), Arc::clone(node) as _));
+        #[cfg(test)]
+        let probed = probed.chain(self.simulated_probes.clone());
         probed.chain(self.managed.iter().flat_map(Managed::readiness)).collect()
     }
 

@@ -98,6 +98,8 @@ impl Backend for Sandboxed<'_> {
             servers: self.cluster.servers(),
             links: Some(Arc::new(links)),
             nodes: self.cluster.nodes().to_vec(),
+            #[cfg(test)]
+            simulated_probes: Vec::new(),
         })
     }
 

@@ -58,7 +58,6 @@ use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::moves::AddressBook;
 use crate::support::progress::{Progress, Update};
-use crate::support::pulse::Heart;
 use crate::support::screen::say;
 use command::Launcher;
 use console::{Console, ControlSocket};
@@ -180,7 +179,7 @@ impl Run<'_> {
         let (faults, mut faulted) = mpsc::unbounded_channel();
         let reporting = Reporting { monitor: Arc::clone(&self.monitor), faults: faults.clone() };
         let prepared = &Console::prepared(self.console, plan);
-        let mut backend: Box<dyn Backend + '_> = match inside {
+        let backend: Box<dyn Backend + '_> = match inside {
             Some(inside) => {
                 let start = Sandboxed::start(inside, prepared, self.expanded, folder, &reporting);
                 match self.prepare(start, &mut faulted).await? {
@@ -200,6 +199,17 @@ impl Run<'_> {
                 .await?,
             ),
         };
+        self.play_on(backend, faults, faulted).await
+    }
+
+    /// Plays the run on a backend that has started, and closes it.
+    async fn play_on(
+        &self,
+        mut backend: Box<dyn Backend + '_>,
+        faults: mpsc::UnboundedSender<HarnessFault>,
+        mut faulted: Faulted,
+    ) -> Result<Ending, HarnessFault> {
+        let Run { plan, folder, .. } = *self;
         let clock = Clock::start();
         self.monitor.set_clock(clock);
         let session = async {
@@ -216,7 +226,7 @@ impl Run<'_> {
                 Arc::clone(&self.monitor),
                 shared,
                 clients,
-                Heart::start(clock),
+                backend.heart(clock),
             );
             versions::check_started(self, &session).await?;
             versions::record_reported(self, &session).await.map_err(HarnessFault::unwritten)?;
@@ -224,7 +234,7 @@ impl Run<'_> {
         };
         let played = self.play(session, clock, &mut faulted).await;
         let closed = backend.close(clock, played.is_ok()).await;
-        if inside.is_none() && plan.target.driver.is_some() {
+        if plan.target.is_attached() && plan.target.driver.is_some() {
             self.sweep(closed.is_ok()).await;
         }
         // An error of the run comes first: the others often follow from it.

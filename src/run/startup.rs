@@ -138,6 +138,10 @@ impl Run<'_> {
         let nodes = &self.current_plan().target.nodes;
         shared.assign_duties(&nodes.topology());
         let spawn = |node: &Node| {
+            #[cfg(test)]
+            if backend.is_simulated() {
+                return Ok(NodeClients::spawn_local(shared.clone(), node.clone()));
+            }
             let entry = backend.client_entry(&nodes.database()[node.index - 1]);
             NodeClients::spawn(shared.clone(), node.clone(), entry).map_err(no_thread)
         };

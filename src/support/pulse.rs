@@ -70,16 +70,30 @@ impl Heart {
         heart
     }
 
-    /// That of an idle host for 20 minutes, for runs on Tokio's paused clock.
+    /// For runs on Tokio's paused clock. It misses the beats at which the host `is_stalled`.
     #[cfg(test)]
-    pub(crate) fn steady() -> Heart {
-        let beats =
-            (0..120_000).map(|number| Beat { at: Time(0) + PACE * number, cpu: None }).collect();
-        Heart {
-            beats: Arc::new(Mutex::new(beats)),
-            stopping: Arc::default(),
-            cpus: Arc::new(Cpus::here()),
-        }
+    pub(crate) fn simulated(
+        clock: Clock,
+        is_stalled: impl Fn(Time) -> bool + Send + 'static,
+    ) -> Heart {
+        let cpus = Arc::new(Cpus::here());
+        let heart = Heart { beats: Arc::default(), stopping: Arc::default(), cpus };
+        let (beats, mut at) = (Arc::downgrade(&heart.beats), Time(0));
+        // It records ahead, because a wakeup for each beat would cost more than the run.
+        tokio::spawn(async move {
+            while let Some(beats) = beats.upgrade() {
+                let end = clock.now() + Duration::from_secs(2);
+                while at < end {
+                    beats
+                        .lock()
+                        .unwrap()
+                        .extend((!is_stalled(at)).then_some(Beat { at, cpu: None }));
+                    at = at + PACE;
+                }
+                tokio::time::sleep(Duration::from_secs(1)).await;
+            }
+        });
+        heart
     }
 
     /// Frees the beats before `time`, which then count as missed.

@@ -68,6 +68,8 @@ impl Backend for Attached<'_> {
             ),
             links: self.cluster.links.get().map(|links| Arc::clone(links) as _),
             nodes: Vec::new(),
+            #[cfg(test)]
+            simulated_probes: Vec::new(),
             managed: self.cluster.managed.clone(),
         };
         if let Some(managed) = &handles.managed {

@@ -14,10 +14,12 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::driver::{Barrier, Client, Cluster, Driver, Node, Reply, Request};
 use tokio::time::sleep;
 
+use super::process::Processes;
 use super::store::{LATENCY, Rows};
 use crate::faults::partition::Confinement;
 use crate::faults::partition::partitioner::{Partitioner, Switch};
 use crate::faults::partition::ruleset::Ruleset;
+use crate::spec::RunSpec;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::workload::REGISTER;
@@ -111,6 +113,7 @@ impl Design {
 #[derive(Clone)]
 pub struct SimulatedCluster {
     clock: Clock,
+    processes: Processes,
     state: Arc<Mutex<State>>,
 }
 
@@ -146,16 +149,14 @@ struct Isolation {
 }
 
 impl SimulatedCluster {
-    /// `partitions` is how many the run has.
     pub fn new(
         design: Design,
         existing: Option<Existing>,
-        partitions: usize,
-        seed: u64,
-        clock: Clock,
+        plan: &RunSpec,
+        processes: &Processes,
     ) -> SimulatedCluster {
         let (rows, isolation, caught_up, queue_ends) = Default::default();
-        let (random, leader) = (ChaCha8Rng::seed_from_u64(seed), design.first_leader);
+        let (random, leader) = (ChaCha8Rng::seed_from_u64(plan.seed), design.first_leader);
         let state = State {
             design,
             existing,
@@ -165,11 +166,15 @@ impl SimulatedCluster {
             leader,
             rows,
             isolation,
-            partitions_left: partitions,
+            partitions_left: plan.workload.faults().count(),
             caught_up,
             queue_ends,
         };
-        SimulatedCluster { clock, state: Arc::new(Mutex::new(state)) }
+        SimulatedCluster {
+            clock: processes.clock(),
+            processes: processes.clone(),
+            state: Arc::new(Mutex::new(state)),
+        }
     }
 
     pub fn misrouted(&self) -> usize {
@@ -283,7 +288,9 @@ impl State {
             None => false,
             Some(Damage::DeadConnections) => node == 2 && self.random.random(),
             Some(Damage::RetryStorm) => true,
-            Some(Damage::UnreadableKey) => request.f == Function::Read && &*request.key == "k1",
+            Some(Damage::UnreadableKey) => {
+                request.f == Function::Read && request.key.ends_with("k1")
+            }
         }
     }
 }
@@ -294,7 +301,9 @@ struct Connection(SimulatedCluster, usize, Barrier);
 impl Client for Connection {
     async fn request(&mut self, request: &Request) -> Reply {
         let Connection(cluster, node, barrier) = self;
-        sleep(LATENCY).await;
+        if let Err(refusal) = cluster.processes.accept(*node, LATENCY).await {
+            return refusal;
+        }
         let served =
             cluster.state.lock().unwrap().serve(*node, barrier, request, cluster.clock.now());
         let Some((reply, delay)) = served else { return pending().await };
@@ -327,6 +336,7 @@ impl Partitioner for SimulatedCluster {
         let command = async {
             self.spend(Step::Command, before).await;
             self.state.lock().unwrap().block(&next, self.clock.now());
+            self.processes.block(&next);
             self.spend(Step::Command, after).await;
             Ok::<(), HarnessFault>(())
         };

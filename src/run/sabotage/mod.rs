@@ -1,10 +1,17 @@
 //! The sabotage matrix: a correct store that misbehaves in one way, for each data type with its default
 //! settings and checks, under a kill, a pause, a partition and no fault.
 
+mod backend;
+mod case;
 mod cluster;
+mod crashes;
+mod eventual;
 mod feed;
+mod gossip;
 mod harness;
 mod new_type;
+mod process;
+mod seeds;
 mod store;
 mod verdicts;
 
@@ -112,14 +119,6 @@ impl Sabotage {
 
     fn must_pass(self, data_type: &str) -> bool {
         self == Nothing || ALLOWED.iter().any(|(name, it, _)| (*name, *it) == (data_type, self))
-    }
-
-    /// Whether the recovery probes fail.
-    fn stops_service(self) -> bool {
-        matches!(
-            self,
-            RejectsWrites | ConflictsForEver | LeaksLocks | StopsOneKind | SilencesWatches
-        )
     }
 }
 
@@ -255,7 +254,8 @@ async fn discarded_writes_do_not_pass_a_check_that_allows_stale_reads() {
 #[tokio::test(start_paused = true)]
 async fn no_prefix_of_a_correct_history_violates_a_model() {
     let check = |(data_type, native, fault, sabotage): Cell| async move {
-        let run = record(&plan(data_type, fault, ""), native, sabotage).await;
+        let plan = plan(data_type, fault, "");
+        let run = record(&plan, native, sabotage).await;
         let history = fs::read_to_string(run.folder.history()).unwrap();
         let lines = Vec::from_iter(history.lines().take_while(|line| !line.contains("\"settle\"")));
         let mut unfinished = run.folder.record().unwrap();
@@ -264,7 +264,7 @@ async fn no_prefix_of_a_correct_history_violates_a_model() {
         let violation = |eighths| {
             let prefix = lines[..lines.len() * eighths / 8].join("\n") + "\n";
             fs::write(run.folder.history(), prefix).unwrap();
-            violated_model(&run.folder, run.plan.clone()).unwrap()
+            violated_model(&run.folder, plan.clone()).unwrap()
         };
         let found = (1..=8).find_map(violation).map(|result| result.finding);
         assert_eq!(found.is_some(), sabotage != Nothing, "{}: {found:?}", data_type.name);

@@ -133,7 +133,7 @@ async fn run(sabotage: Sabotage) -> RunData {
     let recording = record(&plan, &INFO, sabotage).await;
     let mut checks = checks::select(&plan.workload);
     checks.push(&NEVER_DECREASES);
-    judge_run_with(&recording.folder, recording.plan, checks).unwrap().0
+    judge_run_with(&recording.folder, plan, checks).unwrap().0
 }
 
 #[tokio::test(start_paused = true)]

@@ -7,19 +7,19 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::FutureExt;
-use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_checkers::history::{Function, Name, Time, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::transaction::{self, Statements};
-use tokio::sync::Notify;
 
 use super::Sabotage;
 use super::feed::Feed;
+use super::process::Processes;
 use crate::run::recovery::service_of;
 use crate::store::recovery::Service;
 use crate::workload::{Caller, DataType, Effect, REGISTER, written_keys};
 
-/// Requests in each of the two healthy phases.
-const PHASE: usize = 200;
+/// The length of each of the two healthy phases.
+pub const PHASE: Duration = Duration::from_secs(10);
 /// Updates that `LosesTail` undoes.
 const TAIL: usize = 12;
 /// Of every request, so that the paused clock orders the operations.
@@ -107,39 +107,56 @@ struct State {
     rows: Rows,
     feed: Feed,
     updates: Vec<Update>,
-    requests: usize,
+    /// Those of the second healthy phase so far. `None` outside it.
+    requests: Option<usize>,
+    healed: Time,
     /// The rows at the time of the fault.
     frozen: Rows,
     has_healed: bool,
     has_invented: bool,
 }
 
-/// The store with one sabotage. It blocks at the end of each phase, so that runs are deterministic.
+/// The store with one sabotage.
 pub struct Store {
     /// The type that it implements natively; `REGISTER` if the workload's type is built on it.
     data_type: &'static DataType,
     sabotage: Sabotage,
     state: Mutex<State>,
-    phase_ended: Notify,
-    resumed: Notify,
+    processes: Processes,
+    has_fault: bool,
 }
 
 impl Store {
-    pub fn new(data_type: &'static DataType, sabotage: Sabotage) -> Arc<Store> {
-        let (state, phase_ended, resumed) = Default::default();
-        Arc::new(Store { data_type, sabotage, state, phase_ended, resumed })
+    pub fn new(
+        data_type: &'static DataType,
+        sabotage: Sabotage,
+        processes: &Processes,
+        has_fault: bool,
+    ) -> Arc<Store> {
+        let (state, processes) = (Mutex::default(), processes.clone());
+        Arc::new(Store { data_type, sabotage, state, processes, has_fault })
     }
 
-    /// Calls `stop` while the last request of the phase is in flight.
-    pub async fn at_end_of_phase(&self, stop: impl FnOnce()) {
-        self.phase_ended.notified().await;
-        stop();
-        self.resumed.notify_one();
+    /// Follows the phases of the run. Call before each request.
+    fn advance(&self) {
+        let (state, now) = (&mut *self.state.lock().unwrap(), self.processes.clock().now());
+        let is_due =
+            if self.has_fault { self.processes.heals() > 0 } else { now > Time(0) + PHASE };
+        if is_due && !state.has_healed {
+            (state.healed, state.requests) = (now, Some(0));
+            self.heal(state);
+        }
+        // With a margin, so that the final reads are never affected.
+        state.requests =
+            state.requests.filter(|_| now < state.healed + PHASE * 9 / 10).map(|it| it + 1);
+        if state.has_healed && now > state.healed + 2 * PHASE {
+            // A lock whose release was lost is free again for the recovery probes.
+            state.rows.now = LEASE.as_millis() as i64;
+        }
     }
 
     /// The end of the fault, at which most sabotages begin.
-    pub fn heal(&self) {
-        let State { rows, updates, frozen, has_healed, .. } = &mut *self.state.lock().unwrap();
+    fn heal(&self, State { rows, updates, frozen, has_healed, .. }: &mut State) {
         (*frozen, *has_healed) = (rows.clone(), true);
         match self.sabotage {
             Sabotage::LosesEverything => rows.values.clear(),
@@ -190,8 +207,8 @@ impl Store {
         if !before.is_empty() {
             state.updates.push(Update { f: request.f.clone(), before });
         }
-        let is_after_fault = (PHASE + 10..2 * PHASE).contains(&state.requests);
-        let is_hit = is_after_fault && state.requests.is_multiple_of(3);
+        let is_after_fault = state.requests >= Some(10);
+        let is_hit = is_after_fault && state.requests.is_some_and(|it| it.is_multiple_of(3));
         // The response to these depends on no stored value, or acknowledges what it changed.
         let is_blind = matches!(request.f.as_str(), "transfer" | "send");
         match (self.sabotage, &reply) {
@@ -311,23 +328,10 @@ impl Connection {
 impl Client for Connection {
     async fn request(&mut self, request: &Request) -> Reply {
         tokio::time::sleep(LATENCY).await;
+        self.store.advance();
         if let Some(result) = self.watch(request) {
             return Reply::Ok(result);
         }
-        let store = &*self.store;
-        let (reply, requests) = {
-            let mut state = store.state.lock().unwrap();
-            state.requests += 1;
-            if state.requests > 2 * PHASE {
-                // A lock whose release was lost is free again for the recovery probes.
-                state.rows.now = LEASE.as_millis() as i64;
-            }
-            (store.serve(&mut state, request, self.is_replica), state.requests)
-        };
-        if requests == PHASE || requests == 2 * PHASE {
-            store.phase_ended.notify_one();
-            store.resumed.notified().await;
-        }
-        reply
+        self.store.serve(&mut self.store.state.lock().unwrap(), request, self.is_replica)
     }
 }

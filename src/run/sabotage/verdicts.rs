@@ -1,4 +1,4 @@
-//! The real planner, controller, timeline and analysis against simulated clusters with known verdicts.
+//! Cases of stores with a leader under partitions: CAP verdicts, and the length of the partitions.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -7,24 +7,15 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::verdict::Kind;
-use tokio::sync::watch;
-use tokio::task::LocalSet;
 
+use super::backend::{self, Recording};
+use super::case::{Case, Score, Truth};
 use super::cluster::{Damage, Design, Existing, SimulatedCluster};
-use super::harness;
+use super::process::{Host, Lifecycle, Processes};
 use crate::analysis::{RunData, Status, judge_run};
-use crate::backend::Handles;
-use crate::backend::cluster::monitor::Monitor;
-use crate::faults::Capabilities;
-use crate::run::controller::Controller;
-use crate::run::session::Session;
-use crate::run::timeline::Timeline;
 use crate::spec::RunSpec;
 use crate::spec::expect::Expectation;
-use crate::store::{Ending, RunFolder};
-use crate::support::clock::Clock;
-use crate::support::progress::Progress;
-use crate::support::pulse::Heart;
+use crate::support::error::HarnessFault;
 use crate::workload::REGISTER;
 
 const NO_FAILOVER: &str = "failover: false";
@@ -32,14 +23,14 @@ const NO_FAILOVER: &str = "failover: false";
 /// The built-in `register`. The target's `rate` saves CPU time, and `more` has further lines of its file.
 fn plan(design: Design, seed: u64, more: &str) -> RunSpec {
     let target = format!("driver: memory\nnodes: 3\nrate: 120/s\nstart: exec true\n{more}");
-    harness::load("register", &target, !design.hides_leader, seed)
+    backend::load(REGISTER.workload, &target, !design.hides_leader, seed)
 }
 
 /// As [`plan`], for an existing cluster.
 fn attached_plan(design: Design, seed: u64, more: &str) -> RunSpec {
     let nodes = "{ n1: '127.0.0.1:1', n2: '127.0.0.1:2', n3: '127.0.0.1:3' }";
     let target = format!("driver: memory\naccess: local\nnodes: {nodes}\nrate: 120/s\n{more}");
-    harness::load("register", &target, !design.hides_leader, seed)
+    backend::load(REGISTER.workload, &target, !design.hides_leader, seed)
 }
 
 async fn run(plan: &RunSpec, design: Design) -> RunData {
@@ -47,42 +38,27 @@ async fn run(plan: &RunSpec, design: Design) -> RunData {
 }
 
 async fn run_on(plan: &RunSpec, design: Design, existing: Option<Existing>) -> RunData {
-    let (results, clock) = (tempfile::tempdir().unwrap(), Clock::start());
-    let folder = RunFolder::for_run(results.path(), plan).unwrap();
-    let partitions = plan.workload.faults().count();
-    let cluster = Arc::new(SimulatedCluster::new(design, existing, partitions, plan.seed, clock));
-    let play = async {
-        let (shared, clients) =
-            harness::clients(plan, &folder, cluster.clone(), &REGISTER, clock).await;
-        let (servers, links, nodes, managed) = Default::default();
-        let handles = Handles {
-            capabilities: Capabilities::SANDBOX,
-            nemesis: cluster.clone(),
-            servers,
-            links,
-            nodes,
-            managed,
-        };
-        let monitor = Arc::new(Monitor::default());
-        monitor.set_clock(clock);
-        let session =
-            Session::new(plan, &folder, handles, monitor, shared, clients, Heart::steady());
-        let mut controller = Controller::new(plan, &session);
-        controller.warm_up().await?;
-        Timeline::new(plan, &session, controller)
-            .play(&Progress::Quiet, watch::channel(false).1)
-            .await
-    };
-    assert_eq!(LocalSet::new().run_until(Box::pin(play)).await.unwrap(), Ending::Complete);
+    let recording = record(plan, design, existing, Host::Idle).await.unwrap();
+    judge_run(&recording.folder, plan.clone()).unwrap().0
+}
+
+async fn record(
+    plan: &RunSpec,
+    design: Design,
+    existing: Option<Existing>,
+    host: Host,
+) -> Result<Recording, HarnessFault> {
+    let processes = Processes::new(plan, Lifecycle { host, ..Lifecycle::default() });
+    let cluster = Arc::new(SimulatedCluster::new(design, existing, plan, &processes));
+    let recording = backend::play(plan, &processes, cluster.clone(), cluster.clone()).await?;
     assert_eq!(cluster.misrouted(), 0, "{design:?}, {existing:?}");
-    harness::complete(&folder);
-    let data = judge_run(&folder, plan.clone()).unwrap().0;
     let phases = plan.workload.phases.iter().filter(|phase| phase.is_fault());
-    for (phase, length) in phases.zip(seconds(&data)) {
+    for (phase, partition) in phases.zip(recording.folder.partitions().unwrap()) {
+        let length = partition.heal_commanded.since(partition.began).as_secs();
         let longest = phase.longest() + existing.unwrap_or_default().tests;
         assert!((phase.length().as_secs()..=longest.as_secs()).contains(&length), "{length} s");
     }
-    data
+    Ok(recording)
 }
 
 /// The length of each partition.
@@ -90,54 +66,73 @@ fn seconds(data: &RunData) -> Vec<u64> {
     data.partitions.iter().map(|it| it.heal_commanded.since(it.began).as_secs()).collect()
 }
 
-/// Prints the runs without a verdict or with a needless unknown outcome, which `--nocapture` shows. Only
-/// background errors excuse those. `existing` gives the cluster of a seed, if it is not in the sandbox.
-async fn assert_no_wrong_verdict(seeds: Range<u64>, existing: fn(u64) -> Option<Existing>) {
-    let (mut wrong, mut unknown) = (Vec::new(), Vec::new());
-    for seed in seeds.clone() {
-        let mut random = ChaCha8Rng::seed_from_u64(seed);
-        let design = Design::draw(&mut random);
-        let declaration =
-            if design.failover.is_none() && random.random() { NO_FAILOVER } else { "" };
-        let existing = existing(seed);
-        let plan = if existing.is_some() { attached_plan } else { plan };
-        let data = run_on(&plan(design, seed, declaration), design, existing).await;
-        let (outcome, verdict) = (&data.outcome, data.verdict.kind);
-        let is_status_right = match design.verdict() {
-            Kind::Mixed | Kind::Neither => outcome.status == Status::Fail,
-            _ if design.damage.is_some() => outcome.status != Status::Pass,
-            _ => outcome.status != Status::Fail,
-        };
-        let line = format!(
-            "seed {seed}, {design:?}, {existing:?}, {:?} s: {}; {}",
-            seconds(&data),
-            data.verdict.sentence,
-            outcome.headline
-        );
-        if !is_status_right || ![design.verdict(), Kind::Inconclusive].contains(&verdict) {
-            wrong.push(line);
-        } else if verdict == Kind::Inconclusive
-            || outcome.status == Status::Unknown && design.damage.is_none()
-        {
-            let list = if design.errors > 0.0 { &mut unknown } else { &mut wrong };
-            list.push(line);
+/// A run of the built-in `register`.
+#[derive(Debug, Clone, Copy)]
+pub struct CapCase {
+    design: Design,
+    existing: Option<Existing>,
+    host: Host,
+    declares_no_failover: bool,
+    /// Whether the run expects the true verdict.
+    expects_verdict: bool,
+}
+
+impl CapCase {
+    pub fn draw(random: &mut impl Rng) -> CapCase {
+        let design = Design::draw(random);
+        CapCase {
+            design,
+            existing: None,
+            declares_no_failover: design.failover.is_none() && random.random(),
+            host: if random.random_bool(0.2) { Host::Busy } else { Host::Idle },
+            expects_verdict: random.random(),
         }
     }
-    let runs = seeds.count();
-    println!("{} of {runs} runs are undecided\n{}", unknown.len(), unknown.join("\n"));
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert!(unknown.len() <= 1 + runs / 10);
+}
+
+impl Case for CapCase {
+    fn truth(&self) -> Truth {
+        match self.design.verdict() {
+            Kind::Mixed | Kind::Neither if !self.expects_verdict => {
+                Truth::Broken(&["linearizable"])
+            }
+            _ if self.design.damage.is_some() => Truth::Suspect,
+            _ => Truth::Correct,
+        }
+    }
+
+    fn verdict(&self) -> Option<Kind> {
+        Some(self.design.verdict())
+    }
+
+    fn is_noisy(&self) -> bool {
+        self.design.errors > 0.0 || self.host == Host::Busy
+    }
+
+    async fn play(&self, seed: u64) -> Result<Recording, HarnessFault> {
+        let plan = if self.existing.is_some() { attached_plan } else { plan };
+        let mut plan =
+            plan(self.design, seed, if self.declares_no_failover { NO_FAILOVER } else { "" });
+        if self.expects_verdict {
+            plan.workload.expect.push(Expectation::Verdict(self.design.verdict()));
+        }
+        record(&plan, self.design, self.existing, self.host).await
+    }
+}
+
+/// `existing` gives the cluster of a seed, if it is not in the sandbox.
+async fn assert_no_wrong_verdict(seeds: Range<u64>, existing: fn(u64) -> Option<Existing>) {
+    let mut score = Score::default();
+    for seed in seeds.clone() {
+        let case = CapCase::draw(&mut ChaCha8Rng::seed_from_u64(seed));
+        score.add(&CapCase { existing: existing(seed), ..case }, seed).await;
+    }
+    score.assert(1 + seeds.count() / 10);
 }
 
 #[tokio::test(start_paused = true)]
 async fn no_random_cluster_gets_a_wrong_verdict() {
     assert_no_wrong_verdict(0..10, |_| None).await;
-}
-
-#[tokio::test(start_paused = true)]
-#[ignore = "long: make test-all"]
-async fn none_of_hundreds_of_clusters_gets_a_wrong_verdict() {
-    assert_no_wrong_verdict(10..210, |_| None).await;
 }
 
 /// An existing cluster on which one step of every injection and heal takes 5 s, or every step.

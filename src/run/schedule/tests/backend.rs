@@ -65,6 +65,7 @@ impl FakeBackend {
             servers: self.nodes.iter().map(server).collect(),
             links: Some(Arc::new(self.clone())),
             nodes: Vec::new(),
+            simulated_probes: Vec::new(),
         }
     }
 

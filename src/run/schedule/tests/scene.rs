@@ -116,7 +116,7 @@ impl Scene {
             monitor,
             context,
             Vec::new(),
-            Heart::steady(),
+            Heart::simulated(clock, |_| false),
         );
         let stop = watch::Sender::new(false);
         let scene = Scene { backend, plan, session, stop, _directory: directory };

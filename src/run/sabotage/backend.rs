@@ -1,0 +1,147 @@
+//! The simulated backend. It plays a whole run against a store in this process, on Tokio's paused clock.
+
+use std::sync::{Arc, OnceLock};
+
+use async_trait::async_trait;
+use splitbrain_checkers::history::Function;
+use splitbrain_targets::driver::Driver;
+use tempfile::TempDir;
+use tokio::sync::{mpsc, watch};
+use tokio::task::LocalSet;
+use tokio::time::Instant;
+
+use super::process::Processes;
+use crate::backend::cluster::Reporting;
+use crate::backend::cluster::monitor::Monitor;
+use crate::backend::cluster::references::Expanded;
+use crate::backend::{Backend, Enter, Handles};
+use crate::faults::Capabilities;
+use crate::faults::partition::Partitioner;
+use crate::plan::{self, Able, Registry};
+use crate::run::live::fail_fast::FailFast;
+use crate::run::{Run, or_crash};
+use crate::spec::{NodeSpec, RunRequest, RunSpec};
+use crate::store::{Machine, RunFolder, RunRecord};
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+use crate::support::progress::Progress;
+use crate::support::pulse::Heart;
+use crate::workload::TYPES;
+
+/// Plans a run from the texts of a workload file and a target file, whose driver may find the leader.
+pub fn load(workload: &str, target: &str, finds_leader: bool, seed: u64) -> RunSpec {
+    let directory = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| {
+        let path = directory.path().join(name);
+        std::fs::write(&path, text).unwrap();
+        path.to_str().unwrap().to_string()
+    };
+    let able = || Able {
+        operations: vec![Function::Read, Function::Write, Function::Cas, Function::DELETE],
+        types: TYPES.iter().map(|data_type| data_type.name.to_string()).collect(),
+        primary: finds_leader,
+    };
+    let registry = Registry {
+        targets: &[],
+        drivers: &["memory"],
+        check_section: &|_, _, _| Ok(able()),
+        find_container: &|_, _| Err("no containers".into()),
+    };
+    let request = RunRequest {
+        workload: write("workload.yaml", workload).as_str().into(),
+        target: write("simulated.yaml", target).as_str().into(),
+        seed: Some(seed),
+        ..RunRequest::default()
+    };
+    plan::load_spec(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"))
+}
+
+/// A finished run that has not been judged.
+pub struct Recording {
+    pub folder: RunFolder,
+    pub results: TempDir,
+}
+
+/// Plays the plan.
+///
+/// # Errors
+/// As a run that exits with 255.
+pub async fn play(
+    plan: &RunSpec,
+    processes: &Processes,
+    driver: Arc<dyn Driver>,
+    firewall: Arc<dyn Partitioner>,
+) -> Result<Recording, HarnessFault> {
+    let results = tempfile::tempdir().unwrap();
+    let folder = RunFolder::for_run(results.path(), plan).unwrap();
+    let mut record = RunRecord {
+        splitbrain: "0".into(),
+        target_version: None,
+        started: "2026-01-01T00:00:00+00:00".into(),
+        machine: Machine { cores: 1, memory_mib: 1, kernel: "6".into() },
+        ending: None,
+    };
+    folder.write_record(&record).unwrap();
+    let monitor = Arc::new(Monitor::new(folder.clone()));
+    let (faults, faulted) = mpsc::unbounded_channel();
+    processes.boot(&folder, Reporting { monitor: monitor.clone(), faults: faults.clone() });
+    let (fail_fast, stop) = FailFast::new(or_crash(watch::channel(false).1, monitor.clone()));
+    let run = Run {
+        plan,
+        with_roles: OnceLock::new(),
+        started: Instant::now(),
+        expanded: &Expanded::of(&plan.target).unwrap(),
+        folder: &folder,
+        driver,
+        addresses: Default::default(),
+        sweeper: None,
+        progress: &Progress::Quiet,
+        stop,
+        fail_fast,
+        monitor,
+        console: None,
+    };
+    let backend = Box::new(Simulated { processes: processes.clone(), firewall });
+    let played = Box::pin(run.play_on(backend, faults, faulted));
+    record.ending = Some(LocalSet::new().run_until(played).await?);
+    folder.write_record(&record).unwrap();
+    Ok(Recording { folder, results })
+}
+
+struct Simulated {
+    processes: Processes,
+    firewall: Arc<dyn Partitioner>,
+}
+
+#[async_trait(?Send)]
+impl Backend for Simulated {
+    async fn open(&mut self, _: Clock) -> Result<Handles, HarnessFault> {
+        Ok(Handles {
+            capabilities: Capabilities::SANDBOX,
+            nemesis: self.firewall.clone(),
+            servers: self.processes.servers(),
+            simulated_probes: self.processes.probes(),
+            links: None,
+            nodes: Vec::new(),
+            managed: None,
+        })
+    }
+
+    fn heart(&self, clock: Clock) -> Heart {
+        let host = self.processes.host();
+        Heart::simulated(clock, move |time| !host.stall(time).is_zero())
+    }
+
+    fn is_simulated(&self) -> bool {
+        true
+    }
+
+    fn client_entry(&self, _: &NodeSpec) -> Enter {
+        unreachable!("simulated clients have no thread")
+    }
+
+    async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {
+        self.processes.shut_down();
+        Ok(())
+    }
+}

@@ -1,0 +1,108 @@
+//! A simulated run, and the truth about it. The truth follows from the design, and uses none of the rules.
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use rand::Rng;
+use rand::seq::IndexedRandom;
+use splitbrain_checkers::verdict::Kind;
+
+use super::backend::Recording;
+use crate::analysis::{Outcome, Status, judge_run};
+use crate::support::error::HarnessFault;
+
+pub trait Case: Debug {
+    fn truth(&self) -> Truth;
+
+    /// The true CAP verdict, if the run asks for one.
+    fn verdict(&self) -> Option<Kind>;
+
+    /// Whether background errors or a busy host may leave the run undecided.
+    fn is_noisy(&self) -> bool;
+
+    async fn play(&self, seed: u64) -> Result<Recording, HarnessFault>;
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Truth {
+    /// It does what its target and workload claim.
+    Correct,
+    /// It violates one of these checks or limits.
+    Broken(&'static [&'static str]),
+    /// It is broken in a way that the load or the fault could also explain. It must not pass.
+    Suspect,
+    /// The host or the fault has ruined the run, which must neither pass nor fail.
+    Undecidable,
+}
+
+/// The cases so far that did not get their true result.
+#[derive(Default)]
+pub struct Score {
+    runs: usize,
+    wrong: Vec<String>,
+    needless_unknowns: Vec<String>,
+}
+
+impl Score {
+    pub async fn add(&mut self, case: &impl Case, seed: u64) {
+        let recording = case.play(seed).await;
+        let outcome = match &recording {
+            Ok(recording) => judge(recording),
+            Err(error) => Outcome::without_history(&error.to_string()),
+        };
+        let truth = case.truth();
+        let Outcome { status, headline, .. } = &outcome;
+        let line = format!("seed {seed}: {truth:?}, and got {status:?}: {headline}\n    {case:?}");
+        println!("{line}");
+        let is_right = match (truth, outcome.status) {
+            (Truth::Broken(names), Status::Fail) => (outcome.reasons.iter())
+                .any(|it| it.status == Status::Fail && names.contains(&&*it.name)),
+            (Truth::Correct, status) => status == Status::Pass,
+            (Truth::Suspect, status) => status != Status::Pass && recording.is_ok(),
+            (Truth::Undecidable, status) => status == Status::Unknown,
+            (Truth::Broken(_), _) => false,
+        };
+        let has_verdict = case.verdict().is_none_or(|kind| outcome.cap == Some(kind));
+        self.runs += 1;
+        if is_right && has_verdict {
+            return;
+        }
+        let is_undecided = (is_right || outcome.status == Status::Unknown && recording.is_ok())
+            && (has_verdict || outcome.cap.is_none());
+        if is_undecided && case.is_noisy() {
+            self.needless_unknowns.push(line);
+        } else {
+            let kept = recording.ok().map(|it| it.results.keep());
+            self.wrong.push(format!("{line}\n    recording: {kept:?}"));
+        }
+    }
+
+    /// Allows this many needless unknowns. `--nocapture` lists them.
+    pub fn assert(self, most_unknowns: usize) {
+        let Score { runs, wrong, needless_unknowns: unknowns } = self;
+        println!("{} of {runs} runs are undecided\n{}", unknowns.len(), unknowns.join("\n"));
+        assert!(wrong.is_empty(), "{} of {runs} runs are wrong\n{}", wrong.len(), wrong.join("\n"));
+        assert!(unknowns.len() <= most_unknowns);
+    }
+}
+
+/// Requires the true result of each case.
+pub async fn assert_truth(cases: impl IntoIterator<Item = impl Case>) {
+    let mut score = Score::default();
+    for case in cases {
+        score.add(&case, 1).await;
+    }
+    score.assert(0);
+}
+
+fn judge(Recording { folder, .. }: &Recording) -> Outcome {
+    judge_run(folder, folder.spec().unwrap()).unwrap().0.outcome
+}
+
+pub fn pick<T: Copy>(random: &mut impl Rng, choices: &[T]) -> T {
+    *choices.choose(random).unwrap()
+}
+
+pub fn pick_seconds(random: &mut impl Rng, choices: &[u64]) -> Duration {
+    Duration::from_secs(pick(random, choices))
+}

@@ -1,0 +1,284 @@
+//! Cases of a linearizable store whose processes exit, hang or restart slowly.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use rand::Rng;
+use splitbrain_checkers::verdict::Kind;
+
+use super::backend::{self, Recording};
+use super::case::{Case, Truth, assert_truth, pick, pick_seconds};
+use super::cluster::{Design, SimulatedCluster};
+use super::process::Event::{self, *};
+use super::process::Trigger::{self, *};
+use super::process::{ERROR_LINE, Host, INJECT, Lifecycle, Processes};
+use crate::spec::{Deployment, RestartPolicy, RunSpec};
+use crate::support::error::HarnessFault;
+use Fault::*;
+
+const SUPERVISORS: [Supervisor; 4] =
+    [Supervisor::None, Supervisor::Recipe, Supervisor::Platform, Supervisor::MayExit];
+/// A start time that only a starved host explains.
+const STARVED: Duration = Duration::from_secs(600);
+const DOWN: Truth = Truth::Broken(&["crash-free", "recovers"]);
+
+/// A run with one fault. n1 leads, and n2 has the incident. The target declares a slow start.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct CrashCase {
+    fault: Fault,
+    lifecycle: Lifecycle,
+    supervisor: Supervisor,
+    /// Whether `settle` follows the fault directly.
+    ends_with_fault: bool,
+    awaits_recovery: bool,
+    lacks_probe: bool,
+}
+
+/// On n2, unless it is on its peer n3.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Fault {
+    #[default]
+    Kill,
+    KillAll,
+    KillPeer,
+    Wipe,
+    Pause,
+    Partition,
+    Command,
+    CommandOnPeer,
+}
+
+/// What restarts a process that exits by itself.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Supervisor {
+    #[default]
+    None,
+    /// `restart: true`, which declares that the server exits by design.
+    Recipe,
+    /// A container's `restart: always`, which declares nothing.
+    Platform,
+    /// The same with the label `splitbrain.may-exit`.
+    MayExit,
+}
+
+impl CrashCase {
+    fn new(fault: Fault, event: Event, trigger: Trigger) -> CrashCase {
+        let lifecycle = Lifecycle { incident: Some((event, trigger)), ..Lifecycle::default() };
+        CrashCase { fault, lifecycle, ..CrashCase::default() }
+    }
+
+    fn under_each_supervisor(self) -> [CrashCase; 4] {
+        SUPERVISORS.map(|supervisor| CrashCase { supervisor, ..self })
+    }
+
+    pub fn draw(random: &mut impl Rng) -> CrashCase {
+        let events = [Exits(0), Exits(1), Exits(1), IsOomKilled, Hangs, LeavesCluster, LogsError];
+        let triggers = [InFault, AfterHeal, OnRestart, AfterUptime(random.random_range(1..=6))];
+        let incident = (pick(random, &events), pick(random, &triggers));
+        let incident = random.random_bool(0.75).then_some(incident);
+        let host = if random.random_bool(0.25) { Host::Busy } else { Host::Idle };
+        loop {
+            let faults =
+                [Kill, Kill, KillAll, KillPeer, Wipe, Pause, Partition, Command, CommandOnPeer];
+            let start_time = match incident {
+                None => pick_seconds(random, &[0, 5, 25, 50, STARVED.as_secs()]),
+                Some(_) => pick_seconds(random, &[0, 1, 3]),
+            };
+            let case = CrashCase {
+                fault: pick(random, &faults),
+                lifecycle: Lifecycle { start_time, incident, host },
+                supervisor: pick(random, &SUPERVISORS),
+                ends_with_fault: random.random_bool(0.3),
+                awaits_recovery: random.random(),
+                lacks_probe: random.random_bool(0.3),
+            };
+            if case.is_coherent() {
+                return case;
+            }
+        }
+    }
+
+    /// Whether the incident happens while the run lasts, and can be observed.
+    fn is_coherent(&self) -> bool {
+        let Lifecycle { start_time, incident, host } = self.lifecycle;
+        let restarts = matches!(self.fault, Kill | KillAll | Wipe);
+        match incident {
+            None if start_time == STARVED => host == Host::Busy && self.fault == KillAll,
+            None => !self.lacks_probe || start_time.as_secs() < 30,
+            Some((LeavesCluster, _)) if self.lacks_probe => false,
+            Some((_, InFault)) => !restarts && self.fault != Pause,
+            Some((_, OnRestart)) => restarts,
+            Some((_, AfterHeal)) => !self.ends_with_fault && self.fault != Wipe,
+            Some((_, AfterUptime(_))) => !self.ends_with_fault && restarts && self.fault != Wipe,
+        }
+    }
+
+    fn plan(&self, seed: u64) -> RunSpec {
+        let command = |node| format!("run: {{ node: {node}, command: {INJECT}, undo: revert }}");
+        let fault = match self.fault {
+            Kill => "kill: n2",
+            KillAll => "kill: all",
+            KillPeer => "kill: n3",
+            Wipe => "kill: { node: n2, wipe: true }",
+            Pause => "pause: n2",
+            Partition => "partition: { isolate: n2 }",
+            Command => &command("n2"),
+            CommandOnPeer => &command("n3"),
+        };
+        let workload = format!(
+            "type: register\nclients: 1\nrate: 8/s\nkeys: 3\nwrites-per-key: 20\n\
+             check: [linearizable, convergent]\nawait-recovery: {}\n\
+             phases: [{{ healthy: 4s }}, {{ {fault}, for: 3s }}, {} {{ settle: {}s }}]",
+            self.awaits_recovery,
+            if self.ends_with_fault { "" } else { "{ healthy: 10s }," },
+            self.declared_start_time()
+        );
+        let ready =
+            format!("ready: {{ command: 'true', within: {}s }}", self.declared_start_time());
+        let target = format!(
+            "driver: memory\nnodes: 3\nstart: exec true {{data}}\nfailover-allowance: 1s\n\
+             errors: [{ERROR_LINE}]\nrestart: {}\n{}",
+            self.supervisor != Supervisor::None,
+            if self.lacks_probe { "" } else { &ready }
+        );
+        let mut plan = backend::load(&workload, &target, true, seed);
+        if matches!(self.supervisor, Supervisor::Platform | Supervisor::MayExit) {
+            let deployment = Deployment {
+                restart: Some(RestartPolicy::Always),
+                restarts_only_at_start: self.supervisor == Supervisor::Platform,
+                ..Deployment::default()
+            };
+            let nodes = plan.target.nodes.all_names().into_iter();
+            plan.target.stack.deployments.extend(nodes.map(|node| (node, deployment.clone())));
+        }
+        plan
+    }
+
+    /// In seconds, with a margin.
+    fn declared_start_time(&self) -> u64 {
+        5 + Some(self.lifecycle.start_time)
+            .filter(|it| *it != STARVED)
+            .unwrap_or_default()
+            .as_secs()
+    }
+}
+
+impl Case for CrashCase {
+    fn truth(&self) -> Truth {
+        let Some((event, trigger)) = self.lifecycle.incident else {
+            let is_starved = self.lifecycle.start_time == STARVED;
+            return if is_starved { Truth::Undecidable } else { Truth::Correct };
+        };
+        let happens_once = matches!(trigger, InFault | AfterHeal);
+        let may_exit = matches!(self.supervisor, Supervisor::Recipe | Supervisor::MayExit);
+        // A shell command can do anything to any node, and a wiped node may need an operator.
+        let is_caused_by_fault = match self.fault {
+            Command | CommandOnPeer => trigger == InFault,
+            fault => fault == Wipe,
+        };
+        match event {
+            LogsError => Truth::Broken(&["error-free"]),
+            Exits(_) | IsOomKilled if happens_once && may_exit => Truth::Correct,
+            // A leader that loses its lease does this.
+            Exits(0) if trigger == InFault && self.supervisor == Supervisor::Platform => {
+                Truth::Correct
+            }
+            _ if is_caused_by_fault => Truth::Undecidable,
+            IsOomKilled if may_exit => Truth::Suspect,
+            IsOomKilled => Truth::Undecidable,
+            Exits(_) if happens_once => Truth::Broken(&["crash-free"]),
+            _ if matches!(self.fault, Command | CommandOnPeer) => Truth::Suspect,
+            Exits(_) | Hangs | LeavesCluster => DOWN,
+        }
+    }
+
+    fn verdict(&self) -> Option<Kind> {
+        None
+    }
+
+    fn is_noisy(&self) -> bool {
+        self.lifecycle.host == Host::Busy
+    }
+
+    async fn play(&self, seed: u64) -> Result<Recording, HarnessFault> {
+        assert!(self.is_coherent(), "{self:?}");
+        let plan = self.plan(seed);
+        let processes = Processes::new(&plan, self.lifecycle);
+        let store = Arc::new(SimulatedCluster::new(Design::default(), None, &plan, &processes));
+        backend::play(&plan, &processes, store.clone(), store).await
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_restart_passes_and_a_starved_one_is_unknown() {
+    let case = |(fault, seconds, host, ends_with_fault)| {
+        let lifecycle =
+            Lifecycle { start_time: Duration::from_secs(seconds), incident: None, host };
+        CrashCase { fault, lifecycle, ends_with_fault, ..CrashCase::default() }
+    };
+    let cases = [
+        (Kill, 25, Host::Busy, false),
+        (Wipe, 5, Host::Idle, false),
+        (KillAll, 50, Host::Idle, false),
+        (Kill, 50, Host::Idle, true),
+        (KillAll, STARVED.as_secs(), Host::Busy, false),
+    ];
+    assert_truth(cases.map(case)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_crash_fails_unless_the_target_declares_it() {
+    for (code, trigger) in [(1, InFault), (1, AfterHeal), (0, AfterHeal)] {
+        assert_truth(CrashCase::new(Partition, Exits(code), trigger).under_each_supervisor()).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_clean_exit_in_a_fault_passes_if_the_node_is_restarted() {
+    assert_truth(CrashCase::new(Partition, Exits(0), InFault).under_each_supervisor()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_failed_restart_fails() {
+    for event in [Exits(1), Hangs, LeavesCluster] {
+        assert_truth(CrashCase::new(Kill, event, OnRestart).under_each_supervisor()).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_crash_loop_fails() {
+    for code in [1, 0] {
+        assert_truth(CrashCase::new(Kill, Exits(code), AfterUptime(6)).under_each_supervisor())
+            .await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_stops_working_fails() {
+    assert_truth([Hangs, LeavesCluster].map(|event| CrashCase::new(Pause, event, AfterHeal))).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_busy_host_excuses_no_node_whose_peers_serve() {
+    let mut cases = [OnRestart, AfterHeal].map(|trigger| CrashCase::new(Kill, Hangs, trigger));
+    cases.iter_mut().for_each(|case| case.lifecycle.host = Host::Busy);
+    assert_truth(cases).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_the_host_or_the_fault_has_caused_is_unknown() {
+    assert_truth([
+        CrashCase::new(KillPeer, IsOomKilled, InFault),
+        CrashCase::new(Wipe, Exits(1), OnRestart),
+        CrashCase::new(Wipe, Hangs, OnRestart),
+        CrashCase::new(CommandOnPeer, Exits(1), InFault),
+        CrashCase::new(Command, Hangs, InFault),
+    ])
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_logged_error_fails_under_any_fault() {
+    let faults = [Partition, Command, CommandOnPeer];
+    assert_truth(faults.map(|fault| CrashCase::new(fault, LogsError, InFault))).await;
+}

@@ -1,0 +1,33 @@
+//! Random cases of every family.
+
+use std::ops::Range;
+
+use rand::SeedableRng;
+use rand_chacha::ChaCha8Rng;
+
+use super::case::Score;
+use super::crashes::CrashCase;
+use super::eventual::ApCase;
+use super::verdicts::CapCase;
+
+async fn assert_no_wrong_outcome(seeds: Range<u64>) {
+    let mut score = Score::default();
+    for seed in seeds.clone() {
+        let random = &mut ChaCha8Rng::seed_from_u64(seed);
+        match seed % 5 {
+            0 => score.add(&CapCase::draw(random), seed).await,
+            1 | 2 => score.add(&ApCase::draw(random), seed).await,
+            _ => score.add(&CrashCase::draw(random), seed).await,
+        }
+    }
+    score.assert(seeds.count().div_ceil(10));
+}
+
+/// `SPLITBRAIN_SEEDS=17..18` selects other seeds.
+#[tokio::test(start_paused = true)]
+#[ignore = "long: make test-all"]
+async fn none_of_hundreds_of_stores_gets_a_wrong_outcome() {
+    let seeds = std::env::var("SPLITBRAIN_SEEDS").unwrap_or("0..500".into());
+    let (start, end) = seeds.split_once("..").expect("a range such as 17..18");
+    assert_no_wrong_outcome(start.parse().unwrap()..end.parse().unwrap()).await;
+}
