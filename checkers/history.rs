@@ -19,6 +19,8 @@ use serde::{Deserialize, Serialize};
 use crate::abbreviate;
 pub use builder::{Completion, HistoryBuilder};
 
+use crate::response::Response;
+
 /// A name of a node or a key; cheap to clone, and one word in size.
 pub type Name = arcstr::ArcStr;
 
@@ -293,13 +295,14 @@ impl Operation {
             && self.output == Value::Nil
     }
 
-    /// Whether the system gave a definite answer: ok, or a refusal by meaning (cas mismatch).
+    /// The class of its response.
+    pub fn response(&self) -> Response {
+        Response::of(&self.f, self.outcome, self.error.as_deref())
+    }
+
+    /// Whether the response says something about the data: a result or a mismatch.
     pub fn answered(&self) -> bool {
-        match self.outcome {
-            Outcome::Ok => true,
-            Outcome::Fail => self.error.as_deref() == Some(MISMATCH),
-            Outcome::Info => false,
-        }
+        self.outcome == Outcome::Ok || self.response() == Response::Mismatch
     }
 
     /// The instant from which latency counts: the intended one where there is one, so that a

@@ -91,6 +91,7 @@ pub mod program;
 pub mod queue;
 pub mod register;
 pub mod registry;
+pub mod response;
 pub mod search;
 pub mod set;
 mod settled;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::{Answered, answered_within};
+use super::{Answered, ServiceRule};
 use crate::history::{Operation, Time};
 
 /// The last stretch that counts, of each node and class.
@@ -34,11 +34,11 @@ pub fn at_last(seen: impl DoubleEndedIterator<Item = (Time, Answered)>) -> Answe
 /// The last operations of one node and class, if their success rate is significantly below the floor.
 pub(crate) fn unhealthy<'a>(
     operations: impl DoubleEndedIterator<Item = &'a Operation>,
+    rule: &ServiceRule,
     latency_bound: Duration,
 ) -> Option<Answered> {
-    let last = at_last(
-        operations.map(|it| (it.due(), Answered::from_iter([answered_within(it, latency_bound)]))),
-    );
+    let served = |it| Answered::from_iter([rule.is_served_within(it, latency_bound)]);
+    let last = at_last(operations.map(|it| (it.due(), served(it))));
     (is_shaky(last) && last.interval().1 < FLOOR).then_some(last)
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Class, answered_within};
+use super::{Class, ServiceRule};
 use crate::history::{History, Name, Outcome};
 
 /// Client operations of one slice of time, by the instant when they were due.
@@ -36,13 +36,14 @@ pub fn strips(
     let count = (history.end.0 / width_ns + 1) as usize;
     let empty = |node: &Name| Strip { node: node.clone(), bins: vec![Bin::default(); count] };
     let mut strips: Vec<Strip> = nodes.iter().map(empty).collect();
+    let rule = ServiceRule::new(&history.operations, &[]);
     for operation in history.operations.iter().filter(|o| Class::of(&o.f).is_some()) {
         let strip = strips.iter_mut().find(|strip| operation.node.as_ref() == Some(&strip.node));
         let slice = (operation.due().0 / width_ns) as usize;
         let Some(bin) = strip.and_then(|strip| strip.bins.get_mut(slice)) else { continue };
-        if answered_within(operation, latency_bound) {
+        if rule.is_served_within(operation, latency_bound) {
             bin.answered += 1;
-        } else if operation.outcome == Outcome::Fail && !operation.answered() {
+        } else if operation.outcome == Outcome::Fail && !rule.is_served(operation) {
             bin.failed += 1;
         } else {
             bin.indeterminate += 1;

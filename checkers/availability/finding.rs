@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use super::wilson::{ENOUGH_FOR_AVAILABLE, ENOUGH_FOR_UNAVAILABLE};
-use super::{Answered, Availability, Class, Level, Period, Row, answered_within, bound, was_busy};
+use super::{Answered, Availability, Class, Level, Period, Row, ServiceRule, bound, was_busy};
 use crate::finding::{Finding, Validity, Witness};
 use crate::history::{History, Name, Operation, Time};
 use crate::partition::{Partition, Proof};
@@ -137,11 +137,12 @@ fn witness(
 ) -> Witness {
     let window = availability.window(row.period);
     let judged = window.map_or(Time(0)..Time(0), |w| w.judged_from..w.judged_to);
+    let rule = ServiceRule::new(&history.operations, std::slice::from_ref(*partition));
     let unanswered = history.operations.iter().filter(|operation| {
         operation.node.as_ref() == Some(&row.node)
             && Class::of(&operation.f) == Some(row.class)
             && judged.contains(&operation.due())
-            && !answered_within(operation, availability.latency_bound)
+            && !rule.is_served_within(operation, availability.latency_bound)
     });
     let waited = |operation: &&Operation| operation.complete.map(|at| at.since(operation.due()));
     let longest = unanswered.min_by_key(|operation| match waited(operation) {

@@ -10,11 +10,9 @@
 //! - The target declares the failover allowance g.
 //! - A partition is measured over W = [began + g, heal commanded - L]. This excludes failover and
 //!   operations that the heal could complete.
-//! - An operation is answered if it got a definite response ([`Operation::answered`]) within L of
-//!   its scheduled time.
+//! - An operation is answered if it was served ([`ServiceRule`]) within L of its scheduled time.
 //! - A(node, class) = answered / attempted over the operations scheduled in W, rated by its 95 %
-//!   Wilson interval ([`wilson`]) against the [`Standard`]. Refusals that the data does not explain are
-//!   not answers here.
+//!   Wilson interval ([`wilson`]) against the [`Standard`].
 //!
 //! Replica reads in the settle phase are not client operations and do not count.
 //!
@@ -92,6 +90,7 @@ pub(crate) use machine::was_busy;
 pub use outages::Outage;
 pub use periods::{Period, Window};
 pub use recovery::{FirstSuccess, Recovery};
+pub use refusals::ServiceRule;
 pub use standard::Standard;
 pub use wilson::{Answered, Level};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Answered, Availability, Class, Row, answered_within, refusals};
+use super::{Answered, Availability, Class, Row, ServiceRule};
 use crate::history::{Function, History, Name, Operation, Time};
 use crate::partition::Partition;
 
@@ -98,10 +98,8 @@ pub(super) fn rows(
     partitions: &[Partition],
     availability: &Availability,
 ) -> Vec<Row> {
-    let refused = refusals::unexplained(&history.operations, partitions);
-    let is_served = |it: &Operation| {
-        answered_within(it, availability.latency_bound) && !refused.contains(&it.index)
-    };
+    let rule = ServiceRule::new(&history.operations, partitions);
+    let is_served = |it: &Operation| rule.is_served_within(it, availability.latency_bound);
     let mut by_cell: HashMap<(&Name, Class), Vec<&Operation>> = HashMap::new();
     for operation in &history.operations {
         if let (Some(node), Some(class)) = (&operation.node, Class::of(&operation.f)) {

@@ -1,8 +1,6 @@
-//! Which refusals are service. A store that refuses every write responds, but is not available.
-//!
-//! A refusal (a mismatch or conflict) counts while its node also acknowledges writes. Once the node has
-//! acknowledged none of [`ENOUGH_FOR_UNAVAILABLE`] writes in a row, each refusal needs a cause that the node
-//! could know of: a concurrent write of the key, or a lock or item that may have been granted.
+//! Which responses are service. A store that refuses every write responds, but is not available.
+
+use std::time::Duration;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -10,26 +8,57 @@ use super::Class;
 use super::wilson::ENOUGH_FOR_UNAVAILABLE;
 use crate::history::{Name, Operation, Outcome, Time, Value};
 use crate::partition::Partition;
+use crate::response::Response;
 
 /// A key, and the item of a `take` or `claim`.
 type Object<'a> = (Option<&'a Name>, Option<&'a Value>);
 
-/// The indexes of the refusals that the data does not explain. Only the partition in which a refusal was
-/// invoked affects it. `operations` are in the order of their invocation.
-pub(super) fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<u64> {
-    let mut writes: FxHashMap<&Name, Vec<&Operation>> = FxHashMap::default();
-    for operation in operations.iter().filter(|it| is_write(it)) {
+/// The definition of "served": a success, or a refusal (a mismatch or conflict) that the data explains.
+///
+/// A refusal counts while its node also has successes in that class. If it has none at all, or none in
+/// [`ENOUGH_FOR_UNAVAILABLE`] operations in a row, each refusal needs a cause that the node could know of: a
+/// concurrent write of the key, or a lock or item that may have been granted.
+#[derive(Debug, Clone)]
+pub struct ServiceRule {
+    unexplained: FxHashSet<u64>,
+}
+
+impl ServiceRule {
+    /// For these operations, which are in the order of their invocation and have unique indexes.
+    pub fn new(operations: &[Operation], partitions: &[Partition]) -> ServiceRule {
+        ServiceRule { unexplained: unexplained(operations, partitions) }
+    }
+
+    /// Whether one of the operations was served.
+    pub fn is_served(&self, operation: &Operation) -> bool {
+        let response = operation.response();
+        response == Response::Success
+            || response.is_refusal() && !self.unexplained.contains(&operation.index)
+    }
+
+    /// Whether it was served at most this long after its scheduled time.
+    pub fn is_served_within(&self, operation: &Operation, bound: Duration) -> bool {
+        self.is_served(operation) && operation.latency().is_some_and(|latency| latency <= bound)
+    }
+}
+
+/// The indexes of the unexplained refusals. Only the partition in which a refusal was invoked affects it.
+fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<u64> {
+    let mut cells: FxHashMap<(&Name, bool), Vec<&Operation>> = FxHashMap::default();
+    for operation in operations.iter().filter(|it| Class::of(&it.f).is_some()) {
         if let Some(node) = &operation.node {
-            writes.entry(node).or_default().push(operation);
+            cells.entry((node, is_write(operation))).or_default().push(operation);
         }
     }
     let mut unexplained = FxHashSet::default();
-    for (node, writes) in writes {
-        let streaks = writes.split(|it| it.outcome == Outcome::Ok);
-        let long = streaks.filter(|streak| streak.len() >= ENOUGH_FOR_UNAVAILABLE).flatten();
+    for ((node, _), own) in cells {
+        let streaks = own.split(|it| it.outcome == Outcome::Ok);
+        let long = streaks.filter(|it| it.len() >= ENOUGH_FOR_UNAVAILABLE.min(own.len())).flatten();
         let mut known = FxHashMap::default();
         // The rules of a user's SQL transaction may refuse for ever, and the history does not show why.
-        for refusal in long.filter(|it| it.answered() && it.f.as_str() != "transaction") {
+        for refusal in
+            long.filter(|it| it.response().is_refusal() && it.f.as_str() != "transaction")
+        {
             let partition = partitions
                 .iter()
                 .find(|it| (it.began..it.heal_commanded).contains(&refusal.invoke));
@@ -174,5 +203,25 @@ mod tests {
     fn conflicts_need_a_concurrent_write_unless_the_node_makes_progress() {
         assert_eq!(count("transfer", &[("n3", "transfer", 1, (2005, 2105))]), 90);
         assert_eq!(count("transfer", &[("n2", "transfer", 1, (2505, 2506))]), 0);
+    }
+
+    #[test]
+    fn a_conflict_is_served_only_as_a_definite_refusal_of_a_write_at_a_working_node() {
+        for (f, ends, has_success, expected) in [
+            (Function::Write, Ends::Fail, true, true),
+            (Function::Write, Ends::Fail, false, false),
+            (Function::Write, Ends::Info, true, false),
+            (Function::Read, Ends::Fail, true, false),
+        ] {
+            let mut run = Synthetic::new();
+            run.load("n1", f.clone(), (0, 200), [10, 2], ends);
+            if has_success {
+                run.load("n1", f.clone(), (500, 520), [10, 2], Ends::Ok);
+            }
+            let mut operations = run.finish().operations;
+            operations[0].error = Some("conflict: try again".into());
+            let is_served = ServiceRule::new(&operations, &[]).is_served(&operations[0]);
+            assert_eq!(is_served, expected, "{f} {ends:?} {has_success}");
+        }
     }
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 
-use super::{Availability, Class, answered_within, refusals};
+use super::{Availability, Class, ServiceRule};
 use crate::history::{History, Name, Operation, Time};
 use crate::partition::Partition;
 
@@ -38,11 +38,11 @@ pub(super) struct Request {
 type ByCell<'h> = FxHashMap<(&'h Name, Class), Vec<Request>>;
 
 impl Request {
-    fn of(operation: &Operation, latency_bound: Duration, is_refused: bool) -> Request {
+    fn of(operation: &Operation, latency_bound: Duration, rule: &ServiceRule) -> Request {
         let due = operation.due();
         let complete = operation.complete.unwrap_or(Time::MAX);
         let response =
-            operation.complete.filter(|_| !is_refused && answered_within(operation, latency_bound));
+            operation.complete.filter(|_| rule.is_served_within(operation, latency_bound));
         Request { due, response, known: response.unwrap_or(complete.min(due + latency_bound)) }
     }
 
@@ -53,14 +53,10 @@ impl Request {
         availability: &Availability,
     ) -> ByCell<'h> {
         let mut cells: ByCell<'h> = FxHashMap::default();
-        let refused = refusals::unexplained(&history.operations, partitions);
+        let rule = ServiceRule::new(&history.operations, partitions);
         for operation in &history.operations {
             if let (Some(node), Some(class)) = (&operation.node, Class::of(&operation.f)) {
-                let request = Request::of(
-                    operation,
-                    availability.latency_bound,
-                    refused.contains(&operation.index),
-                );
+                let request = Request::of(operation, availability.latency_bound, &rule);
                 if request.known <= history.end {
                     cells.entry((node, class)).or_default().push(request);
                 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::wilson::{AVAILABLE_AT_LEAST, ENOUGH_FOR_AVAILABLE, ENOUGH_FOR_UNAVAILABLE};
-use super::{Answered, Availability, Class, Level, answered_within, baseline, refusals};
+use super::{Answered, Availability, Class, Level, ServiceRule, baseline};
 use crate::history::{History, Name, Operation, Time};
 use crate::partition::Partition;
 
@@ -55,20 +55,21 @@ impl Standard {
         failover_allowance: Duration,
     ) -> Standard {
         let earlier = &operations[..operations.partition_point(|it| it.invoke < first_partition)];
+        let rule = ServiceRule::new(earlier, &[]);
         let is_decided = |it: &&Operation| {
             it.complete.unwrap_or(Time::MAX).min(it.due() + latency_bound) <= first_partition
         };
         let healthy = cells(nodes, &[Class::Read, Class::Write]).map(|(node, class)| {
             let own = earlier.iter().rev().filter(|it| is_of(it, node, class)).filter(is_decided);
             let served =
-                own.take(ENOUGH_FOR_AVAILABLE).map(|it| answered_within(it, latency_bound));
+                own.take(ENOUGH_FOR_AVAILABLE).map(|it| rule.is_served_within(it, latency_bound));
             (node.clone(), class, served.collect())
         });
         let is_unhealthy = cells(nodes, &[Class::Read, Class::Write]).any(|(node, class)| {
             let own = earlier
                 .iter()
                 .filter(|it| is_of(it, node, class) && it.due() + latency_bound < first_partition);
-            baseline::unhealthy(own, latency_bound).is_some()
+            baseline::unhealthy(own, &rule, latency_bound).is_some()
         });
         Standard {
             is_unhealthy,
@@ -128,10 +129,8 @@ impl Standard {
         let from = partition.began + self.failover_allowance;
         let to = partition.heal_commanded - self.latency_bound;
         let judged = Vec::from_iter(operations.iter().filter(|it| (from..to).contains(&it.due())));
-        let refused = refusals::unexplained(operations, std::slice::from_ref(partition));
-        let is_served = |it: &&Operation| {
-            answered_within(it, self.latency_bound) && !refused.contains(&it.index)
-        };
+        let rule = ServiceRule::new(operations, std::slice::from_ref(partition));
+        let is_served = |it: &&Operation| rule.is_served_within(it, self.latency_bound);
         let cell = |(node, class): (&Name, Class)| {
             let own = || judged.iter().rev().filter(|it| is_of(it, node, class));
             let baseline = self.baseline(node, class);
@@ -156,7 +155,7 @@ fn cells<'a>(nodes: &'a [Name], classes: &'a [Class]) -> impl Iterator<Item = (&
     nodes.iter().flat_map(move |node| classes.iter().map(move |&class| (node, class)))
 }
 
-fn is_of(operation: &Operation, node: &Name, class: Class) -> bool {
+pub(crate) fn is_of(operation: &Operation, node: &Name, class: Class) -> bool {
     operation.node.as_ref() == Some(node) && Class::of(&operation.f) == Some(class)
 }
 

@@ -16,12 +16,13 @@ use super::probes::{Pair, Probes, Sides, Writers, probes};
 use super::storage::join_sides;
 use super::{Context, Evidence, Inputs};
 use crate::abbreviate;
-use crate::availability::standard::{Cell, Standard};
+use crate::availability::standard::{Cell, Standard, is_of};
 use crate::availability::{
-    self, Answered, Availability, Class, Level, Period, Row, baseline, was_busy,
+    self, Answered, Availability, Class, Level, Period, Row, ServiceRule, baseline, was_busy,
 };
 use crate::history::{Function, Name, Operation, Outcome};
 use crate::partition::{Partition, Proof};
+use crate::response::Response;
 use crate::words::{count, list};
 
 /// Whether a partition counts for the verdict, and if not, why.
@@ -224,13 +225,13 @@ const ENOUGH_TO_BE_BACK: usize = 20;
 fn came_back(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
     let judged = inputs.availability.window(Period::Cut { partition: index })?;
     let heal = inputs.partitions[index].heal_commanded;
+    let rule = ServiceRule::new(&inputs.history.operations, inputs.partitions);
     let again = |row: &Cell| {
         let due = inputs.history.operations.iter().filter(|operation| {
-            operation.node.as_ref() == Some(&row.node)
-                && Class::of(&operation.f) == Some(row.class)
+            is_of(operation, &row.node, row.class)
                 && (judged.judged_to..heal).contains(&operation.due())
         });
-        let answered = |o: &Operation| o.answered() && o.complete.is_some_and(|at| at < heal);
+        let answered = |o: &Operation| rule.is_served(o) && o.complete.is_some_and(|at| at < heal);
         let (asked, answered) =
             due.fold((0, 0), |(asked, sum), o| (asked + 1, sum + usize::from(answered(o))));
         asked >= ENOUGH_TO_BE_BACK && answered * 2 >= asked
@@ -298,18 +299,10 @@ pub(super) fn refuses_always(inputs: &Inputs) -> Option<String> {
     let due = before_the_cuts(inputs)?;
     let mut cells = nodes.iter().flat_map(|node| classes.iter().map(move |&class| (node, class)));
     cells.find_map(|(node, class)| {
-        let own = || {
-            due.iter().copied().filter(|operation| {
-                operation.node.as_ref() == Some(node) && Class::of(&operation.f) == Some(class)
-            })
-        };
+        let own = || due.iter().copied().filter(|it| is_of(it, node, class));
         let mut definite = own().filter(|operation| operation.outcome != Outcome::Info);
-        let words = &definite.next()?.error;
-        // What the harness itself says where no answer came.
-        if words.as_ref().is_some_and(|words| words.starts_with("timed out")) {
-            return None;
-        }
-        let same = |o: &Operation| o.outcome == Outcome::Fail && !o.answered() && o.error == *words;
+        let first = definite.next()?.response();
+        let same = |o: &Operation| o.response() == first && first != Response::Timeout;
         let refusal = refusal(node, class, own())?;
         (refusal.count >= REFUSALS && definite.all(same)).then_some(refusal.text)
     })
@@ -321,15 +314,12 @@ pub(super) fn shaky_baseline(inputs: &Inputs) -> Option<String> {
     let Availability { nodes, classes, latency_bound, .. } = inputs.availability;
     let due = before_the_cuts(inputs)?;
     let mut cells = nodes.iter().flat_map(|node| classes.iter().map(move |&class| (node, class)));
+    let rule = ServiceRule::new(&inputs.history.operations, inputs.partitions);
     let (node, class, Answered { answered, attempted }) = cells.find_map(|(node, class)| {
-        let own = due.iter().filter(|operation| {
-            operation.node.as_ref() == Some(node) && Class::of(&operation.f) == Some(class)
-        });
-        Some((node, class, baseline::unhealthy(own.copied(), *latency_bound)?))
+        let own = due.iter().filter(|it| is_of(it, node, class));
+        Some((node, class, baseline::unhealthy(own.copied(), &rule, *latency_bound)?))
     })?;
-    let own = due.iter().filter(|operation| {
-        operation.node.as_ref() == Some(node) && Class::of(&operation.f) == Some(class)
-    });
+    let own = due.iter().filter(|it| is_of(it, node, class));
     let most = refusal(node, class, own.copied()).filter(|refusal| 2 * refusal.count > refusal.of);
     Some(most.map(|refusal| refusal.text).unwrap_or_else(|| {
         format!(
@@ -360,7 +350,7 @@ fn refusal<'a>(
     for operation in operations {
         all += 1;
         if let (Outcome::Fail, false, Some(error)) =
-            (operation.outcome, operation.answered(), &operation.error)
+            (operation.outcome, operation.response().is_refusal(), &operation.error)
         {
             *refused.entry(error).or_default() += 1;
         }

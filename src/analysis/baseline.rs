@@ -2,8 +2,9 @@
 //! violation say little: they saw mostly errors.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
-use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::availability::{Class, ServiceRule};
 use splitbrain_checkers::history::{History, Name, Operation, Time, Value};
 
 use super::RunData;
@@ -14,54 +15,6 @@ use crate::support::text;
 /// A class of operations was not exercised if fewer than one in so many got a usable response.
 const ONE_IN: usize = 20;
 const BEFORE_FAULTS: &str = "before any fault";
-
-/// Drivers record most conflicts as mismatches. External drivers and HTTP recipes pass on the
-/// database's own text.
-const CONFLICTS: [&str; 6] =
-    ["conflict", "deadlock", "could not serialize", "40001", "in between", "client was faster"];
-/// What followers say about themselves, or about where to go instead.
-const ROLES: [&str; 12] = [
-    "leader",
-    "primary",
-    "master",
-    "follower",
-    "replica",
-    "standby",
-    "secondary",
-    "readonly",
-    "read-only",
-    "read only",
-    "redirect",
-    "moved",
-];
-/// What only a follower says.
-const FOLLOWS: [&str; 8] = [
-    "not leader",
-    "not the leader",
-    "not primary",
-    "not the primary",
-    "standby",
-    "readonly",
-    "read-only",
-    "read only",
-];
-const CONFLICT_CODES: [&str; 2] = ["409 ", "412 "];
-const TIMEOUTS: [&str; 3] = ["timed out", "timeout", "deadline exceeded"];
-const REDIRECTS: [&str; 5] = ["301 ", "302 ", "307 ", "308 ", "421 "];
-/// The request did not reach a working server, whatever else the text says.
-const NO_RESPONSE: [&str; 11] = [
-    "timed out",
-    "timeout",
-    "connect",
-    "reachable",
-    "no leader",
-    "no primary",
-    "nothing was sent",
-    "no response",
-    "no answer",
-    "too many",
-    "broken pipe",
-];
 
 /// Counts for one class of operations.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -129,7 +82,7 @@ pub fn until<'h>(plan: &RunSpec, history: &'h History, end: Time) -> Baseline<'h
     let operations = &history.operations;
     let marks = || history.nemesis.iter().filter(|it| it.f.as_str() == RATE_MARK);
     let lowered = plan.workload.load.lowered_from().and_then(|_| marks().next());
-    let start = lowered.map_or(0, |mark| operations.partition_point(|it| it.invoke < mark.time));
+    let start = lowered.map_or(Time(0), |mark| mark.time);
     let usual = plan
         .workload
         .load
@@ -137,7 +90,7 @@ pub fn until<'h>(plan: &RunSpec, history: &'h History, end: Time) -> Baseline<'h
         .or(plan.workload.rate_in(0))
         .map_or(f64::INFINITY, |rate| plan.total_rate(rate).round());
     let spikes = marks().filter(|it| matches!(it.value, Value::Int(rate) if rate as f64 > usual));
-    before(&operations[start..], spikes.map(|mark| mark.time).fold(end, Time::min))
+    within(operations, start..spikes.map(|mark| mark.time).fold(end, Time::min))
 }
 
 /// A warning if most reads or most writes still failed in the second half of the last healthy phase, unlike
@@ -151,25 +104,27 @@ pub fn lasting_errors(data: &RunData) -> Option<String> {
     {
         return None;
     }
-    let operations = &data.history.operations;
     let middle = last.from + last.to.since(last.from) / 2;
-    let late = before(&operations[operations.partition_point(|it| it.invoke < middle)..], last.to);
+    let late = within(&data.history.operations, middle..last.to);
     let is_failing = |tally: &Tally| tally.all >= ONE_IN && tally.unusable() * 2 > tally.all;
     let (class, tally) = late.classes.iter().find(|(_, tally)| is_failing(tally))?;
     Some(tally.describe(&class.to_string(), "at the end of the last healthy phase"))
 }
 
-fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
+/// A usable response is service, or a follower's rejection of what another node serves.
+fn within(operations: &[Operation], Range { start, end }: Range<Time>) -> Baseline<'_> {
+    let earlier = &operations[..operations.partition_point(|it| it.invoke < end)];
+    let rule = ServiceRule::new(earlier, &[]);
     // An operation that was still in flight may have been hit by the fault.
     let finished = || {
-        let earlier = operations.iter().take_while(move |operation| operation.invoke < end);
-        let finished = earlier.filter(move |it| it.complete.is_some_and(|at| at <= end));
+        let begun = earlier.iter().filter(move |operation| operation.invoke >= start);
+        let finished = begun.filter(move |it| it.complete.is_some_and(|at| at <= end));
         finished.filter_map(|operation| Some((operation, Class::of(&operation.f)?)))
     };
     let mut cells: BTreeMap<(Option<&Name>, Class), (usize, usize)> = BTreeMap::new();
     for (operation, class) in finished() {
         let (answered, all) = cells.entry((operation.node.as_ref(), class)).or_default();
-        *answered += usize::from(operation.answered());
+        *answered += usize::from(rule.is_served(operation));
         *all += 1;
     }
     cells.retain(|_, (answered, all)| *answered * 2 > *all);
@@ -177,10 +132,10 @@ fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
     for (operation, class) in finished() {
         let node = operation.node.as_ref();
         let error = operation.error.as_deref().unwrap_or("no error text");
-        let is_usable = operation.answered() || {
+        let is_usable = rule.is_served(operation) || {
             let another_serves = cells.keys().any(|&(other, it)| other != node && it == class);
             let serves_reads = class == Class::Write && cells.contains_key(&(node, Class::Read));
-            is_response(error, another_serves, serves_reads)
+            another_serves && operation.response().may_be_from_follower(serves_reads)
         };
         for tally in [&mut baseline.all, baseline.classes.entry(class).or_default()] {
             tally.all += 1;
@@ -192,53 +147,17 @@ fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
     baseline
 }
 
-/// Whether an error is a conflict or a follower's refusal. A node is a follower only if another one
-/// serves these operations, and if it names a role, redirects, or serves reads but not writes.
-fn is_response(error: &str, another_serves: bool, serves_reads: bool) -> bool {
-    is_conflict(error) || another_serves && is_refusal(error, serves_reads)
-}
-
-pub(crate) fn is_conflict(error: &str) -> bool {
-    mentions(error, &CONFLICTS) || has_status(error, &CONFLICT_CODES)
-}
-
-pub(crate) fn is_timeout(error: &str) -> bool {
-    mentions(error, &TIMEOUTS)
-}
-
-/// All phrases by which errors are classified, in lower case. Masking must keep them.
-pub(crate) fn error_keywords() -> Vec<&'static str> {
-    [&CONFLICTS[..], &CONFLICT_CODES, &ROLES, &FOLLOWS, &REDIRECTS, &NO_RESPONSE, &TIMEOUTS]
-        .concat()
-}
-
-/// Whether an error can be a follower's refusal. `serves_reads`: it is that of a write at a node that
-/// serves reads.
-pub(crate) fn is_refusal(error: &str, serves_reads: bool) -> bool {
-    !mentions(error, &NO_RESPONSE)
-        && (mentions(error, &ROLES) || has_status(error, &REDIRECTS) || serves_reads)
-}
-
-/// Whether an error says outright that the node is a follower.
-pub(crate) fn claims_to_follow(error: &str) -> bool {
-    is_refusal(error, false) && (mentions(error, &FOLLOWS) || has_status(error, &REDIRECTS))
-}
-
-fn mentions(error: &str, words: &[&str]) -> bool {
-    let error = error.to_lowercase();
-    words.iter().any(|word| error.contains(word))
-}
-
-fn has_status(error: &str, codes: &[&str]) -> bool {
-    codes.iter().any(|code| error.starts_with(code))
-}
-
 #[cfg(test)]
 mod tests {
     use splitbrain_checkers::history::{Function, MISMATCH, Outcome};
     use splitbrain_checkers::notation;
 
     use super::*;
+    use crate::compat::driver_errors::tagged;
+
+    fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
+        within(operations, Time(0)..end)
+    }
 
     /// Three nodes, with three writes to each read. `error` says how a node responds.
     fn history(error: impl Fn(usize, Class, u64) -> Option<&'static str>) -> Vec<Operation> {
@@ -253,7 +172,8 @@ mod tests {
                 invoke: Time(10 * step),
                 complete: Some(Time(10 * step + 5)),
                 outcome: if error.is_some() { Outcome::Fail } else { Outcome::Ok },
-                error: error.map(Name::from),
+                error: error.map(|it| tagged(it).into()),
+                index: step,
                 ..template.clone()
             }
         };
@@ -278,9 +198,17 @@ mod tests {
     }
 
     #[test]
-    fn conflicts_and_mismatches_are_responses() {
+    fn refusals_are_responses_only_beside_successes() {
         for error in [MISMATCH, "conflict: lost 10 retries", "409 Conflict", "Deadlock found"] {
-            assert_eq!(unusable(|_, _, step| (step % 10 < 9).then_some(error)), None, "{error}");
+            let most = |_, class, step| (class == Class::Write && step % 10 < 9).then_some(error);
+            assert_eq!(unusable(most), None, "{error}");
+            for refused in [Class::Read, Class::Write] {
+                let operations = history(|_, class, _| (class == refused).then_some(error));
+                assert!(
+                    before(&operations, Time(1_000)).unusable().is_some(),
+                    "{refused}: {error}"
+                );
+            }
         }
     }
 

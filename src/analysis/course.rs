@@ -3,7 +3,7 @@
 use std::num::ParseIntError;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::availability::{Class, answered_within};
+use splitbrain_checkers::availability::{Class, ServiceRule};
 use splitbrain_checkers::history::{Name, Operation, Time};
 
 use super::RunData;
@@ -58,12 +58,13 @@ pub fn course(data: &RunData) -> Course {
     let width = (to.since(from).as_nanos() as f64 / SLICES as f64).max(1.0);
     let slice = |at: Time| at.since(from).as_nanos() as f64 / width;
     let cuts = data.partitions.iter().map(|cut| (slice(cut.began), slice(cut.heal_commanded)));
+    let rule = ServiceRule::new(&data.history.operations, &data.partitions);
     let lane = |&class: &Class| {
         let due = data.history.operations.iter().filter(|operation| {
             Class::of(&operation.f) == Some(class) && (from..to).contains(&operation.due())
         });
         lane(class, &data.availability.nodes, due, |operation| {
-            let in_time = answered_within(operation, data.availability.latency_bound);
+            let in_time = rule.is_served_within(operation, data.availability.latency_bound);
             (slice(operation.due()) as usize, in_time)
         })
     };
@@ -116,6 +117,7 @@ mod tests {
         let data = synthetic::stale_reads();
         let course = course(&data);
         assert_eq!(course.cuts.len(), data.partitions.len());
+        let rule = ServiceRule::new(&data.history.operations, &data.partitions);
         let lane = |class| course.lanes.iter().find(|lane| lane.class == class).expect("a lane");
         let during = |Shares(values): &Shares| {
             let (from, to) = course.cuts[0];

@@ -59,6 +59,7 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
 
+use crate::compat::driver_errors::tagged;
 use crate::compat::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
@@ -168,8 +169,11 @@ pub(crate) fn judge_run_with(
 
 pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded> {
     let path = folder.history();
-    let reading =
+    let mut reading =
         check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
+    for error in reading.history.operations.iter_mut().filter_map(|it| it.error.as_mut()) {
+        *error = tagged(error).into();
+    }
     let mut partitions = folder.partitions().context("partitions.jsonl")?;
     let mut faults = folder.faults().context("faults.jsonl")?;
     name_records(&mut partitions, &mut faults, Spelling::Display);

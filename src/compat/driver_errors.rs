@@ -1,9 +1,34 @@
-//! Parses the error texts of our own drivers. A released `Reply`, like a stored history, holds only text.
+//! Parses the error texts of drivers. A released `Reply`, like a stored history, holds only text.
 
-use splitbrain_checkers::invariants::SQL_ERROR;
-use splitbrain_targets::driver::SHADOWED;
+use splitbrain_checkers::response::Response;
+use splitbrain_targets::driver::{CONFLICT, NOT_LEADER, SHADOWED};
 
 use crate::plan::SectionMistake;
+
+/// Tags with the phrases that suggest them, by precedence. `^` is the start of the error.
+const PHRASES: [(&str, &str); 7] = [
+    ("timed out: ", "timed out|timeout|deadline exceeded"),
+    (CONFLICT, "^409 |^412 |^40001|(40001)|sqlstate 40001|could not serialize|in between"),
+    (CONFLICT, "conflict|^deadlock|deadlock detected|deadlock found|client was faster"),
+    (
+        "unavailable: ",
+        "connect|reachable|no leader|no primary|nothing was sent|no response|no answer|too many|broken pipe",
+    ),
+    (NOT_LEADER, "not leader|not the leader|not primary|not the primary|standby"),
+    (NOT_LEADER, "^301 |^302 |^307 |^308 |^421 |readonly|read-only|read only"),
+    ("replication: ", "leader|primary|master|follower|replica|secondary|redirect|^moved| moved"),
+];
+
+/// Adds the tag of a [`Response`] to an error that lacks one: HTTP targets and external drivers pass on the
+/// database's text, and released versions recorded it so. No other code interprets that text.
+pub(crate) fn tagged(error: &str) -> String {
+    if Response::tag(error).is_some() || is_shadowed_condition(error) {
+        return error.into();
+    }
+    let text = format!("^{}", error.to_lowercase());
+    let found = PHRASES.iter().find(|(_, phrases)| phrases.split('|').any(|it| text.contains(it)));
+    format!("{}{error}", found.map_or("", |(tag, _)| tag))
+}
 
 /// Splits the error of a `Reply::Broken` into what the driver did and what is accepted instead.
 pub(crate) fn split_accepted(error: &str) -> (&str, Option<&str>) {
@@ -13,11 +38,6 @@ pub(crate) fn split_accepted(error: &str) -> (&str, Option<&str>) {
 /// Whether an HTTP response matched two conditions of the target file.
 pub(crate) fn is_shadowed_condition(error: &str) -> bool {
     error.starts_with(SHADOWED)
-}
-
-/// Whether the server rejected one of the workload's own statements.
-pub(crate) fn is_statement_error(error: &str) -> bool {
-    error.starts_with(SQL_ERROR)
 }
 
 /// For the error about an unknown field in a driver's section: the path of its map, its name, and the
@@ -58,5 +78,27 @@ mod tests {
         assert!(did.starts_with("the driver exited"), "{error}");
         assert_eq!(format!("{did}; accepted: {}", accepted.unwrap()), error);
         assert_eq!(split_accepted("no advice"), ("no advice", None));
+    }
+
+    #[test]
+    fn an_error_is_tagged_once_and_its_own_tag_wins() {
+        for (error, expected) in [
+            ("ERROR: deadlock detected", Response::Conflict),
+            ("restart transaction (SQLSTATE 40001)", Response::Conflict),
+            ("412 Precondition Failed", Response::Conflict),
+            ("503 the scheduler is in a deadlock", Response::Error),
+            ("500 job 9400012 failed after 409 tries", Response::Error),
+            ("mismatched checksum", Response::Error),
+            ("Timeout while resolving a conflict", Response::Timeout),
+            ("cannot connect to the standby", Response::Unavailable),
+            ("307 Temporary Redirect", Response::NotLeader),
+            ("503 the leader is n2", Response::Replication),
+            ("not leader: connect to n2", Response::NotLeader),
+            ("SQL error: a.sql:1: timeout", Response::DataError),
+        ] {
+            let once = tagged(error);
+            assert_eq!(Response::from_tag(&once), expected, "{error}");
+            assert!(once.ends_with(error) && tagged(&once) == once, "{once}");
+        }
     }
 }

@@ -5,23 +5,14 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use splitbrain_checkers::history::{MISMATCH, NOT_HELD};
-use splitbrain_checkers::invariants::SQL_ERROR;
-use splitbrain_targets::driver::{CONFLICT, NOT_LEADER, SHADOWED};
+use splitbrain_checkers::response::Response;
 
-use crate::analysis::baseline::error_keywords;
 use crate::support::secrets::{Masker, Secrets};
-use crate::workload::on_cas::MISSING;
 
-/// Our own errors and prefixes of errors, which checkers recognise.
-const TAGS: [&str; 7] = [MISMATCH, NOT_HELD, MISSING, SQL_ERROR, CONFLICT, NOT_LEADER, SHADOWED];
-
-/// Keeps the phrases that classify the error, so that a password such as `match` cannot change an outcome.
+/// Keeps the error's tag, so that a password such as `match` cannot change an outcome.
 pub(super) fn mask_error(secrets: &Secrets, error: &str) -> String {
-    let mut phrases = error_keywords();
-    let tag = TAGS.iter().find(|tag| error.starts_with(**tag)).map(|tag| tag.to_ascii_lowercase());
-    phrases.extend(tag.as_deref());
-    secrets.mask_outside(error, &phrases)
+    let tag = Response::tag(error).map_or("", |(tag, _)| tag);
+    format!("{tag}{}", secrets.mask_text(&error[tag.len()..]))
 }
 
 /// Rewrites the files under a directory, which may be missing. External drivers write their logs directly.
@@ -46,6 +37,8 @@ pub(super) fn mask_logs(secrets: &Arc<Secrets>, path: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_checkers::history::{MISMATCH, NOT_HELD};
+
     use super::*;
 
     fn secret(value: &str) -> Arc<Secrets> {
@@ -62,7 +55,8 @@ mod tests {
             ("mismatch", "bad token mismatch", "bad token ***"),
             ("here", NOT_HELD, NOT_HELD),
             ("error", "SQL error: bad token error", "SQL error: bad token ***"),
-            ("lock", "Deadlock for token lock", "Deadlock for token ***"),
+            ("lock", "conflict: Deadlock found", "conflict: Dead*** found"),
+            ("lead", "not leader: token lead", "not leader: token ***"),
             ("master-key", "bad token master-key", "bad token ***"),
         ] {
             assert_eq!(mask_error(&secret(password), error), expected);

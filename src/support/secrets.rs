@@ -80,20 +80,7 @@ impl Secrets {
 
     /// Replaces every secret with `***`. For a stream, use a [`Masker`].
     pub fn mask<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {
-        Self::replace(text, self.find(text))
-    }
-
-    /// As [`mask_text`](Self::mask_text), but keeps a secret where it lies within one of these lower-case phrases.
-    pub fn mask_outside(&self, text: &str, phrases: &[&str]) -> String {
-        let (mut found, lower) = (self.find(text.as_bytes()), text.to_ascii_lowercase());
-        found.retain(|secret| {
-            let mut kept = phrases.iter().flat_map(|phrase| lower.match_indices(phrase));
-            !kept.any(|(at, phrase)| at <= secret.start && secret.end <= at + phrase.len())
-        });
-        String::from_utf8_lossy(&Self::replace(text.as_bytes(), found)).into_owned()
-    }
-
-    fn replace(text: &[u8], found: Vec<Range<usize>>) -> Cow<'_, [u8]> {
+        let found = self.find(text);
         if found.is_empty() {
             return Cow::Borrowed(text);
         }

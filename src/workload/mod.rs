@@ -64,7 +64,7 @@ use on_cas::Built;
 pub(crate) use on_cas::OnCas;
 #[cfg(test)]
 pub(crate) use on_cas::{Caller, Effect};
-pub(crate) use on_cas::{MISSING, encode, holds_object};
+pub(crate) use on_cas::{encode, holds_object};
 pub(crate) use properties::{Features, Properties};
 pub use register::REGISTER;
 pub(crate) use register::REGISTER_TYPE;

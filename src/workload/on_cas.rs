@@ -14,16 +14,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_checkers::response::MISSING;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request, SessionToken};
 use tokio::time::Instant;
 use tokio::time::sleep;
 
 /// No client waits longer before it tries again.
 const PAUSE_MOST: Duration = Duration::from_millis(50);
-
-/// The error of an update whose object was created before the run but is not in its register: the
-/// replica is behind, or the data is lost.
-pub const MISSING: &str = "the key does not exist at this node";
 
 /// What operations do to an object, one after the other.
 #[derive(Clone, Copy)]

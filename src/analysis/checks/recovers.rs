@@ -7,10 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{History, Name, Operation, Time};
+use splitbrain_checkers::response::Response;
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
 use crate::analysis::baseline;
 use crate::analysis::violations::end;
+use crate::compat::driver_errors::tagged;
 use crate::faults::{FaultRecord, wipe};
 use crate::spec::RunSpec;
 use crate::store::exits::{Exits, Reason};
@@ -162,7 +164,7 @@ fn of_requests(recovery: &Recovery, data_type: &'static dyn WorkloadType) -> Opt
     let may_be_size = |stall: &Stall| {
         matches!(stall.subject, Stalled::Key(_) | Stalled::Read(_))
             && !data_type.has_bounded_size()
-            && !baseline::is_conflict(&stall.error)
+            && !Response::from_tag(&tagged(&stall.error)).is_refusal()
     };
     let first = *stalls.iter().min_by_key(|stall| may_be_size(stall))?;
     let class = if matches!(first.subject, Stalled::Read(_)) { Class::Read } else { Class::Write };

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use splitbrain_checkers::availability::{Class, FirstSuccess, Period, Row, Window};
 use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, covers, is_in, worst};
 use crate::analysis::RunData;
-use crate::analysis::baseline::is_timeout;
 use crate::analysis::window::is_silenced;
 use crate::spec::expect::{LatencyWindow, Part};
 use crate::support::text;
@@ -89,7 +89,7 @@ impl Sample {
         // A driver or server may time out before the client does.
         let timed_out = !operation.answered()
             && (end.since(operation.invoke) >= run.plan.workload.timeout
-                || operation.error.as_deref().is_some_and(is_timeout));
+                || operation.response() == Response::Timeout);
         let sample = Sample { due, latency: end.since(due), timed_out };
         (operation.answered() || timed_out).then_some(sample)
     }

@@ -293,7 +293,7 @@ mod tests {
         for (error, waited_ms, expected) in [
             ("timed out", Some(1_000), Held::Invalid),
             ("", None, Held::Invalid),
-            ("504 Gateway Timeout", Some(300), Held::Unknown),
+            ("timed out: 504 Gateway Timeout", Some(300), Held::Unknown),
             ("refused", Some(1), Held::Valid),
         ] {
             let run = changed(|it| {

@@ -1,6 +1,6 @@
 //! Faults, elections and the service of the cluster in words.
 
-use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::availability::{Class, ServiceRule};
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::partition::Link;
 
@@ -156,7 +156,8 @@ impl Record<'_> {
         let sent = Vec::from_iter(
             all.filter(|it| (from..to).contains(&it.invoke) && Class::of(&it.f).is_some()),
         );
-        let served = Vec::from_iter(sent.iter().filter(|it| it.answered() && end(it) < to));
+        let rule = ServiceRule::new(&self.run.history.operations, &self.run.partitions);
+        let served = Vec::from_iter(sent.iter().filter(|it| rule.is_served(it) && end(it) < to));
         let mut groups: Vec<(Vec<Name>, [usize; 2])> = Vec::new();
         let nodes = self.run.plan.target.nodes.all_names().into_iter();
         for node in nodes.filter(|node| sent.iter().any(|it| is_at(it, node))) {

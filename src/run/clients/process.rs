@@ -17,6 +17,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::beside::Beside;
 use super::{ClientContext, Mode};
+use crate::compat::driver_errors::tagged;
 use crate::run::record::Entry;
 use crate::run::recovery::{Completion, Response, service_of};
 
@@ -334,10 +335,10 @@ fn completion(request: &Request, reply: Reply) -> (Kind, Value, Option<Name>) {
         Reply::Ok(value) if is_read || returns && value != Value::Nil => (Kind::Ok, value, None),
         Reply::Ok(_) => (Kind::Ok, request.value.clone(), None),
         Reply::Mismatch => (Kind::Fail, request.value.clone(), Some(MISMATCH.into())),
-        Reply::Fail(error) => (Kind::Fail, request.value.clone(), Some(error.into())),
-        Reply::Info(error) if is_read => (Kind::Fail, Value::Nil, Some(error.into())),
+        Reply::Fail(error) => (Kind::Fail, request.value.clone(), Some(tagged(&error).into())),
+        Reply::Info(error) if is_read => (Kind::Fail, Value::Nil, Some(tagged(&error).into())),
         Reply::Info(error) | Reply::Broken(error) => {
-            (Kind::Info, request.value.clone(), Some(error.into()))
+            (Kind::Info, request.value.clone(), Some(tagged(&error).into()))
         }
     }
 }

@@ -9,12 +9,14 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Kind, MISMATCH, Name, Value};
+use splitbrain_checkers::response::Response as Tag;
 use splitbrain_targets::driver::{Driver, Reply, Request};
 
 use super::ClientContext;
 use super::beside::Beside;
 use super::process::LogicalProcess;
-use crate::run::recovery::{Response, is_conflict, service_of};
+use crate::compat::driver_errors::tagged;
+use crate::run::recovery::{Response, service_of};
 use crate::store::recovery::Service;
 use crate::workload::Objects;
 
@@ -95,7 +97,7 @@ impl Beside {
             };
             match result {
                 Ok(()) => return Response::Served,
-                Err(error) => match Response::of_error(&error) {
+                Err(error) => match Response::from(&*error) {
                     Response::NoEffect => refusal = error,
                     response => return response,
                 },
@@ -146,8 +148,8 @@ impl Beside {
         let may_refuse = self.shared.workload.data_type.has_user_constraints();
         match result {
             Ok(()) => Response::Served,
-            Err(error) if is_conflict(&error) && !may_refuse => failed(error),
-            Err(error) => Response::of_error(&error),
+            Err(error) if Tag::from_tag(&error).is_refusal() && !may_refuse => failed(error),
+            Err(error) => Response::from(&*error),
         }
     }
 
@@ -161,7 +163,7 @@ impl Connection<'_> {
         match self.beside.ask(&self.driver, &mut self.process, request).await {
             Reply::Ok(value) => Ok(value),
             Reply::Mismatch => Err(MISMATCH.into()),
-            Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error) => Err(error),
+            Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error) => Err(tagged(&error)),
         }
     }
 

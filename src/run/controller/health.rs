@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Answered, Class, baseline};
+use splitbrain_checkers::availability::{Answered, Class, ServiceRule, baseline};
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
 
-use super::{Cell, cell, invoked_since, is_served};
+use super::{Cell, cell, invoked_since};
 use crate::store::recovery::Degraded;
 
 /// A success rate needs this many operations, and so does a pass.
@@ -24,11 +24,12 @@ pub struct Health {
 
 /// Whether every node has served its latest operations, so that its errors can be blamed on a fault.
 pub fn is_well(operations: &[Operation], until: Time) -> bool {
+    let rule = ServiceRule::new(operations, &[]);
     by_cell(operations, until).values().all(|own| {
         let each = own
             .iter()
             .filter(|it| it.complete.is_some())
-            .map(|it| (it.due(), Answered::from_iter([it.answered()])));
+            .map(|it| (it.due(), Answered::from_iter([rule.is_served(it)])));
         !baseline::is_shaky(baseline::at_last(each))
     })
 }
@@ -43,7 +44,7 @@ fn by_cell(operations: &[Operation], until: Time) -> BTreeMap<Cell, Vec<&Operati
 
 /// Later operations are left out of a success rate, because their successes are known before their timeouts.
 fn horizon(operations: &[Operation], now: Time) -> Time {
-    let served = operations.iter().rev().filter(|it| is_served(it)).take(10 * ENOUGH);
+    let served = operations.iter().rev().filter(|it| !it.response().is_failure()).take(10 * ENOUGH);
     now - served.filter_map(Operation::latency).max().unwrap_or(Duration::ZERO) * 2
 }
 
@@ -76,7 +77,9 @@ impl Health {
             acknowledged: kinds.map(|(kind, _)| kind).collect(),
             cells: cells
                 .into_iter()
-                .map(|(cell, own)| (cell, own.into_iter().map(is_served).collect()))
+                .map(|(cell, own)| {
+                    (cell, own.into_iter().map(|it| !it.response().is_failure()).collect())
+                })
                 .collect(),
         }
     }
@@ -112,7 +115,8 @@ impl Health {
         let refused = self.refused(&cells);
         let examine = |cell: &Cell, healthy: Answered| {
             let is_served = |it: &Operation| {
-                is_served(it) && !refused.iter().any(|(node, f)| *node == cell.0 && *f == it.f)
+                !it.response().is_failure()
+                    && !refused.iter().any(|(node, f)| *node == cell.0 && *f == it.f)
             };
             let own = cells.get(cell).map_or(&[][..], Vec::as_slice);
             let quarter = own.partition_point(|it| it.invoke < until - until.since(healed) / 4);

@@ -20,7 +20,7 @@ mod seen;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Class, Standard, bound};
-use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time, Value};
+use splitbrain_checkers::history::{History, Name, Operation, Time, Value};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Missing, Outlook};
 use tokio::time::{Instant, sleep};
@@ -31,7 +31,6 @@ use self::rate::RateControl;
 use self::refutation::Refutation;
 pub use self::seen::Seen;
 use super::clients::NodeClients;
-use super::recovery::Response;
 use super::session::Session;
 use crate::plan::partition_length;
 use crate::spec::{PACE_MARK, RATE_MARK, RunSpec};
@@ -327,12 +326,6 @@ impl<'a> Controller<'a> {
 
 fn cell(operation: &Operation) -> Cell {
     (operation.node.clone().unwrap_or_default(), Class::of(&operation.f).unwrap_or(Class::Read))
-}
-
-/// With a result, or with an error that the data explains.
-fn is_served(operation: &Operation) -> bool {
-    let is_explained = |error: &Name| !matches!(Response::of_error(error), Response::Failed(_));
-    operation.outcome == Outcome::Ok || operation.error.as_ref().is_some_and(is_explained)
 }
 
 fn invoked_since(operations: &[Operation], time: Time) -> &[Operation] {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use splitbrain_checkers::availability::Answered;
 use splitbrain_checkers::history::{Operation, Time};
 
-use super::{Cell, cell, invoked_since, is_served};
+use super::{Cell, cell, invoked_since};
 
 /// The fewest operations whose least delay shows a queue.
 pub const GROUP: usize = 8;
@@ -57,7 +57,9 @@ impl Sampler {
     ) -> Option<Sample> {
         let recent = invoked_since(operations, period.start - self.timeout);
         let served = Vec::from_iter(
-            recent.iter().filter(|it| it.complete >= Some(period.start) && is_served(it)),
+            recent
+                .iter()
+                .filter(|it| it.complete >= Some(period.start) && !it.response().is_failure()),
         );
         let waited = |it: &Operation| it.complete.unwrap_or(now).since(it.due());
         for operation in &served {
@@ -92,7 +94,7 @@ impl Sampler {
         if cohort.iter().filter(is_awaited).count() * 10 > cohort.len() {
             return None;
         }
-        let has_failed = |it: &Operation| it.complete.is_some() && !is_served(it);
+        let has_failed = |it: &Operation| it.complete.is_some() && it.response().is_failure();
         let is_rejected = |it: &&Operation| has_failed(it) && waited(it) < self.timeout / 2;
         let (rejected, others): (Vec<_>, Vec<_>) =
             cohort.iter().filter(counts).partition(is_rejected);
@@ -103,7 +105,7 @@ impl Sampler {
             .filter(counts)
             .filter(|it| !is_rejected(it) && !is_awaited(it));
         let rejected = rejected.iter().filter(|it| serving.contains(&cell(it))).count();
-        let answered = others.iter().filter(|it| is_served(it)).count();
+        let answered = others.iter().filter(|it| !it.response().is_failure()).count();
         let total: Duration = others.iter().map(|it| waited(it)).sum();
         Some(Sample {
             delay: standing_delay(latest, delay),

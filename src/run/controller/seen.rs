@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use splitbrain_checkers::availability::{Answered, Class};
-use splitbrain_checkers::history::{Kind, MISMATCH, Name, Operation, Outcome, Time, Value};
+use splitbrain_checkers::history::{Kind, Name, Operation, Outcome, Time, Value};
 use splitbrain_checkers::partition::{Partition, Proof};
+use splitbrain_checkers::response::Response;
 
 use crate::run::record::Entry;
 use crate::run::recovery::Services;
@@ -60,8 +61,11 @@ impl Seen {
     pub(in crate::run) fn completed(&self, index: u64, entry: &Entry, time: Time) {
         let State { reports, totals, .. } = &mut *self.state();
         if let Some(node) = &entry.node {
-            let is_answered = entry.kind == Kind::Ok || entry.error.as_deref() == Some(MISMATCH);
-            totals.entry(node.clone()).or_default().count(is_answered);
+            let response = Response::of(&entry.f, entry.outcome(), entry.error.as_deref());
+            totals
+                .entry(node.clone())
+                .or_default()
+                .count(entry.kind == Kind::Ok || response.is_refusal());
         }
         let Some(reports) = reports else { return };
         let outcome = entry.outcome();

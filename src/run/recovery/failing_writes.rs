@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Kind, Name, Time};
+use splitbrain_checkers::response::Response;
 use splitbrain_targets::driver::Request;
 
-use super::{Response, is_conflict};
 use crate::spec::WorkloadSpec;
 use crate::store::recovery::Stalled;
 use crate::workload::written_keys;
@@ -49,9 +49,8 @@ impl FailingWrites {
         completion: Completion<'_>,
     ) {
         let Completion { kind, error, time } = completion;
-        let has_failed = error.is_some_and(|error| match Response::of_error(error) {
-            Response::Failed(_) => true,
-            _ => is_conflict(error) && !workload.data_type.has_user_constraints(),
+        let has_failed = error.map(Response::from_tag).is_some_and(|it| {
+            it.is_failure() || it.is_refusal() && !workload.data_type.has_user_constraints()
         });
         let is_plainest = workload.plainest(Class::Write).as_ref() == Some(&request.f);
         if is_plainest {

@@ -26,7 +26,7 @@ use splitbrain_targets::driver::Driver;
 use tokio::time::{Instant, sleep};
 
 pub use self::failing_writes::Completion;
-pub use self::services::{Response, Services, is_conflict, service_of};
+pub use self::services::{Response, Services, service_of};
 use super::clients::{ClientContext, NodeClients, Probe, ServiceProbe};
 use super::session::Session;
 use crate::backend::Readiness;

@@ -9,12 +9,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::history::{Function, MISMATCH, NOT_HELD, Name, Time, Value};
+use splitbrain_checkers::history::{Function, Name, Time, Value};
+use splitbrain_checkers::response::Response as Tag;
 use splitbrain_targets::driver::Request;
 
 use super::failing_writes::{Completion, FailingWrites, PROBED, Streaks};
-use crate::analysis::baseline;
-use crate::compat::driver_errors::is_statement_error;
 use crate::spec::WorkloadSpec;
 use crate::store::node_logs::pattern;
 use crate::store::recovery::{Extent, Outage, Service, Stalled};
@@ -42,26 +41,19 @@ impl Response {
         match result {
             Ok(Value::Nil) if request.f.as_str() == "dequeue" => Response::NoEffect,
             Ok(_) => Response::Served,
-            Err(error) => Response::of_error(error),
-        }
-    }
-
-    pub fn of_error(error: &str) -> Response {
-        match error {
-            NOT_HELD => Response::Served,
-            _ if is_explained_by_data(error) || is_conflict(error) => Response::NoEffect,
-            _ => Response::Failed(error.into()),
+            Err(error) => error.into(),
         }
     }
 }
 
-fn is_explained_by_data(error: &str) -> bool {
-    error == workload::MISSING || is_statement_error(error)
-}
-
-/// Whether the error is a mismatch or a conflict, which concurrent clients could explain.
-pub fn is_conflict(error: &str) -> bool {
-    error == MISMATCH || baseline::is_conflict(error)
+impl From<&str> for Response {
+    fn from(error: &str) -> Response {
+        match Tag::from_tag(error) {
+            Tag::NotHeld => Response::Served,
+            tag if tag.is_failure() => Response::Failed(error.into()),
+            _ => Response::NoEffect,
+        }
+    }
 }
 
 /// The service that a request of the workload uses. A watcher's requests use none.
@@ -249,7 +241,7 @@ impl State {
             Some(_) if service == Service::Ready => Extent::Node,
             _ if !another_serves => Extent::Cluster,
             Some(error) if self.is_demoted(node, service, error) => return None,
-            Some(error) if baseline::claims_to_follow(error) => Extent::Refusal,
+            Some(error) if Tag::from_tag(error) == Tag::NotLeader => Extent::Refusal,
             _ => Extent::Node,
         };
         let errors = streak.into_iter().flat_map(|streak| streak.errors.values());
@@ -273,7 +265,8 @@ impl State {
         let mut followers = self.of(service).filter(|(_, cell)| cell.baseline.is_follower());
         followers.any(|(_, follower)| {
             pattern(&follower.baseline.last_error) == pattern(error)
-                || baseline::is_refusal(error, service == Service::Writes && serves_reads)
+                || Tag::from_tag(error)
+                    .may_be_from_follower(service == Service::Writes && serves_reads)
         })
     }
 }
@@ -293,7 +286,7 @@ impl Baseline {
     /// A node that served at first and then failed for another reason than its role is no follower.
     fn is_follower(&self) -> bool {
         self.served * ONE_IN < self.served + self.failed
-            && (self.served == 0 || baseline::is_refusal(&self.last_error, false))
+            && (self.served == 0 || Tag::from_tag(&self.last_error).may_be_from_follower(false))
     }
 }
 

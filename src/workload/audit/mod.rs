@@ -31,10 +31,10 @@ use std::collections::BTreeMap;
 
 use splitbrain_checkers::finding::{Arrow, Relation, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
+use splitbrain_checkers::response::MISSING;
 use splitbrain_targets::driver::Request;
 
 use super::final_reads::settle_start;
-use super::on_cas::MISSING;
 use super::{DataType, WorkloadType, steps};
 
 /// The operations on one key, each list in the order of invocation.

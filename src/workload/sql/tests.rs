@@ -367,6 +367,6 @@ fn the_error_of_a_statement_is_recognised_in_its_reply() {
         else {
             panic!("{kind:?} is no failure");
         };
-        assert_eq!(crate::compat::driver_errors::is_statement_error(&text), is_of_statement);
+        assert_eq!(text.starts_with(splitbrain_checkers::invariants::SQL_ERROR), is_of_statement);
     }
 }

@@ -1,7 +1,9 @@
 use super::Service::{Reads, Writes};
+use splitbrain_checkers::history::MISMATCH;
 use splitbrain_checkers::invariants::SQL_ERROR;
 
 use super::*;
+use crate::compat::driver_errors::tagged;
 
 const TIMEOUT: Option<&str> = Some("timed out");
 
@@ -18,7 +20,7 @@ fn load(
     for second in seconds {
         for node in ["n1", "n2", "n3"] {
             for service in [Reads, Writes] {
-                let failed = |error: &str| Response::Failed(error.into());
+                let failed = |error: &str| Response::Failed(tagged(error));
                 let response = error(node, service).map_or(Response::Served, failed);
                 services.observe(&node.into(), service, at(second)..at(second + 1), response);
             }
@@ -119,8 +121,17 @@ fn a_refusal_is_an_outage_where_every_node_served_before() {
 #[test]
 fn mismatches_conflicts_and_empty_queues_are_no_failures() {
     let request = |f| Request { f: Function::from_name(f), key: "k".into(), value: Value::Nil };
-    for error in [MISMATCH, workload::MISSING, "conflict: lost 10 retries", "Deadlock found"] {
-        assert_eq!(Response::of(&request("cas"), Err(error)), Response::NoEffect, "{error}");
+    for error in [
+        MISMATCH,
+        splitbrain_checkers::response::MISSING,
+        "conflict: lost 10 retries",
+        "Deadlock found",
+    ] {
+        assert_eq!(
+            Response::of(&request("cas"), Err(&tagged(error))),
+            Response::NoEffect,
+            "{error}"
+        );
     }
     assert_eq!(Response::of(&request("dequeue"), Ok(&Value::Nil)), Response::NoEffect);
     assert_eq!(Response::of(&request("read"), Ok(&Value::Nil)), Response::Served);
@@ -157,5 +168,5 @@ fn a_node_that_stops_early_is_a_follower_only_if_it_refuses_as_one() {
 #[test]
 fn an_error_of_the_users_sql_is_no_outage() {
     let error = format!("{SQL_ERROR}shop.yaml:7: division by zero");
-    assert_eq!(Response::of_error(&error), Response::NoEffect);
+    assert_eq!(Response::from(&*error), Response::NoEffect);
 }
