@@ -17,9 +17,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::abbreviate;
-pub use builder::{Completion, HistoryBuilder};
-
+use crate::availability::Class;
 use crate::response::Response;
+pub use builder::{Completion, HistoryBuilder};
 
 /// A name of a node or a key; cheap to clone, and one word in size.
 pub type Name = arcstr::ArcStr;
@@ -298,6 +298,11 @@ impl Operation {
     /// The class of its response.
     pub fn response(&self) -> Response {
         Response::of(&self.f, self.outcome, self.error.as_deref())
+    }
+
+    /// The class whose availability it tests. A write that was answered from a read tests none.
+    pub fn class(&self) -> Option<Class> {
+        Class::of(&self.f).filter(|_| self.response() != Response::FromRead)
     }
 
     /// Whether the response says something about the data: a result or a mismatch.

@@ -13,6 +13,8 @@ use crate::invariants::SQL_ERROR;
 #[non_exhaustive]
 pub enum Response {
     Success,
+    /// A write succeeded without being sent, because a read showed that it would change nothing.
+    FromRead,
     /// A precondition failed, as for a held lock.
     Mismatch,
     /// A write was rolled back in favour of a concurrent one.
@@ -36,6 +38,9 @@ pub enum Response {
 /// replica is behind, or the data is lost.
 pub const MISSING: &str = "the key does not exist at this node";
 
+/// The `error` of an ok operation that is [`Response::FromRead`].
+pub const FROM_READ: &str = "answered from a read";
+
 const TAGS: [(&str, Response); 6] = [
     ("conflict: ", Response::Conflict),
     ("not leader: ", Response::NotLeader),
@@ -49,6 +54,7 @@ impl Response {
     /// Classifies a completion. A refusal must be definite, and only a write can lose a conflict.
     pub fn of(f: &Function, outcome: Outcome, error: Option<&str>) -> Response {
         match (outcome, error.map_or(Response::Error, Response::from_tag)) {
+            (Outcome::Ok, Response::FromRead) => Response::FromRead,
             (Outcome::Ok, _) => Response::Success,
             (Outcome::Info, tag) if tag.is_refusal() => Response::Error,
             (_, Response::Conflict) if Class::of(f) != Some(Class::Write) => Response::Error,
@@ -65,6 +71,7 @@ impl Response {
     pub fn tag(error: &str) -> Option<(&str, Response)> {
         match error {
             MISMATCH => Some((error, Response::Mismatch)),
+            FROM_READ => Some((error, Response::FromRead)),
             NOT_HELD => Some((error, Response::NotHeld)),
             MISSING => Some((error, Response::DataError)),
             _ => TAGS.into_iter().find(|(tag, _)| error.starts_with(tag)),

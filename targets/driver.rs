@@ -380,6 +380,11 @@ pub trait Client: Send {
         false
     }
 
+    /// Whether the request that just succeeded sent only reads. Such a write does not count as served.
+    fn has_only_read(&self) -> bool {
+        false
+    }
+
     /// Removes and returns the client's session, if the database has session guarantees that outlast a
     /// connection. It continues in another client, possibly of another node. Also called after a timeout.
     fn take_session(&mut self) -> Option<SessionToken> {

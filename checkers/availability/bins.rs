@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Class, ServiceRule};
+use super::ServiceRule;
 use crate::history::{History, Name, Outcome};
 
 /// Client operations of one slice of time, by the instant when they were due.
@@ -37,7 +37,7 @@ pub fn strips(
     let empty = |node: &Name| Strip { node: node.clone(), bins: vec![Bin::default(); count] };
     let mut strips: Vec<Strip> = nodes.iter().map(empty).collect();
     let rule = ServiceRule::new(&history.operations, &[]);
-    for operation in history.operations.iter().filter(|o| Class::of(&o.f).is_some()) {
+    for operation in history.operations.iter().filter(|o| o.class().is_some()) {
         let strip = strips.iter_mut().find(|strip| operation.node.as_ref() == Some(&strip.node));
         let slice = (operation.due().0 / width_ns) as usize;
         let Some(bin) = strip.and_then(|strip| strip.bins.get_mut(slice)) else { continue };

@@ -140,7 +140,7 @@ fn witness(
     let rule = ServiceRule::new(&history.operations, std::slice::from_ref(*partition));
     let unanswered = history.operations.iter().filter(|operation| {
         operation.node.as_ref() == Some(&row.node)
-            && Class::of(&operation.f) == Some(row.class)
+            && operation.class() == Some(row.class)
             && judged.contains(&operation.due())
             && !rule.is_served_within(operation, availability.latency_bound)
     });

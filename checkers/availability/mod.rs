@@ -104,7 +104,7 @@ pub enum Class {
 
 impl Class {
     pub(crate) fn used_by(operations: &[Operation]) -> Vec<Class> {
-        let is_used = |class: &Class| operations.iter().any(|it| Class::of(&it.f) == Some(*class));
+        let is_used = |class: &Class| operations.iter().any(|it| it.class() == Some(*class));
         [Class::Read, Class::Write].into_iter().filter(is_used).collect()
     }
 
@@ -211,7 +211,7 @@ impl Availability {
         let window = self.window(row.period)?;
         let is_counted = |operation: &&Operation| {
             operation.node.as_ref() == Some(&row.node)
-                && Class::of(&operation.f) == Some(row.class)
+                && operation.class() == Some(row.class)
                 && window.judges(operation)
                 && answered_within(operation, self.latency_bound)
         };

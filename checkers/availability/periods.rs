@@ -102,7 +102,7 @@ pub(super) fn rows(
     let is_served = |it: &Operation| rule.is_served_within(it, availability.latency_bound);
     let mut by_cell: HashMap<(&Name, Class), Vec<&Operation>> = HashMap::new();
     for operation in &history.operations {
-        if let (Some(node), Some(class)) = (&operation.node, Class::of(&operation.f)) {
+        if let (Some(node), Some(class)) = (&operation.node, operation.class()) {
             by_cell.entry((node, class)).or_default().push(operation);
         }
     }

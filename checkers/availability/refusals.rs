@@ -45,7 +45,7 @@ impl ServiceRule {
 /// The indexes of the unexplained refusals. Only the partition in which a refusal was invoked affects it.
 fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<u64> {
     let mut cells: FxHashMap<(&Name, bool), Vec<&Operation>> = FxHashMap::default();
-    for operation in operations.iter().filter(|it| Class::of(&it.f).is_some()) {
+    for operation in operations.iter().filter(|it| it.class().is_some()) {
         if let Some(node) = &operation.node {
             cells.entry((node, is_write(operation))).or_default().push(operation);
         }
@@ -76,12 +76,12 @@ fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<
 }
 
 /// A store that accepts no write can still serve a read-only transaction or an empty queue.
-fn is_write(Operation { f, input, output, outcome, .. }: &Operation) -> bool {
+fn is_write(operation @ Operation { f, input, output, outcome, .. }: &Operation) -> bool {
     let is_read = |step: &Value| matches!(step, Value::List(it) if it.first() == Some(&"r".into()));
     match (f.as_str(), input) {
         ("txn", Value::List(steps)) => !steps.iter().all(is_read),
         ("dequeue", _) => *outcome != Outcome::Ok || *output != Value::Nil,
-        _ => Class::of(f) == Some(Class::Write),
+        _ => operation.class() == Some(Class::Write),
     }
 }
 
@@ -222,6 +222,26 @@ mod tests {
             operations[0].error = Some("conflict: try again".into());
             let is_served = ServiceRule::new(&operations, &[]).is_served(&operations[0]);
             assert_eq!(is_served, expected, "{f} {ends:?} {has_success}");
+        }
+    }
+
+    #[test]
+    fn writes_that_were_answered_from_a_read_count_neither_way() {
+        for (others, expected) in [
+            (Ends::Ok, Level::Available),
+            (Ends::Fail, Level::Unavailable),
+            (Ends::Mismatch, Level::Unavailable),
+        ] {
+            let mut run = Synthetic::new();
+            run.load("n1", Function::Write, (1000, 9000), [10, 2], others);
+            let mut history = run.finish();
+            for it in history.operations.iter_mut().step_by(4) {
+                (it.outcome, it.error) = (Outcome::Ok, Some(crate::response::FROM_READ.into()));
+            }
+            let partitions = [partition(&[&["n2", "n3"], &["n1"]], 1000, 9000)];
+            let (found, _) = check(&history, &partitions, &["n1".into()], &Default::default());
+            let row = found.row(Period::Cut { partition: 0 }, "n1", Class::Write).unwrap();
+            assert_eq!((row.level, row.answered.attempted), (expected, 525));
         }
     }
 }

@@ -55,7 +55,7 @@ impl Request {
         let mut cells: ByCell<'h> = FxHashMap::default();
         let rule = ServiceRule::new(&history.operations, partitions);
         for operation in &history.operations {
-            if let (Some(node), Some(class)) = (&operation.node, Class::of(&operation.f)) {
+            if let (Some(node), Some(class)) = (&operation.node, operation.class()) {
                 let request = Request::of(operation, availability.latency_bound, &rule);
                 if request.known <= history.end {
                     cells.entry((node, class)).or_default().push(request);

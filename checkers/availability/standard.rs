@@ -156,7 +156,7 @@ fn cells<'a>(nodes: &'a [Name], classes: &'a [Class]) -> impl Iterator<Item = (&
 }
 
 pub(crate) fn is_of(operation: &Operation, node: &Name, class: Class) -> bool {
-    operation.node.as_ref() == Some(node) && Class::of(&operation.f) == Some(class)
+    operation.node.as_ref() == Some(node) && operation.class() == Some(class)
 }
 
 fn rate(answered: Answered, healthy: Answered) -> Rating {

@@ -12,6 +12,7 @@ use super::fit::standard_name;
 use super::mapping::{Mapping, Status, has_result, returns_value};
 use crate::abbreviate;
 use crate::history::{Kind, MISMATCH, Value};
+use crate::response::FROM_READ;
 
 pub(super) const OPERATION: &[&str] = &["op", "f", "type", "operation", "method", "action", "kind"];
 pub(super) const KEY: &[&str] = &["key", "k"];
@@ -80,7 +81,7 @@ pub(super) fn known_status(error: &str) -> Option<Status> {
     match plain(error).as_str() {
         // Go writes most `error` values as `{}`.
         _ if error == "{}" => Some(Status::Info),
-        _ if error.is_empty() => Some(Status::Ok),
+        _ if error.is_empty() || error == FROM_READ => Some(Status::Ok),
         "ok" | "nil" | "none" | "success" => Some(Status::Ok),
         "errnokey" | "nokey" | "notfound" | "keynotfound" => Some(Status::Missing),
         "errversion" | "mismatch" => Some(Status::Mismatch),

@@ -8,6 +8,7 @@ use super::transitions::Transitions;
 use crate::checker::Options;
 use crate::history::{Operation, Outcome, Value};
 use crate::model::{After, Model};
+use crate::response::Response;
 use crate::words::few;
 use crate::{abbreviate, verbatim};
 
@@ -40,7 +41,7 @@ impl Model for Program<'_, '_> {
             return Ok(None);
         }
         let is_ok = operation.outcome == Outcome::Ok;
-        let error = operation.error.as_ref().filter(|_| is_ok);
+        let error = operation.error.as_ref().filter(|_| operation.response() == Response::Success);
         let error = error.map(|it| format!(r#","error":{}"#, json!(it))).unwrap_or_default();
         let output = if is_ok { &operation.output } else { &Value::Nil };
         let json = format!(

@@ -78,7 +78,7 @@ fn writing_sides(history: &History, partition: &Partition) -> BTreeSet<usize> {
     let heal = partition.heal_commanded;
     let late = invoked_between(history, heal - heal.since(partition.began) / 4, heal);
     let is_written = |operation: &&Operation| {
-        Class::of(&operation.f) == Some(Class::Write) && acknowledged_before(operation, heal)
+        operation.class() == Some(Class::Write) && acknowledged_before(operation, heal)
     };
     late.iter().filter(is_written).filter_map(|it| partition.side(it.node.as_ref()?)).collect()
 }

@@ -173,7 +173,7 @@ pub(super) fn probes<'a>(
     let mut firsts: BTreeMap<&Name, Firsts> = BTreeMap::new();
     for operation in during {
         let (Some(key), Some(side)) = (&operation.key, sides.side(operation)) else { continue };
-        if Class::of(&operation.f) == Some(Class::Write) {
+        if operation.class() == Some(Class::Write) {
             let first = firsts.entry(key).or_default();
             first.attempted.entry(side).or_insert(operation);
             if acknowledged_before(operation, healed) {

@@ -119,7 +119,7 @@ fn within(operations: &[Operation], Range { start, end }: Range<Time>) -> Baseli
     let finished = || {
         let begun = earlier.iter().filter(move |operation| operation.invoke >= start);
         let finished = begun.filter(move |it| it.complete.is_some_and(|at| at <= end));
-        finished.filter_map(|operation| Some((operation, Class::of(&operation.f)?)))
+        finished.filter_map(|operation| Some((operation, operation.class()?)))
     };
     let mut cells: BTreeMap<(Option<&Name>, Class), (usize, usize)> = BTreeMap::new();
     for (operation, class) in finished() {

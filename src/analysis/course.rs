@@ -61,7 +61,7 @@ pub fn course(data: &RunData) -> Course {
     let rule = ServiceRule::new(&data.history.operations, &data.partitions);
     let lane = |&class: &Class| {
         let due = data.history.operations.iter().filter(|operation| {
-            Class::of(&operation.f) == Some(class) && (from..to).contains(&operation.due())
+            operation.class() == Some(class) && (from..to).contains(&operation.due())
         });
         lane(class, &data.availability.nodes, due, |operation| {
             let in_time = rule.is_served_within(operation, data.availability.latency_bound);

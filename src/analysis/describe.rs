@@ -63,7 +63,7 @@ pub(crate) fn is_write(operation: &Operation) -> bool {
             matches!(operation.output.as_pair(), Some((Value::Int(1..), _)))
         }
         _ if is_transaction(operation) => steps(operation).iter().any(|it| !it.is_read()),
-        _ => Class::of(&operation.f) == Some(Class::Write) && !operation.found_empty(),
+        _ => operation.class() == Some(Class::Write) && !operation.found_empty(),
     }
 }
 

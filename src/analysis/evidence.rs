@@ -237,7 +237,7 @@ fn no_move(workload: &WorkloadSpec, history: &History) -> Option<String> {
 /// The operations before the `settle` phase. No fault can reach later ones.
 fn of_clients(history: &History) -> impl Iterator<Item = &Operation> {
     let settle = settle_start(history);
-    history.operations.iter().filter(move |operation| operation.invoke < settle)
+    history.operations.iter().filter(move |it| it.invoke < settle && it.class().is_some())
 }
 
 fn no_acknowledged_write(history: &History) -> Option<MissingWork> {

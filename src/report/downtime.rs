@@ -107,9 +107,11 @@ fn serving<'a>(data: &'a RunData, window: &Partition, class: Class) -> BTreeSet<
     if during.end.since(during.start) < SHORTEST_OUTAGE {
         return data.availability.nodes.iter().collect();
     }
-    let served = data.history.operations.iter().filter(|it| {
-        during.contains(&it.invoke) && Class::of(&it.f) == Some(class) && it.answered()
-    });
+    let served = data
+        .history
+        .operations
+        .iter()
+        .filter(|it| during.contains(&it.invoke) && it.class() == Some(class) && it.answered());
     served.filter_map(|it| it.node.as_ref()).collect()
 }
 
@@ -276,7 +278,7 @@ pub(super) mod tests {
     fn too_few_operations_are_not_zero_downtime() {
         let mut data = all_stopped();
         data.history.operations.retain(|it| {
-            let is_write = Class::of(&it.f) == Some(Class::Write);
+            let is_write = it.class() == Some(Class::Write);
             !is_write || it.node.as_deref() != Some("n2") || it.outcome == Outcome::Ok
         });
         let [reads, writes] = cluster(&data).remove(0);

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Kind, Name, Process, Time};
+use splitbrain_checkers::response::FROM_READ;
 
 use super::feed::{Event, Events};
 use crate::faults::{Firing, Topology, TriggerEvent};
@@ -71,7 +72,10 @@ impl<'a> Armed<'a> {
                     }
                     return None;
                 }
-                if !self.writing.remove(&event.process) || event.kind != Kind::Ok {
+                if !self.writing.remove(&event.process)
+                    || event.kind != Kind::Ok
+                    || event.error.as_deref() == Some(FROM_READ)
+                {
                     return None;
                 }
                 (node, event.time)
@@ -87,6 +91,7 @@ mod tests {
     use std::sync::Arc;
 
     use splitbrain_checkers::history::{self, Function, Value};
+    use splitbrain_checkers::response::FROM_READ;
 
     use super::*;
 

@@ -157,6 +157,10 @@ impl Client for BuiltClient {
         !self.is_changing || self.registers.changed_nothing()
     }
 
+    fn has_only_read(&self) -> bool {
+        !self.is_changing
+    }
+
     fn take_session(&mut self) -> Option<SessionToken> {
         self.registers.take_session()
     }

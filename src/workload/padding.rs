@@ -139,6 +139,10 @@ impl Client for PaddedClient {
         self.client.changed_nothing()
     }
 
+    fn has_only_read(&self) -> bool {
+        self.client.has_only_read()
+    }
+
     fn take_session(&mut self) -> Option<SessionToken> {
         self.client.take_session()
     }

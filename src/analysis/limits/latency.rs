@@ -106,7 +106,7 @@ fn within(
 ) -> Answer {
     let is_counted = |it: &&Operation| {
         it.node.as_ref() == Some(node)
-            && Class::of(&it.f) == Some(*class)
+            && it.class() == Some(*class)
             && spans.iter().any(|span| span.contains(&it.due()))
     };
     let counted = run.history.operations.iter().filter(is_counted);

@@ -168,7 +168,7 @@ fn disrupted(run: &RunData, row: &Row, delays: &Delays) -> usize {
     let bound = run.availability.latency_bound;
     let is_disrupted = |it: &&Operation| {
         (window.judged_from..window.judged_to).contains(&it.due())
-            && (it.node.as_ref(), Class::of(&it.f)) == (Some(&row.node), Some(row.class))
+            && (it.node.as_ref(), it.class()) == (Some(&row.node), Some(row.class))
             && !answered_within(it, bound)
             && delays.disrupt(it.due()..it.due() + bound)
     };

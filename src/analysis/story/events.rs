@@ -154,7 +154,7 @@ impl Record<'_> {
     pub fn service(&self, from: Time, to: Time) -> Event {
         let all = self.run.history.operations.iter();
         let sent = Vec::from_iter(
-            all.filter(|it| (from..to).contains(&it.invoke) && Class::of(&it.f).is_some()),
+            all.filter(|it| (from..to).contains(&it.invoke) && it.class().is_some()),
         );
         let rule = ServiceRule::new(&self.run.history.operations, &self.run.partitions);
         let served = Vec::from_iter(sent.iter().filter(|it| rule.is_served(it) && end(it) < to));
@@ -162,10 +162,7 @@ impl Record<'_> {
         let nodes = self.run.plan.target.nodes.all_names().into_iter();
         for node in nodes.filter(|node| sent.iter().any(|it| is_at(it, node))) {
             let counts = [Class::Read, Class::Write].map(|class| {
-                served
-                    .iter()
-                    .filter(|it| is_at(it, &node) && Class::of(&it.f) == Some(class))
-                    .count()
+                served.iter().filter(|it| is_at(it, &node) && it.class() == Some(class)).count()
             });
             match groups.iter_mut().find(|it| it.1.map(|it| it > 0) == counts.map(|it| it > 0)) {
                 Some((nodes, sums)) => {

@@ -12,6 +12,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{
     Function, Kind, MISMATCH, Name, Operation, Outcome, Process, Time, Value,
 };
+use splitbrain_checkers::response::FROM_READ;
 use splitbrain_targets::driver::{Client, Driver, Reply, Request, SessionToken};
 use tokio::time::{Instant, timeout_at};
 
@@ -117,7 +118,11 @@ impl Beside {
         let service = service_of(request);
         let index = self.shared.tally.seen.invoked(&entry, start);
         let reply = self.ask(&self.shared.driver, process, request).await;
-        let (mut kind, value, error) = completion(request, reply);
+        let (mut kind, value, mut error) = completion(request, reply);
+        let is_acknowledged = kind == Kind::Ok && Class::of(&request.f) == Some(Class::Write);
+        if is_acknowledged && process.client.as_ref().is_some_and(|it| it.has_only_read()) {
+            error = Some(FROM_READ.into());
+        }
         let end = self.shared.clock.now();
         let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
         let has_failed = matches!(response, Response::Failed(_));

@@ -36,7 +36,9 @@ pub fn is_well(operations: &[Operation], until: Time) -> bool {
 
 fn by_cell(operations: &[Operation], until: Time) -> BTreeMap<Cell, Vec<&Operation>> {
     let mut cells: BTreeMap<Cell, Vec<&Operation>> = BTreeMap::new();
-    for operation in operations.iter().take_while(|it| it.invoke <= until) {
+    for operation in
+        operations.iter().take_while(|it| it.invoke <= until).filter(|it| it.class().is_some())
+    {
         cells.entry(cell(operation)).or_default().push(operation);
     }
     cells
