@@ -97,7 +97,8 @@ fn unknown(
         }
     }
     let (partition, row) = cells.iter().find(|(_, row)| row.level == Level::TooFew)?;
-    let busy = was_busy(partition, history, partitions);
+    let Period::Cut { partition: index } = row.period else { return None };
+    let busy = was_busy(index, history, partitions, availability);
     Some(format!("in partition {}, {}", partition.name, too_few(row, availability, busy)))
 }
 

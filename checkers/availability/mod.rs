@@ -86,7 +86,7 @@ use crate::history::{Function, History, Name, Operation, Time};
 use crate::partition::Partition;
 pub use downtime::{Downtime, Outages};
 pub(crate) use finding::too_few;
-pub(crate) use machine::was_busy;
+pub(crate) use machine::{rules_out_overload, was_busy};
 pub use outages::Outage;
 pub use periods::{Period, Window};
 pub use recovery::{FirstSuccess, Recovery};

@@ -82,7 +82,7 @@ impl Cells {
 /// The first cell whose `rating` is partial, in words.
 fn partial(name: &str, cells: &Cells, rating: fn(&Cell) -> Rating) -> Option<String> {
     let cell = cells.iter().find(|cell| rating(cell).level == Level::Partial)?;
-    let host = if cells.host_may_explain(cell) {
+    let host = if cells.host_may_explain(cell) && !cells.has_available_peer(cell) {
         "; the host was busy too, so rerun on an idle one"
     } else {
         ""

@@ -6,7 +6,6 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -173,13 +172,12 @@ fn rows<'a>(inputs: &Inputs<'a>, partition: usize) -> impl Iterator<Item = &'a R
 }
 
 fn too_few(inputs: &Inputs, index: usize) -> Option<String> {
-    let partition = &inputs.partitions[index];
     let Availability { nodes, classes, .. } = inputs.availability;
     if nodes.is_empty() || rows(inputs, index).count() != nodes.len() * classes.len() {
         return Some("availability was not measured at every node".into());
     }
     let row = rows(inputs, index).find(|row| row.level == Level::TooFew)?;
-    let busy = was_busy(partition, inputs.history, inputs.partitions);
+    let busy = was_busy(index, inputs.history, inputs.partitions, inputs.availability);
     Some(availability::too_few(row, inputs.availability, busy))
 }
 
@@ -192,27 +190,15 @@ fn missing_probes(probes: &Probes) -> Option<String> {
     (!probes.ran()).then(|| reason.into())
 }
 
-/// A node that answers a class of operations so soon has time for all else that it wants to do: who
-/// leads is asked anew only after 150 ms or more without a word (Ongaro and Ousterhout, "In Search of an
-/// Understandable Consensus Algorithm", USENIX ATC 2014, section 9.3).
-const SOON: Duration = Duration::from_millis(100);
-
-/// Where no side was served, it may have been the machine that could not. Where one was, or a node
-/// answered all reads or all writes soon, the machine sufficed.
+/// Where no side was served, the host may be the cause.
 fn starved(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
     let partition = &inputs.partitions[index];
-    let is_quick =
-        |row: &Row| row.level == Level::Available && row.p99.is_some_and(|it| it <= SOON);
     // A minority of the storage nodes is expected to halt, and the majority is rated separately.
     let is_minority = cells.is_one_sided() && !cells.awaits_failover();
-    if cells.served() != Served::Nobody
-        || is_minority
-        || !partition.pulse?.is_weak()
-        || rows(inputs, index).any(is_quick)
-    {
+    if cells.served() != Served::Nobody || is_minority || !partition.pulse?.is_weak() {
         return None;
     }
-    let busy = was_busy(partition, inputs.history, inputs.partitions)?;
+    let busy = was_busy(index, inputs.history, inputs.partitions, inputs.availability)?;
     Some(format!("no side was available, possibly because the host was short of CPU: {busy}"))
 }
 
@@ -324,7 +310,7 @@ pub(super) fn shaky_baseline(inputs: &Inputs) -> Option<String> {
     Some(most.map(|refusal| refusal.text).unwrap_or_else(|| {
         format!(
             "just before the first partition, {node} served only {answered} of {attempted} \
-             {class}; the cluster or the host was already unhealthy"
+             {class}; the cluster was already unhealthy"
         )
     }))
 }

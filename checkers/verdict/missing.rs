@@ -7,7 +7,7 @@ use super::Served;
 use super::cells::Cells;
 use super::exercise::cap_silent;
 use super::probes::Sides;
-use crate::availability::{Class, Level, Standard};
+use crate::availability::{Class, Level, Standard, rules_out_overload};
 use crate::history::Operation;
 use crate::partition::Partition;
 
@@ -117,11 +117,12 @@ impl Outlook {
     }
 
     /// Whether the verdict is `neither`, whatever follows: unavailable reads exclude AP and `mixed`. A
-    /// partition in which no side serves may not count, because a busy host can explain that.
+    /// partition in which nothing is served may not count, because a busy host can explain that.
     fn is_neither(&self, cells: &Cells) -> bool {
         self.is_refuted
             && (self.had_unavailable_reads || has_unavailable_reads(cells))
-            && cells.served() != Served::Nobody
+            && (cells.served() != Served::Nobody
+                || cells.iter().any(|it| rules_out_overload(it.whole.answered)))
     }
 }
 

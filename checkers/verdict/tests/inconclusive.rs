@@ -132,7 +132,7 @@ fn where_no_side_was_served_the_machine_must_have_had_time() {
 }
 
 #[test]
-fn a_node_that_answers_all_reads_soon_shows_that_the_machine_had_time() {
+fn a_node_that_serves_its_reads_shows_that_the_machine_had_time() {
     let run = |latency: u64| {
         let mut run = Run::new(valid());
         run.load(4000, [10, latency], &primary_waits);
@@ -141,8 +141,8 @@ fn a_node_that_answers_all_reads_soon_shows_that_the_machine_had_time() {
         run.partitions[0].pulse = Some(Pulse { wanted: 800, kept: 719, idle_percent: Some(0) });
         run
     };
-    assert_eq!(run(100).verdict().kind, Kind::CHalts);
-    inconclusive(run(101), "no side was available, possibly because the host was short of CPU");
+    assert_eq!(run(600).verdict().kind, Kind::CHalts);
+    inconclusive(run(1001), "no side was available, possibly because the host was short of CPU");
 }
 
 /// As a store that writes at one node only: what it says is the reason, however busy the machine is.
@@ -164,22 +164,29 @@ fn what_a_node_always_refuses_is_not_blamed_on_the_machine() {
 
 #[test]
 fn where_a_node_answered_in_part_the_machine_must_have_had_time_to_spare() {
-    let run = |idle_percent: u8| {
+    let run = |idle_percent: u8, failing: &[&str], pace: u64| {
         let mut run = Run::cut(refuted(), all_ok);
-        run.history.load("n3", Function::Write, (4000, 12000), [10, 2], Ends::Fail);
+        for node in failing {
+            run.history.load(node, Function::Write, (4000, 12000), [pace, 2], Ends::Fail);
+        }
         run.partitions[0].pulse =
             Some(Pulse { wanted: 800, kept: 800, idle_percent: Some(idle_percent) });
         run
     };
-    assert_eq!(run(10).verdict().kind, Kind::Neither);
-    inconclusive(run(9), "(600 of 1200 writes served); the host was busy too");
+    assert_eq!(run(10, &NODES, 10).verdict().kind, Kind::Neither);
+    inconclusive(run(9, &NODES, 10), "(600 of 1200 writes served); the host was busy too");
+    assert_eq!(run(9, &["n3"], 10).verdict().kind, Kind::Neither, "its peers served");
+    let nearly = inconclusive(run(9, &["n3"], 250), "n3 was partly available");
+    assert!(!nearly.sentence.contains("host"), "{}", nearly.sentence);
 }
 
 #[test]
 fn a_brief_overload_explains_only_its_share_of_the_errors() {
     let run = |from: u64, to: u64| {
         let mut run = Run::cut(refuted(), all_ok);
-        run.history.load("n3", Function::Write, (6000, 7000), [10, 2], Ends::Fail);
+        for node in NODES {
+            run.history.load(node, Function::Write, (6000, 7000), [10, 2], Ends::Fail);
+        }
         let at = |millis| Time::default() + Duration::from_millis(millis);
         run.overloads.push(at(from)..at(to));
         run
