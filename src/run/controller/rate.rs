@@ -126,8 +126,16 @@ impl RateControl {
         let Some(sample) = self.sampler.sample(operations, start..end, now, had_fault) else {
             return;
         };
-        let (rate, has_rejections) =
-            (self.rate, !had_fault && self.rejects_more(self.rate, sample.accepted));
+        let (rate, rejects) = (self.rate, self.rejects_more(self.rate, sample.accepted));
+        // A fault explains brief rejections, and all those of a store that has served the planned rate.
+        let has_rejections = rejects
+            && self.before_fault.is_none_or(|(served, _)| {
+                served < self.planned
+                    && self
+                        .samples
+                        .front()
+                        .is_some_and(|(rate, it)| self.rejects_more(*rate, it.accepted))
+            });
         // The lower rate may show that the errors do not come from load.
         let is_disproved =
             |it: Overload| it.rejections.is_some_and(|seen| !self.rejects_more(it.rate, seen));
@@ -136,7 +144,7 @@ impl RateControl {
         }
         if sample.delay > 1.0 || has_rejections {
             self.lower(&sample, has_rejections, now, is_host_busy(start));
-        } else if sample.accepted.answered > 0 {
+        } else if !rejects && sample.accepted.answered > 0 {
             self.raise(&sample, now);
         }
         tracing::debug!(rate, next = self.rate, ?sample, "rate control");
@@ -163,7 +171,8 @@ impl RateControl {
         let is_queueing = |it: &Sample| it.delay > 1.0 && it.throughput > 0.5;
         let is_lasting =
             is_queueing(sample) && self.samples.front().is_some_and(|(_, it)| is_queueing(it));
-        let endangers_verdict = self.needed.is_some() && is_lasting && !is_draining;
+        let endangers_verdict =
+            has_rejections || self.needed.is_some() && is_lasting && !is_draining;
         let floor = match self.before_fault {
             _ if ongoing.is_some() && is_draining && !has_rejections => return,
             // The store has served this rate, so the fault is the cause.
@@ -182,7 +191,9 @@ impl RateControl {
         let rejections = has_rejections.then_some(sample.accepted);
         let new =
             Overload { rate, lowered_to, time: now, rejections, is_repeated, has_ended: false };
-        self.overload = Some(Overload { lowered_to, time: now, ..ongoing.unwrap_or(new) });
+        let first = ongoing.unwrap_or(new);
+        let rejections = first.rejections.or(rejections);
+        self.overload = Some(Overload { lowered_to, time: now, rejections, ..first });
     }
 
     fn raise(&mut self, sample: &Sample, now: Time) {

@@ -150,3 +150,26 @@ fn a_busy_host_lowers_the_rate_only_to_what_the_verdict_needs() {
     let course = play(true, |now, _, _| Some(if now > 2.0 { 0.5 } else { 0.001 }));
     assert_eq!(course.0[10..].iter().copied().reduce(f64::min), Some(NEEDED));
 }
+
+#[test]
+fn a_rate_limit_that_is_first_reached_in_a_fault_lowers_the_rate() {
+    for burst in [10.0, 150.0, 400.0] {
+        let (mut slow_start, mut tokens, mut last) = (queue(80.0), burst, 0.0);
+        let course = play(false, |now, _, _| {
+            if now < FAULT as f64 {
+                return slow_start(now);
+            }
+            tokens = f64::min(burst, tokens + 150.0 * (now - std::mem::replace(&mut last, now)));
+            (tokens >= 1.0).then_some(0.001).inspect(|_| tokens -= 1.0)
+        });
+        assert!((50.0..150.0).contains(&course.mean(40, 50)), "{burst}: {:.0?}", course.0);
+        assert!(course.1.last() < Some(&40.0), "{burst}: {:.0?}", course.0);
+    }
+}
+
+#[test]
+fn rejections_that_a_fault_causes_keep_the_planned_rate() {
+    let mut random = ChaCha8Rng::seed_from_u64(3);
+    let sharded = |now: f64, _, _| (now < FAULT as f64 || random.random_bool(0.6)).then_some(0.001);
+    assert_eq!(play(true, sharded).mean(1, 50), PLANNED);
+}
