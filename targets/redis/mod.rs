@@ -178,8 +178,8 @@ struct RedisClient {
 impl Client for RedisClient {
     async fn request(&mut self, request: &Request) -> Reply {
         let command = match &self.objects {
-            Some(objects) => objects.command(request),
-            None => register::command(request),
+            Some(objects) => objects.command(request, self.wait > 0),
+            None => register::command(request, self.wait > 0),
         };
         let command = match command {
             Ok(command) => command,

@@ -23,6 +23,12 @@ pub const LOCK: &str = "lock";
 const RELEASE: &str =
     "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1]) or 0";
 
+/// These always change the set, because `WAIT` does not cover a command that changed nothing.
+const REPLICATED_ADD: &str =
+    "redis.call('SREM', KEYS[1], ARGV[1]) return redis.call('SADD', KEYS[1], ARGV[1])";
+const REPLICATED_REMOVE: &str =
+    "redis.call('SADD', KEYS[1], ARGV[1]) return redis.call('SREM', KEYS[1], ARGV[1])";
+
 /// What a client's objects are: one of [`TYPES`], or locks.
 #[derive(Debug, Clone)]
 pub struct Objects {
@@ -40,12 +46,17 @@ impl Objects {
     }
 
     /// The command of a request; an error is the reply to one that there is not.
-    pub fn command(&self, request: &Request) -> Result<Cmd, Reply> {
+    /// `waits`: `WAIT` follows a write.
+    pub fn command(&self, request: &Request, waits: bool) -> Result<Cmd, Reply> {
         let (key, data_type) = (&*request.key, &*self.data_type);
         let value =
             || value_text(&request.value).ok_or_else(|| unsendable("redis", &request.value));
         let mut command = Cmd::new();
         match (data_type, request.f.as_str()) {
+            ("set", f @ ("add" | "remove")) if waits => {
+                let script = if f == "add" { REPLICATED_ADD } else { REPLICATED_REMOVE };
+                command.arg("EVAL").arg(script).arg(1).arg(key).arg(value()?)
+            }
             ("set", "add") => command.arg("SADD").arg(key).arg(value()?),
             ("set", "remove") => command.arg("SREM").arg(key).arg(value()?),
             ("set", "read" | "replica-read") => command.arg("SMEMBERS").arg(key),
@@ -116,7 +127,7 @@ mod tests {
     fn reply(data_type: &str, f: &str, answer: RedisValue) -> Reply {
         let objects = Objects::new(data_type, Duration::from_secs(10));
         let request = Request { f: Function::from_name(f), key: "k".into(), value: 1.into() };
-        assert!(objects.command(&request).is_ok(), "{data_type} {f}");
+        assert!(objects.command(&request, false).is_ok(), "{data_type} {f}");
         objects.reply(&request, Ok(answer))
     }
 
@@ -127,7 +138,8 @@ mod tests {
             cluster.hold_locks_for(Duration::from_secs(hold));
             let request =
                 Request { f: Function::from_name("acquire"), key: "k".into(), value: Value::Nil };
-            let command = Objects::new(LOCK, cluster.lock_lease()).command(&request).unwrap();
+            let command =
+                Objects::new(LOCK, cluster.lock_lease()).command(&request, false).unwrap();
             let sent = String::from_utf8(command.get_packed_command()).unwrap();
             assert!(sent.ends_with(&format!("PX\r\n$5\r\n{lease}\r\n")), "{sent}");
         }

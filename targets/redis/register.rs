@@ -15,8 +15,12 @@ const WAIT_LIMIT_MS: u64 = 1000;
 const COMPARE_AND_SET: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then \
                                redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0";
 
+/// `WAIT` covers only commands that changed something, which a `DEL` of an absent key does not.
+const REPLICATED_DELETE: &str = "redis.call('SET', KEYS[1], 0) return redis.call('DEL', KEYS[1])";
+
 /// The command of a request; an error is the reply to one that cannot be sent.
-pub fn command(request: &Request) -> Result<Cmd, Reply> {
+/// `waits`: `WAIT` follows a write.
+pub fn command(request: &Request, waits: bool) -> Result<Cmd, Reply> {
     let key = &*request.key;
     let mut command = Cmd::new();
     match &request.f {
@@ -26,6 +30,9 @@ pub fn command(request: &Request) -> Result<Cmd, Reply> {
             let (expected, new) = request.value.as_pair().unwrap_or((&Value::Nil, &Value::Nil));
             let (expected, new) = (sendable(expected)?, sendable(new)?);
             command.arg("EVAL").arg(COMPARE_AND_SET).arg(1).arg(key).arg(expected).arg(new)
+        }
+        f if *f == Function::DELETE && waits => {
+            command.arg("EVAL").arg(REPLICATED_DELETE).arg(1).arg(key)
         }
         f if *f == Function::DELETE => return Ok(deletion(key)),
         Function::Other(name) => {

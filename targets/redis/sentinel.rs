@@ -342,7 +342,7 @@ struct SentinelClient {
 #[async_trait]
 impl Client for SentinelClient {
     async fn request(&mut self, request: &Request) -> Reply {
-        let command = match register::command(request) {
+        let command = match register::command(request, self.wait > 0) {
             Ok(command) => command,
             Err(unsendable) => return unsendable,
         };

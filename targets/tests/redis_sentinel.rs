@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::support::*;
-use splitbrain_checkers::history::Value;
-use splitbrain_targets::driver::Reply;
+use splitbrain_checkers::history::{Function, Value};
+use splitbrain_targets::driver::{Reply, Request};
 
 #[tokio::test]
 async fn a_register() {
@@ -43,4 +43,16 @@ async fn a_primary_dies() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     assert_eq!(client.request(&cas("x", 1, 2)).await, Reply::Ok(Value::Nil));
+}
+
+#[tokio::test]
+async fn with_wait_a_delete_of_an_absent_key_needs_a_replica() {
+    let mut running = start("redis-sentinel", &[("wait", "1")]).await;
+    let mut client = running.client(0).await;
+    let delete = Request { f: Function::DELETE, key: "x".into(), value: Value::Nil };
+    assert_eq!(client.request(&delete).await, Reply::Ok(Value::Nil));
+    assert_eq!(client.request(&read("x")).await, Reply::Ok(Value::Nil));
+    running.stop(1);
+    running.stop(2);
+    assert!(matches!(client.request(&delete).await, Reply::Info(_)));
 }
