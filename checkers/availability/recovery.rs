@@ -3,15 +3,21 @@
 //! A node has recovered, for a class of operations, at the first response after its last outage in
 //! the period. The period ends with the heal or with the next fault. A node that responds briefly
 //! and then fails again has therefore not recovered. The time is that of the response's arrival.
+//!
+//! A failover is over once the node serves steadily after its longest outage. A brief outage much later is
+//! downtime, but no part of it.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::spans::{self, Request};
+use super::spans::{self, Request, Span};
 use super::{Availability, Class};
 use crate::history::{History, Name, Time};
 use crate::partition::Partition;
+
+/// Service is steady before an outage if it lasted this many times as long.
+const STEADY: u32 = 10;
 
 /// When a node recovered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,8 +74,8 @@ pub(super) fn recoveries(
                     partition: index,
                     node: node.clone(),
                     class,
-                    after_cut: back(requests, cut.began, healed),
-                    after_heal: back(requests, healed, next),
+                    after_cut: back(requests, cut.began, healed, last_of_failover),
+                    after_heal: back(requests, healed, next, <[Span]>::last),
                 });
             }
         }
@@ -77,16 +83,66 @@ pub(super) fn recoveries(
     recoveries
 }
 
-/// The recovery time within [from, to).
-fn back(requests: &[Request], from: Time, to: Time) -> FirstSuccess {
+fn last_of_failover(outages: &[Span]) -> Option<&Span> {
+    let length = |it: &Span| it.to.since(it.from);
+    let longest = outages.iter().map(length).max()?;
+    let counts = |pair: &&[Span]| {
+        length(&pair[1]) == longest || pair[1].from.since(pair[0].to) < STEADY * length(&pair[1])
+    };
+    outages.windows(2).rfind(counts).map(|pair| &pair[1]).or(outages.first())
+}
+
+/// The recovery time within [from, to). `last` selects the outage that ends with the recovery.
+fn back(
+    requests: &[Request],
+    from: Time,
+    to: Time,
+    last: fn(&[Span]) -> Option<&Span>,
+) -> FirstSuccess {
     let requests = spans::within(requests, from, to);
     if requests.is_empty() {
         return FirstSuccess::NotExercised;
     }
-    let lasting =
-        spans::spans(&requests, spans::UNSTEADY, None).last().map_or(0, |outage| outage.next);
+    let outages = spans::spans(&requests, spans::UNSTEADY, None);
+    let ongoing = outages.last().filter(|it| it.next == requests.len());
+    let lasting = ongoing.or(last(&outages)).map_or(0, |outage| outage.next);
     let first = requests[lasting..].iter().filter_map(|request| request.response).min();
     first.map_or(FirstSuccess::Never { attempted: requests.len() }, |at| FirstSuccess::After {
         time: at.since(from),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::Function;
+    use crate::synthetic::{Ends, Synthetic, partition};
+
+    #[test]
+    fn a_brief_outage_after_steady_service_is_no_part_of_the_failover() {
+        for (second, seconds) in [
+            (30_000..30_300, Some(2)),
+            (3_000..3_300, Some(3)),
+            (30_000..32_500, Some(32)),
+            (39_500..40_000, None),
+        ] {
+            let mut run = Synthetic::new();
+            for at in (0..40_000).step_by(50) {
+                let ends = if at < 2_000 || second.contains(&at) { Ends::Fail } else { Ends::Ok };
+                run.load("n2", Function::Write, (at, at + 50), [50, 2], ends);
+            }
+            let partitions = [partition(&[&["n2", "n3"], &["n1"]], 0, 40_000)];
+            let (found, _) = crate::availability::check(
+                &run.finish(),
+                &partitions,
+                &["n2".into()],
+                &Default::default(),
+            );
+            let failover = match found.recoveries[0].after_cut {
+                FirstSuccess::After { time } => Some(time.as_secs()),
+                _ => None,
+            };
+            assert_eq!(failover, seconds, "{second:?}");
+        }
+    }
 }
