@@ -87,8 +87,8 @@ pub use diagnosis::{Diagnosis, LeaderSpan, Messages, RowKind, SevereLines, fold}
 pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
-pub(crate) use outcome::unexcused_if;
 pub use outcome::{Excused, Outcome, Reason, Source, Status};
+pub(crate) use outcome::{of_verdict, reasons_if};
 pub(crate) use prefix::{violated_model, violates_linearizability};
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};

@@ -14,10 +14,9 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Held, Purpose, Role, RunData, checks, evidence, regions};
-use crate::spec::{Check, expect};
+use crate::spec::{Assumed, Check, expect};
 use crate::support::exit::Exit;
 use excuses::Excuses;
-pub(crate) use excuses::unexcused_if;
 
 /// Ordered by precedence: one failure outweighs any unknown, and unknown never passes.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -82,6 +81,12 @@ impl Reason {
         Some(checks::find(&self.name).filter(|_| self.source == Source::Check)?.role)
     }
 
+    /// Whether it is an undecided check other than agreement, and the expected verdict is `inconclusive`.
+    pub(crate) fn is_waived_by(&self, verdict: Kind) -> bool {
+        (verdict, self.status) == (Kind::Inconclusive, Status::Unknown)
+            && self.role() != Some(Role::Convergence)
+    }
+
     /// Whether it is about a crash, a failure to recover or an error in a log.
     pub fn is_of_server(&self) -> bool {
         matches!(self.role(), Some(Role::Server(_)))
@@ -123,18 +128,9 @@ impl Outcome {
     pub fn of(data: &RunData) -> Outcome {
         let kind = data.verdict.kind;
         let cap = (data.is_classified() && kind != Kind::Inconclusive).then_some(kind);
-        let mut reasons = evidence::missing(data);
-        let mut excused = Vec::new();
-        let excuses = Excuses::new(data, data.plan.workload.tolerance.assume);
-        for result in data.by_severity().into_iter().filter(|it| !it.validity.is_valid()) {
-            match excuses.rule(result) {
-                Ok(why) => excused.push(Excused { check: result.check.clone(), why }),
-                Err(reason) => reasons.push(reason),
-            }
-        }
-        reasons.extend(of_limits(data));
-        reasons.extend(of_verdict(data, cap));
-        reasons.sort_by_key(|reason| Reverse(reason.status));
+        let workload = &data.plan.workload;
+        let expected = Vec::from_iter(expect::verdicts(&workload.expect));
+        let (reasons, excused) = judge(data, &expected, kind, workload.tolerance.assume);
         let (status, headline) = match reasons.first() {
             Some(reason) => (reason.status, headline::of_reason(data, reason)),
             None => (Status::Pass, headline::of_pass(data, cap, &excused)),
@@ -166,6 +162,34 @@ impl Outcome {
     }
 }
 
+/// The reasons that the run would have if this verdict were both expected and observed.
+pub(crate) fn reasons_if(data: &RunData, verdict: Kind, assumed: Option<Assumed>) -> Vec<Reason> {
+    judge(data, &[verdict], verdict, assumed).0
+}
+
+fn judge(
+    data: &RunData,
+    expected: &[Kind],
+    observed: Kind,
+    assumed: Option<Assumed>,
+) -> (Vec<Reason>, Vec<Excused>) {
+    let (mut reasons, mut excused) = (evidence::missing(data), Vec::new());
+    let excuses = Excuses::new(data, expected, observed, assumed);
+    for result in data.by_severity().into_iter().filter(|it| !it.validity.is_valid()) {
+        match excuses.rule(result) {
+            Ok(why) => excused.push(Excused { check: result.check.clone(), why }),
+            Err(reason) => reasons.push(reason),
+        }
+    }
+    reasons.extend(of_limits(data));
+    reasons.extend(match data.purpose {
+        Purpose::Measure => unmeasured(data).map(|why| unknown(Source::Verdict, "verdict", why)),
+        Purpose::Test => of_verdict(expected, observed, asks_for_cap(data), &why_undecided(data)),
+    });
+    reasons.sort_by_key(|reason| Reverse(reason.status));
+    (reasons, excused)
+}
+
 fn unknown(source: Source, name: &str, message: String) -> Reason {
     Reason { source, name: name.into(), status: Status::Unknown, message }
 }
@@ -182,40 +206,28 @@ fn of_limits(data: &RunData) -> impl Iterator<Item = Reason> {
     })
 }
 
-fn of_verdict(data: &RunData, cap: Option<Kind>) -> Option<Reason> {
-    let undecided = |message| unknown(Source::Verdict, "verdict", message);
-    if data.purpose == Purpose::Measure {
-        return unmeasured(data).map(undecided);
-    }
-    let kind = data.verdict.kind;
-    let expected: Vec<Kind> = expect::verdicts(&data.plan.workload.expect).collect();
-    if expected.contains(&kind) {
-        return None;
-    }
-    if kind == Kind::Inconclusive {
-        let is_wanted = !expected.is_empty() || asks_for_cap(data);
-        let workload = &data.plan.workload;
-        let weak =
-            workload.weak_verdict().filter(|_| !workload.checks.contains(&Check::Linearizable));
-        let advice = weak
-            .map(|it| {
-                format!(". Check `linearizable`, or use `--assume {it}` instead of expecting it")
-            })
-            .unwrap_or_default();
-        return is_wanted
-            .then(|| undecided(format!("no CAP verdict: {}{advice}", data.verdict.reason)));
-    }
-    let expected: Vec<&str> = expected.iter().map(|kind| kind.as_str()).collect();
-    (!expected.is_empty()).then(|| Reason {
-        source: Source::Verdict,
-        name: "verdict".into(),
-        status: Status::Fail,
-        message: format!("expected {}, observed {}", expected.join(" or "), cap.unwrap_or(kind)),
-    })
+/// `is_due`: a verdict is required even if none is expected. `why` explains its absence.
+pub(crate) fn of_verdict(expected: &[Kind], kind: Kind, is_due: bool, why: &str) -> Option<Reason> {
+    let names = Vec::from_iter(expected.iter().map(|kind| kind.as_str())).join(" or ");
+    let is_due = is_due || !expected.is_empty();
+    let (status, message) = match kind {
+        _ if expected.contains(&kind) => return None,
+        Kind::Inconclusive if is_due => (Status::Unknown, format!("no CAP verdict: {why}")),
+        _ if expected.is_empty() => return None,
+        _ => (Status::Fail, format!("expected {names}, observed {kind}")),
+    };
+    Some(Reason { source: Source::Verdict, name: "verdict".into(), status, message })
+}
+
+fn why_undecided(data: &RunData) -> String {
+    let (workload, why) = (&data.plan.workload, &data.verdict.reason);
+    let weak = workload.weak_verdict().filter(|_| !workload.checks.contains(&Check::Linearizable));
+    let Some(weak) = weak else { return why.clone() };
+    format!("{why}. Check `linearizable`, or use `--assume {weak}` instead of expecting it")
 }
 
 /// Checking `linearizable` and `available` asks for a CAP verdict, if a partition can give one.
-fn asks_for_cap(data: &RunData) -> bool {
+pub(crate) fn asks_for_cap(data: &RunData) -> bool {
     let topology = data.plan.target.nodes.topology();
     data.is_classified()
         && data.plan.workload.wants_cap_verdict()

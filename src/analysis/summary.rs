@@ -11,11 +11,10 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::{
-    Isolation, LimitView, Messages, Outcome, Role, RunData, Scope, SevereLines, Source, Status,
-};
+use super::outcome::{Outcome, Reason, Status, asks_for_cap, reasons_if};
+use super::{Isolation, LimitView, Messages, Role, RunData, Scope, SevereLines};
 use crate::compat::messages::verdict_reason;
-use crate::spec::Behaviour;
+use crate::spec::{Assumed, Behaviour};
 
 /// What a run came to.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -23,6 +22,9 @@ pub struct Summary {
     /// Pass, fail or unknown. `None` in the summaries that older versions stored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outcome: Option<Outcome>,
+    /// The reasons that remain if `kind` is expected. `None` in the summaries that older versions stored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unexcused: Option<Vec<Reason>>,
     /// The CAP verdict; `inconclusive` if there is none, also in a run that passes.
     pub kind: Kind,
     pub sentence: String,
@@ -85,7 +87,7 @@ impl Summary {
     /// What it came to in a word.
     pub fn behaviour(&self) -> Behaviour {
         match self.kept {
-            _ if self.other_failure().is_some() => Behaviour::Broken,
+            _ if self.status() == Status::Fail => Behaviour::Broken,
             Some(true) => Behaviour::Kept,
             Some(false) => Behaviour::Broken,
             None => self.kind.into(),
@@ -100,14 +102,20 @@ impl Summary {
         Some(&reason.message)
     }
 
-    /// A failure that `kind` and `kept` do not show: a server failure, or a violated check beside a
-    /// consistent verdict or a kept invariant.
-    pub(crate) fn other_failure(&self) -> Option<&str> {
-        let is_consistent = matches!(self.kind, Kind::CP | Kind::CHalts | Kind::SingleCopy);
-        let outcome = self.outcome.as_ref().filter(|_| self.kept.unwrap_or(is_consistent));
-        let mut reasons = outcome.into_iter().flat_map(|outcome| &outcome.reasons);
-        let violation = reasons.find(|it| it.status == Status::Fail && it.source == Source::Check);
-        self.server_failure().or(violation.map(|reason| reason.message.as_str()))
+    fn first_unexcused(&self) -> Option<&Reason> {
+        self.unexcused.as_ref().or(self.outcome.as_ref().map(|it| &it.reasons))?.first()
+    }
+
+    /// The status if its verdict is expected.
+    pub(crate) fn status(&self) -> Status {
+        self.first_unexcused().map_or(Status::Pass, |reason| reason.status)
+    }
+
+    /// Why it fails even then, unless `kept` or `isolation` shows that.
+    pub(crate) fn failure(&self) -> Option<&str> {
+        let is_shown = self.kept == Some(false) || self.isolation.is_some();
+        let reason = self.first_unexcused().filter(|it| it.status == Status::Fail && !is_shown);
+        self.server_failure().or(reason.map(|it| &*it.message))
     }
 
     /// The verdict's sentence without who behaved how.
@@ -147,6 +155,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
     let steps = data.promises.iter().flat_map(|promises| &promises.ladder.steps);
     Summary {
         outcome: Some(data.outcome.clone()),
+        unexcused: Some(unexcused(data)),
         kind: verdict.kind,
         sentence: data.verdict.sentence.clone(),
         violated: violated.map(|result| result.check.clone()),
@@ -171,6 +180,13 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
         warnings: super::warnings(data),
         course: course(data),
     }
+}
+
+/// A verdict that the run failed to determine could have been a weak one.
+pub(crate) fn unexcused(data: &RunData) -> Vec<Reason> {
+    let is_open = data.verdict.kind == Kind::Inconclusive && asks_for_cap(data);
+    let assumed = data.plan.workload.tolerance.assume.or(is_open.then_some(Assumed::Neither));
+    reasons_if(data, data.verdict.kind, assumed)
 }
 
 /// What each side of the cuts answered, the largest side of every cut first, all cuts together.

@@ -5,7 +5,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{Reason, Source, Status, headline};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
-use crate::spec::{Assumed, Check, WEAK_VERDICTS, expect};
+use crate::spec::{Assumed, Check, WEAK_VERDICTS};
 
 const INFORMATIONAL: &str = "informational";
 const BY_DESIGN: &str = "diverges by design";
@@ -23,9 +23,14 @@ pub struct Excuses<'d> {
 }
 
 impl<'d> Excuses<'d> {
-    pub fn new(data: &'d RunData, assumed: Option<Assumed>) -> Excuses<'d> {
-        let expected = || expect::verdicts(&data.plan.workload.expect);
-        let confirmed = expected().find(|kind| *kind == data.verdict.kind);
+    pub fn new(
+        data: &'d RunData,
+        expected: &[Kind],
+        observed: Kind,
+        assumed: Option<Assumed>,
+    ) -> Excuses<'d> {
+        let expected = || expected.iter().copied();
+        let confirmed = expected().find(|kind| *kind == observed);
         let weak = expected()
             .find(|kind| WEAK_VERDICTS.contains(kind) && confirmed.is_none_or(|it| it == *kind));
         let weak = weak.map(|kind| format!("{kind} was expected"));
@@ -58,10 +63,9 @@ impl<'d> Excuses<'d> {
                 self.weak.clone().filter(|_| is_implied && result.anomaly.is_none())
             }
         };
-        let undecided = self.confirmed.filter(|kind| *kind == Kind::Inconclusive && !is_violated);
-        excuse
-            .or(undecided.map(|kind| format!("{kind} was expected")))
-            .ok_or_else(|| self.reason(result))
+        let reason = self.reason(result);
+        let undecided = self.confirmed.filter(|kind| reason.is_waived_by(*kind));
+        excuse.or(undecided.map(|kind| format!("{kind} was expected"))).ok_or(reason)
     }
 
     fn for_loss(&self) -> Option<String> {
@@ -121,11 +125,4 @@ impl<'d> Excuses<'d> {
         };
         Reason { source: Source::Check, name: result.check.clone(), status, message }
     }
-}
-
-/// The reasons that the run's checks would still give if this verdict were assumed.
-pub(crate) fn unexcused_if(data: &RunData, assumed: Assumed) -> Vec<Reason> {
-    let excuses = Excuses::new(data, Some(assumed));
-    let open = data.by_severity().into_iter().filter(|it| !it.validity.is_valid());
-    open.filter_map(|result| excuses.rule(result).err()).collect()
 }

@@ -8,7 +8,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use super::result::{Anomaly, Cause, ScheduleResult, describe, is_of_clients};
 use super::scorecard::Subject;
-use crate::analysis::{Excused, Outcome, Reason, Role, Source, Status};
+use crate::analysis::{Excused, Outcome, Reason, Role, Source, Status, of_verdict};
 use crate::spec::Assumed;
 use crate::support::text;
 
@@ -90,7 +90,7 @@ pub fn decide(results: &[ScheduleResult], subject: &Subject) -> Outcome {
             }
         }
     }
-    reasons.extend(of_verdict(results, kind, &why, expected));
+    reasons.extend(of_verdict(expected, kind, measures_cap(results), &why));
     if reasons.is_empty() && results.iter().all(|result| result.gap().is_some()) {
         let (source, status) = (Source::Verdict, Status::Unknown);
         reasons.push(Reason { source, name: VERDICT.into(), status, message: UNTESTED.into() });
@@ -141,31 +141,14 @@ fn rule(
             run.unexcused.get(&assumed).into_iter().flatten().find(|it| it.name == reason.name);
         return remaining.cloned().map_or(Ok(assumed.kind()), Err);
     }
-    let is_undecided = reason.status == Status::Unknown && reason.role() != Some(Role::Convergence);
-    if is_undecided && observed == Kind::Inconclusive && expected.contains(&observed) {
-        Ok(observed)
-    } else {
-        Err(reason)
-    }
+    let is_waived = expected.contains(&observed) && reason.is_waived_by(observed);
+    if is_waived { Ok(observed) } else { Err(reason) }
 }
 
-fn of_verdict(
-    results: &[ScheduleResult],
-    kind: Kind,
-    why: &str,
-    expected: &[Kind],
-) -> Option<Reason> {
+fn measures_cap(results: &[ScheduleResult]) -> bool {
     let is_attempted = |it: &ScheduleResult| !matches!(it.gap(), Some((Cause::Unsupported, _)));
-    let is_measured = !results.iter().any(ScheduleResult::has_own_checks)
-        && results.iter().any(|result| result.name == CLEAN_PARTITIONS && is_attempted(result));
-    let is_wanted = !expected.is_empty() || is_measured;
-    let (status, message) = match kind {
-        _ if expected.contains(&kind) => return None,
-        Kind::Inconclusive if is_wanted => (Status::Unknown, format!("no CAP verdict: {why}")),
-        _ if expected.is_empty() => return None,
-        _ => (Status::Fail, format!("expected {}, observed {kind}", alternatives(expected))),
-    };
-    Some(Reason { source: Source::Verdict, name: VERDICT.into(), status, message })
+    !results.iter().any(ScheduleResult::has_own_checks)
+        && results.iter().any(|result| result.name == CLEAN_PARTITIONS && is_attempted(result))
 }
 
 fn alternatives(expected: &[Kind]) -> String {

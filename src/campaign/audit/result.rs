@@ -15,7 +15,7 @@ use crate::analysis::checks::ModelKind;
 use crate::analysis::checks::convergent::lost_updates;
 use crate::analysis::{
     CheckResult, Held, LeaderSpan, Outcome, Reason, Role, RunData, ServerFailure, Source, Status,
-    faults_of, unexcused_if,
+    faults_of, reasons_if,
 };
 use crate::faults::FaultRecord;
 use crate::spec::Assumed;
@@ -371,8 +371,9 @@ pub fn is_of_clients(reason: &Reason) -> bool {
 }
 
 fn unexcused(data: &RunData) -> BTreeMap<Assumed, Vec<Reason>> {
-    let reasons = |assumed| {
-        (assumed, Vec::from_iter(unexcused_if(data, assumed).into_iter().filter(is_of_clients)))
+    let reasons = |assumed: Assumed| {
+        let reasons = reasons_if(data, assumed.kind(), Some(assumed));
+        (assumed, Vec::from_iter(reasons.into_iter().filter(is_of_clients)))
     };
     Assumed::ALL.into_iter().map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
 }

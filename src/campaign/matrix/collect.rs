@@ -4,7 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::{Audited, Row, System, UncutRun, audits};
-use crate::analysis::{Cost, Summary};
+use crate::analysis::{Cost, Summary, judge_run};
 use crate::spec::{RatePolicy, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
 
@@ -171,6 +171,9 @@ fn without_comments(text: &str) -> String {
 fn read(path: &Path) -> io::Result<Finished> {
     let folder = RunFolder::open(path)?;
     let mut summary: Summary = folder.read_json(SUMMARY)?;
+    if summary.unexcused.is_none() && folder.has_history() {
+        summary = judge_run(&folder, folder.spec()?).map_err(io::Error::other)?.1;
+    }
     // The run may have been made elsewhere.
     summary.report = folder.report().to_string_lossy().into_owned();
     let cost = match folder.read_json(COST) {

@@ -36,7 +36,7 @@ pub fn run(kind: Kind) -> Summary {
     };
     let [read, write] = [data.availability.classes[0], data.availability.classes[1]];
     Summary {
-        outcome: None,
+        outcome: None, unexcused: None,
         kind,
         sentence: format!("etcd 3.4.23 behaved {kind}: with n1 | n2 cut off, <b>others</b> went on."),
         violated: (!consistent).then(|| "linearizable".to_string()),

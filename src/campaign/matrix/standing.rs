@@ -7,7 +7,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{Audited, Pacelc, Row, UncutRun};
 use crate::analysis::{Status, Summary};
-use crate::spec::Behaviour;
+use crate::spec::{Behaviour, WEAK_VERDICTS};
 
 /// How a row came out. Another verdict outranks what is unknown, as everywhere.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -65,16 +65,24 @@ impl Row {
             .unwrap_or(measured)
     }
 
-    /// Whether a run counts: it is complete, its faults were verified, and it is conclusive unless the
-    /// row expects otherwise. A crash or a violation counts in spite of doubts, so that no retry hides it.
+    /// A run without a verdict is broken if it failed and the row expects none that could excuse that.
+    fn behaviour(&self, run: &Summary) -> Behaviour {
+        let has_failed = run.outcome.as_ref().is_some_and(|it| it.status == Status::Fail);
+        let may_excuse = WEAK_VERDICTS.iter().any(|it| self.expected.contains(&(*it).into()));
+        match run.behaviour() {
+            Behaviour::Cap(Kind::Inconclusive) if has_failed && !may_excuse => Behaviour::Broken,
+            behaviour => behaviour,
+        }
+    }
+
+    /// Whether a run counts. An unexpected violation does in spite of doubts, so that no retry hides it.
     fn is_decided(&self, run: &Summary) -> bool {
-        let behaviour = run.behaviour();
-        let conclusive =
-            behaviour != Kind::Inconclusive.into() || self.expected.contains(&behaviour);
-        let is_in_doubt = run.outcome.as_ref().is_some_and(|outcome| {
-            outcome.status != Status::Fail && outcome.doubts().next().is_some()
-        });
-        conclusive && run.incomplete.is_none() && !is_in_doubt || run.server_failure().is_some()
+        let is_certain = run.incomplete.is_none() && run.status() != Status::Unknown;
+        match self.behaviour(run) {
+            behaviour if self.expected.contains(&behaviour) => is_certain,
+            Behaviour::Cap(Kind::Inconclusive) => false,
+            behaviour => is_certain || !is_consistent(behaviour),
+        }
     }
 
     /// The runs that came to a verdict, oldest first.
@@ -92,9 +100,9 @@ impl Row {
     pub fn judge(&mut self, times: usize, can_run_here: bool) {
         let mut verdicts: Vec<Tally> = Vec::new();
         for run in self.decided() {
-            match verdicts.iter_mut().find(|tally| tally.verdict == run.behaviour()) {
+            match verdicts.iter_mut().find(|tally| tally.verdict == self.behaviour(run)) {
                 Some(tally) => tally.runs += 1,
-                None => verdicts.push(Tally { verdict: run.behaviour(), runs: 1 }),
+                None => verdicts.push(Tally { verdict: self.behaviour(run), runs: 1 }),
             }
         }
         verdicts.sort_by_key(|tally| Reverse(tally.runs));
@@ -121,7 +129,7 @@ impl Row {
         let unexpected = self.verdicts.iter().find(|tally| !self.expected.contains(&tally.verdict));
         let settled = settle(self.verdicts.iter().map(|tally| tally.verdict));
         let verdict = unexpected.map(|tally| tally.verdict).or(settled);
-        let of_that = |run: &&Summary| verdict.is_none_or(|verdict| run.behaviour() == verdict);
+        let of_that = |run: &&Summary| verdict.is_none_or(|verdict| self.behaviour(run) == verdict);
         self.crashed().or_else(|| self.decided().rev().find(of_that)).or(self.runs.last())
     }
 

@@ -310,15 +310,22 @@ fn a_crash_fails_its_row_although_the_run_is_incomplete_and_a_retry_passes() {
 }
 
 #[test]
-fn a_violated_check_fails_a_row_that_expects_consistency() {
+fn a_violation_fails_a_row_unless_an_expected_verdict_excuses_it() {
     use crate::analysis::{Outcome, Reason, Source, Status};
-    for (kind, standing) in [(Kind::CP, Standing::Another), (Kind::AP, Standing::AsExpected)] {
+    for (expected, kind, is_excused, standing) in [
+        (Kind::CP, Kind::CP, false, Standing::Another),
+        (Kind::AP, Kind::AP, false, Standing::Another),
+        (Kind::AP, Kind::AP, true, Standing::AsExpected),
+        (Kind::AP, Kind::Inconclusive, true, Standing::Unknown),
+        (Kind::CP, Kind::Inconclusive, true, Standing::Another),
+    ] {
         let (name, message, status) = ("convergent".into(), "2 keys".into(), Status::Fail);
         let reasons = vec![Reason { source: Source::Check, name, status, message }];
-        let mut row = row(&[], &[kind], &[kind]);
+        let mut row = row(&[], &[expected], &[kind]);
+        row.runs[0].unexcused = Some(if is_excused { Vec::new() } else { reasons.clone() });
         row.runs[0].outcome = Some(Outcome { status, reasons, ..Outcome::default() });
         row.judge(1, true);
-        assert_eq!(row.standing, standing, "{kind}");
+        assert_eq!(row.standing, standing, "{kind}, expected {expected}");
     }
 }
 

@@ -30,7 +30,7 @@ pub fn compare(arguments: &CompareArguments) -> Exit {
         let names = [&first.0.scope.folder, &second.0.scope.folder].map(|folder| name(folder));
         print!("{}", report::table(&comparison, names, Screen::stdout()));
     }
-    let statuses = [&first, &second].map(|(data, summary)| beyond_the_verdict(data, summary));
+    let statuses = [&first, &second].map(|(_, summary)| summary.status());
     if statuses != [Status::Pass; 2] {
         for (data, _) in [&first, &second] {
             let Outcome { status, headline, .. } = &data.outcome;
@@ -38,15 +38,6 @@ pub fn compare(arguments: &CompareArguments) -> Exit {
         }
     }
     exit(comparison.verdicts, statuses)
-}
-
-/// The status of a run, leaving out what its verdict implies and what was expected of it.
-fn beyond_the_verdict(data: &RunData, summary: &Summary) -> Status {
-    match (summary.other_failure(), data.outcome.doubts().next()) {
-        (Some(_), _) => Status::Fail,
-        (None, Some(_)) => Status::Unknown,
-        (None, None) => Status::Pass,
-    }
 }
 
 /// Equal CAP verdicts are not enough: one of the runs may have had a crash or an unverified fault.

@@ -188,7 +188,7 @@ fn repeat_undecided(runs: &[ChildRun], outcomes: &mut [Option<Outcome>], interru
     for _ in 0..REPEATS {
         for (run, outcome) in runs.iter().zip(outcomes.iter_mut()) {
             let why = match outcome {
-                Some(Ok(run)) if run.other_failure().is_some() => continue,
+                Some(Ok(run)) if run.failure().is_some() => continue,
                 Some(Ok(run)) if run.kind == VerdictKind::Inconclusive => run.why_undecided(),
                 _ => continue,
             };
@@ -256,7 +256,7 @@ fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bo
     for (mode, outcome) in finished {
         match outcome {
             Ok(summary) => {
-                if let Some(failure) = summary.other_failure() {
+                if let Some(failure) = summary.failure() {
                     violated = true;
                     let failure = crate::support::text::plain(failure);
                     say(format!("{}: FAIL: {failure}, see {}", mode.name, summary.report));

@@ -251,7 +251,7 @@ fn say(run: &ChildRun, outcome: &Outcome) {
         Ok(summary) => summary,
         Err(error) => return eprintln!("{name}: failed\n{error}"),
     };
-    if let Some(failure) = summary.other_failure() {
+    if let Some(failure) = summary.failure() {
         eprintln!("{name}: FAIL: {}, see {}", text::plain(failure), summary.report);
     } else if let Some(isolation) = &summary.isolation {
         let held: Vec<String> =

@@ -213,7 +213,7 @@ fn remarks(systems: &[System]) -> Vec<String> {
 /// What has to be said of a row beside its verdict; empty if nothing has.
 fn remark(row: &Row) -> String {
     let mut remarks = Vec::new();
-    remarks.extend(row.shown().and_then(|run| run.other_failure()).map(str::to_string));
+    remarks.extend(row.shown().and_then(|run| run.failure()).map(str::to_string));
     if let Some(cap) = row.audit().and_then(|audit| audit.cap())
         && row.verdicts.iter().any(|tally| tally.verdict != cap.into())
     {
