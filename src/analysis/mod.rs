@@ -88,7 +88,7 @@ pub use downtime::{Downtime, downtime};
 pub use isolation::{Isolation, Level};
 pub use limits::{Held, LimitView};
 pub use outcome::{Excused, Outcome, Reason, Source, Status};
-pub(crate) use outcome::{of_verdict, reasons_if};
+pub(crate) use outcome::{asks_for_cap, of_verdict, reasons_if};
 pub(crate) use prefix::{violated_model, violates_linearizability};
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};

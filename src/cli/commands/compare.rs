@@ -5,10 +5,11 @@ use std::path::Path;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{fault, recorded, refuse};
-use crate::analysis::{Outcome, RunData, Status, Summary, judge_run};
+use crate::analysis::{Outcome, RunData, Status, Summary, asks_for_cap, judge_run};
 use crate::cli::CompareArguments;
 use crate::report::compare as report;
 use crate::report::conclude::NoVerdict;
+use crate::spec::expect;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -30,24 +31,52 @@ pub fn compare(arguments: &CompareArguments) -> Exit {
         let names = [&first.0.scope.folder, &second.0.scope.folder].map(|folder| name(folder));
         print!("{}", report::table(&comparison, names, Screen::stdout()));
     }
-    let statuses = [&first, &second].map(|(_, summary)| summary.status());
-    if statuses != [Status::Pass; 2] {
+    let runs = [&first, &second].map(|(data, summary)| Compared::of(data, summary));
+    if runs[0].outcome != runs[1].outcome || runs.iter().any(|it| it.if_expected != Status::Pass) {
         for (data, _) in [&first, &second] {
             let Outcome { status, headline, .. } = &data.outcome;
             say(format!("{}: {}: {headline}", name(&data.scope.folder), status.as_str()));
         }
     }
-    exit(comparison.verdicts, statuses)
+    exit(runs)
 }
 
-/// Equal CAP verdicts are not enough: one of the runs may have had a crash or an unverified fault.
-fn exit(verdicts: [Kind; 2], statuses: [Status; 2]) -> Exit {
-    match (verdicts, statuses) {
-        ([Kind::Inconclusive, _] | [_, Kind::Inconclusive], _) => Exit::Unknown,
-        ([first, second], _) if first != second => Exit::Invalid,
-        (_, [Status::Unknown, _] | [_, Status::Unknown]) => Exit::Unknown,
-        (_, [first, second]) if first != second => Exit::Invalid,
-        _ => Exit::Valid,
+/// What the exit code depends on.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Compared {
+    pub outcome: Status,
+    /// The status if its verdict is expected.
+    pub if_expected: Status,
+    pub verdict: Kind,
+    pub requires_verdict: bool,
+}
+
+impl Compared {
+    pub fn of(data: &RunData, summary: &Summary) -> Compared {
+        let is_expected = expect::verdicts(&data.plan.workload.expect).next().is_some();
+        Compared {
+            outcome: data.outcome.status,
+            if_expected: summary.status(),
+            verdict: data.verdict.kind,
+            requires_verdict: is_expected || asks_for_cap(data),
+        }
+    }
+}
+
+pub(crate) fn exit(runs @ [first, second]: [Compared; 2]) -> Exit {
+    use Status::{Fail, Pass, Unknown};
+    let has_verdicts = runs.iter().all(|it| it.verdict != Kind::Inconclusive);
+    let is_same = first.verdict == second.verdict;
+    match (first.outcome, second.outcome) {
+        _ if has_verdicts && !is_same => Exit::Invalid,
+        (Pass, Fail) | (Fail, Pass) => Exit::Invalid,
+        (Pass, Pass) if is_same || !runs.iter().any(|it| it.requires_verdict) => Exit::Valid,
+        (Fail, Fail) if has_verdicts => match (first.if_expected, second.if_expected) {
+            (Unknown, _) | (_, Unknown) => Exit::Unknown,
+            (Pass, Fail) | (Fail, Pass) => Exit::Invalid,
+            _ => Exit::Valid,
+        },
+        _ => Exit::Unknown,
     }
 }
 
@@ -80,18 +109,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_verdict_fails_and_none_never_passes() {
+    fn the_exit_code_follows_the_outcomes_and_the_verdicts() {
         use Kind::{AP, CP, Inconclusive};
-        for (verdicts, expected) in [
-            ([CP, CP], Exit::Valid),
-            ([CP, AP], Exit::Invalid),
-            ([CP, Inconclusive], Exit::Unknown),
-            ([Inconclusive, Inconclusive], Exit::Unknown),
+        use Status::{Fail, Pass, Unknown};
+        let run = |verdict, outcome, if_expected| Compared {
+            outcome,
+            if_expected,
+            verdict,
+            requires_verdict: verdict != Inconclusive,
+        };
+        let (cp, ap, kills) =
+            (run(CP, Pass, Pass), run(AP, Fail, Pass), run(Inconclusive, Pass, Pass));
+        let crash = run(Inconclusive, Fail, Fail);
+        for (first, second, expected) in [
+            (cp, cp, Exit::Valid),
+            (ap, ap, Exit::Valid),
+            (kills, kills, Exit::Valid),
+            (kills, Compared { requires_verdict: false, ..cp }, Exit::Valid),
+            (cp, run(AP, Pass, Pass), Exit::Invalid),
+            (ap, run(AP, Pass, Pass), Exit::Invalid),
+            (ap, run(AP, Fail, Fail), Exit::Invalid),
+            (kills, crash, Exit::Invalid),
+            (crash, crash, Exit::Unknown),
+            (cp, kills, Exit::Unknown),
+            (cp, run(CP, Unknown, Unknown), Exit::Unknown),
+            (ap, run(AP, Fail, Unknown), Exit::Unknown),
         ] {
-            assert_eq!(exit(verdicts, [Status::Pass; 2]), expected, "{verdicts:?}");
+            assert_eq!(
+                [[first, second], [second, first]].map(exit),
+                [expected; 2],
+                "{first:?} {second:?}"
+            );
         }
-        assert_eq!(exit([CP, CP], [Status::Pass, Status::Fail]), Exit::Invalid);
-        assert_eq!(exit([CP, CP], [Status::Pass, Status::Unknown]), Exit::Unknown);
-        assert_eq!(exit([AP, AP], [Status::Fail, Status::Fail]), Exit::Valid);
     }
 }
