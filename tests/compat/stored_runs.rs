@@ -231,6 +231,9 @@ fn canaries_a_crash_an_outage_and_pods_keep_the_conclusions_of_their_release() {
 fn stored_divergence_fails_unless_it_is_by_design() {
     let run = copy("37b4dee-drop-hint");
     assert_outcome("37b4dee-drop-hint", &run, 1, Some("AP"));
+    let passed = copy("37b4dee-gossip-lww");
+    assert_exit(&run, &["compare", passed.path().to_str().unwrap(), "."], 1);
+    assert_exit(&copy("37b4dee-services"), &["compare", ".", "."], 0);
     assert_exit(&run, &["report", ".", "--diverges"], 0);
     assert_exit(&copy("37b4dee-quorum"), &["report", ".", "--diverges=false"], 1);
 }

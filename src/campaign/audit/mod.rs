@@ -24,5 +24,7 @@ mod tests;
 
 pub use battery::{BATTERY, FaultClass, Schedule, battery};
 pub use execute::{Audit, Planned};
+#[cfg(test)]
+pub use result::ScheduleResult;
 pub use result::{Anomaly, Cause, Unsupported};
 pub use scorecard::{Scorecard, Subject};

@@ -96,7 +96,9 @@ pub async fn assert_truth(cases: impl IntoIterator<Item = impl Case>) {
 }
 
 fn judge(Recording { folder, .. }: &Recording) -> Outcome {
-    judge_run(folder, folder.spec().unwrap()).unwrap().0.outcome
+    let (data, summary) = judge_run(folder, folder.spec().unwrap()).unwrap();
+    super::commands::assert_agreement(&data, &summary);
+    data.outcome
 }
 
 pub fn pick<T: Copy>(random: &mut impl Rng, choices: &[T]) -> T {

@@ -4,6 +4,7 @@
 mod backend;
 mod case;
 mod cluster;
+mod commands;
 mod crashes;
 mod eventual;
 mod feed;
@@ -11,6 +12,7 @@ mod gossip;
 mod harness;
 mod new_type;
 mod process;
+mod responses;
 mod seeds;
 mod store;
 mod verdicts;

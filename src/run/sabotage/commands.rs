@@ -1,0 +1,47 @@
+//! The commands that combine runs agree with the outcome of each run.
+
+use std::path::Path;
+
+use splitbrain_checkers::verdict::Kind;
+
+use crate::analysis::{Outcome, RunData, Status, Summary};
+use crate::campaign::audit::{Schedule, ScheduleResult, Scorecard, Subject};
+use crate::campaign::matrix::{Standing, sample};
+use crate::cli::commands::compare::{self, Compared};
+use crate::spec::Assumed;
+use crate::spec::expect::{self, Expectation};
+use crate::support::exit::Exit;
+
+/// A run that fails although its verdict is expected is no success for `matrix`, `compare` or `audit`.
+pub fn assert_agreement(data: &RunData, summary: &Summary) {
+    let (kind, mut data) = (data.verdict.kind, data.clone());
+    let run = Compared::of(&data, summary);
+    // The runs of a matrix expect no verdict.
+    let suits_matrix =
+        kind != Kind::Inconclusive || expect::verdicts(&data.plan.workload.expect).next().is_none();
+    data.plan.workload.expect = vec![Expectation::Verdict(kind)];
+    let outcome = Outcome::of(&data);
+    if !suits_matrix || outcome.status == Status::Unknown || summary.kept.is_some() {
+        return;
+    }
+    let mut row = sample::row(&[], &[kind], &[]);
+    row.runs.push(summary.clone());
+    row.judge(1, true);
+    if outcome.status == Status::Pass {
+        return assert_eq!(row.standing, Standing::AsExpected, "{outcome:?}");
+    }
+    assert_eq!(row.standing, Standing::Another, "{outcome:?}");
+
+    let passed = Compared { outcome: Status::Pass, if_expected: Status::Pass, ..run };
+    assert_eq!(compare::exit([passed, run]), Exit::Invalid, "{outcome:?}");
+
+    // An audit assumes its verdict in each run.
+    data.plan.workload.expect.clear();
+    data.plan.workload.tolerance.assume =
+        data.plan.workload.tolerance.assume.or(Assumed::weakest(&[kind]));
+    data.outcome = Outcome::of(&data);
+    let result =
+        ScheduleResult::of(Schedule::named("clean-partitions").unwrap(), &data, Path::new(""));
+    let subject = Subject { expected: vec![kind], ..Subject::default() };
+    assert_eq!(Scorecard::new(subject, vec![result], 1).exit(), Exit::Invalid, "{outcome:?}");
+}

@@ -1,0 +1,60 @@
+//! What the clients record about a response is all that the rules need.
+
+use std::fs;
+
+use serde_json::Value;
+use splitbrain_checkers::response::Response;
+
+use super::harness::{plan, record, run};
+use super::{Fault, Sabotage};
+use crate::analysis::{Status, judge_run};
+use crate::workload::{DataType, REGISTER};
+
+fn scramble(line: &str) -> String {
+    let mut event: Value = serde_json::from_str(line).unwrap();
+    if let Some(Value::String(error)) = event.get_mut("error") {
+        let tag = Response::tag(error).map_or("", |(tag, _)| tag);
+        *error = tag.chars().chain(error[tag.len()..].chars().rev()).collect();
+    }
+    format!("{event}\n")
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_text_after_a_tag_changes_no_result() {
+    let mut changed = 0;
+    for sabotage in [Sabotage::RejectsWrites, Sabotage::ConflictsForEver, Sabotage::StopsOneKind] {
+        let plan = plan(&REGISTER, Fault::Partition, "");
+        let recording = record(&plan, &REGISTER, sabotage).await;
+        let judge = || judge_run(&recording.folder, plan.clone()).unwrap().0;
+        let (before, path) = (judge(), recording.folder.history());
+        fs::write(
+            &path,
+            String::from_iter(fs::read_to_string(&path).unwrap().lines().map(scramble)),
+        )
+        .unwrap();
+        let after = judge();
+        changed += usize::from(before.history != after.history);
+        let [before, after] = [before, after].map(|data| {
+            let responses = Vec::from_iter(data.history.operations.iter().map(|it| it.response()));
+            (data.outcome.status, data.availability, responses)
+        });
+        assert_eq!(before, after, "{sabotage:?}");
+    }
+    assert!(changed > 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_type_on_compare_and_set_answers_writes_from_a_read() {
+    for (name, operations) in
+        [("set", "add: 1, remove: 3, read: 1"), ("queue", "enqueue: 1, dequeue: 3")]
+    {
+        let data_type = DataType::find(name).unwrap();
+        let plan = plan(data_type, Fault::Kill, &format!("operations: {{ {operations} }}"));
+        for (native, expected) in [(data_type, false), (&REGISTER, true)] {
+            let data = run(&plan, native, Sabotage::Nothing).await;
+            assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
+            let mut responses = data.history.operations.iter().map(|it| it.response());
+            assert_eq!(responses.any(|it| it == Response::FromRead), expected, "{name}");
+        }
+    }
+}
