@@ -34,7 +34,10 @@ pub(crate) struct Processes {
 impl Processes {
     pub(super) fn read(folder: &RunFolder, recorded: &Recorded) -> anyhow::Result<Processes> {
         Ok(Processes {
-            exits: folder.exits().context("exits.json")?,
+            exits: match &recorded.process_facts[..] {
+                [] => folder.exits().context("exits.json")?,
+                facts => super::exits::judge(facts),
+            },
             logs: Logs::open(&folder.nodes(), &folder.log_times()),
             recovery: folder.recovery().context("recovery.json")?,
             command: CommandRun::read(folder, recorded)?,

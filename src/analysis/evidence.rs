@@ -162,12 +162,16 @@ pub fn missing(data: &RunData) -> Vec<Reason> {
 fn incomplete(recorded: &Recorded) -> Option<String> {
     let history = &recorded.reading.history;
     let has_mark = |name: &str| history.nemesis.iter().any(|mark| mark.f.as_str() == name);
+    let facts = &recorded.process_facts;
     Some(match &recorded.record.ending {
         Some(Ending::Complete) if !has_mark("end") => {
             format!("history.jsonl ends at {}, before the run did", history.end)
         }
         Some(Ending::Complete) if recorded.reading.has_gaps() => {
             "history.jsonl has events that could not be read".into()
+        }
+        Some(Ending::Complete) if !facts.is_empty() && !super::exits::is_complete(facts) => {
+            "processes.jsonl is incomplete".into()
         }
         Some(Ending::Complete) => return None,
         Some(Ending::Interrupted) if has_mark(fail_fast::MARK) && recorded.plan.for_hunt => {

@@ -19,6 +19,7 @@ mod diagnosis;
 mod downtime;
 mod error_counts;
 mod evidence;
+pub(crate) mod exits;
 mod faults;
 mod invented;
 pub mod isolation;
@@ -106,6 +107,7 @@ pub(crate) struct Recorded {
     pub reading: Reading,
     pub partitions: Vec<Partition>,
     pub faults: Vec<FaultRecord>,
+    pub process_facts: Vec<crate::store::processes::Fact>,
     pub triggers: Vec<TriggerRecord>,
     pub links: Vec<LinkEvent>,
     pub topology: cap::Topology,
@@ -183,6 +185,7 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         reading,
         partitions,
         faults,
+        process_facts: folder.process_facts().context("processes.jsonl")?,
         triggers: folder.triggers().context("triggers.jsonl")?,
         links: links(&folder.links()).context("links.jsonl")?,
         topology: cap::Topology::read(folder)?,

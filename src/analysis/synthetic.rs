@@ -105,6 +105,7 @@ pub(crate) fn in_context<T>(
     });
     let (problems, format, clock) = (Vec::new(), Format::JsonLines, Default::default());
     let recorded = Recorded {
+        process_facts: Vec::new(),
         outside_files: Default::default(),
         plan: plan(&["n1".into()]),
         record: serde_json::from_value(record).unwrap(),

@@ -21,6 +21,7 @@ use crate::sandbox::{Inside, Network, NodeEntry, Prober, SandboxLinks, try_links
 use crate::spec::{NodeSpec, RunSpec};
 use crate::store::RunFolder;
 use crate::store::node_logs::{LogFile, Timestamper};
+use crate::store::processes::Event;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -76,7 +77,7 @@ impl Backend for Sandboxed<'_> {
             Timestamper::start(&folder.nodes(), &LogFile::all(target), &folder.log_times(), clock);
         self.timestamper = Some(timestamper.map_err(HarnessFault::unwritten)?);
         if target.nodes.all().iter().all(|node| node.site.tells_when_ready()) {
-            self.monitor.cluster_is_ready();
+            self.monitor.record(Event::ClusterReady);
         }
         let mut log = LinkLog::create(&folder.links()).map_err(HarnessFault::unwritten)?;
         let nodes = network.names();
@@ -124,7 +125,7 @@ impl Backend for Sandboxed<'_> {
         self.network.skew(node).map(ClientClock::skewed)
     }
 
-    async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {
+    async fn close(self: Box<Self>, _: bool) -> Result<(), HarnessFault> {
         let Sandboxed { folder, monitor, cluster, writes, timestamper, .. } = *self;
         monitor.close();
         // Whatever is left goes with the sandbox.

@@ -73,6 +73,7 @@ pub use record::FaultRecord;
 pub(crate) use resolve::{Resolved, Roles};
 pub use restart::Reconfiguration;
 pub(crate) use role::{Role, Spelling, is_role};
+pub(crate) use server::StillDown;
 pub use server::{Disruptions, Server, Servers};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 pub use splitbrain_injectors::disk::{At, FileCall as Call};

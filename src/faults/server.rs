@@ -10,6 +10,14 @@ use tokio::time::Instant;
 use super::{Membership, Reconfiguration, SERVER};
 use crate::sandbox::{MemoryGroup, NodeClock, NodeDisk};
 
+/// The supervisor of an attached server has not brought it back.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub(crate) struct StillDown {
+    pub node: Name,
+    pub message: String,
+}
+
 /// The nodes of a cluster, in order.
 pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
 

@@ -52,7 +52,9 @@ use crate::drivers;
 use crate::faults::TriggerEvent;
 use crate::sandbox::{Inside, NodeEntry};
 use crate::spec::{PhaseSpec, RunSpec};
+use crate::store::exits::Cause;
 use crate::store::node_logs::LogFile;
+use crate::store::processes::Event;
 use crate::store::{Ending, OVERLOADS, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -233,13 +235,14 @@ impl Run<'_> {
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
-        let closed = backend.close(clock, played.is_ok()).await;
+        let closed = backend.close(played.is_ok()).await;
+        let flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
         if plan.target.is_attached() && plan.target.driver.is_some() {
             self.sweep(closed.is_ok()).await;
         }
         // An error of the run comes first: the others often follow from it.
         let ending = self.ending(played?, clock)?;
-        closed.map(|()| ending)
+        flushed.and(closed).map(|()| ending)
     }
 
     /// Awaits a step before the timeline. `None` if the run is stopped first.
@@ -345,8 +348,8 @@ impl Run<'_> {
             | HarnessFault::DriverBroken { .. }
             | HarnessFault::NodeDied { .. } => Ok(Err(reported)),
             _ => {
+                self.monitor.record(Event::HarnessFailed);
                 self.monitor.close();
-                self.monitor.withdraw_crashes();
                 Err(reported)
             }
         }
@@ -406,7 +409,6 @@ impl Run<'_> {
         clock: Clock,
     ) -> Result<Ending, HarnessFault> {
         let unwritten = HarnessFault::unwritten;
-        let flushed = self.monitor.flush().map_err(unwritten);
         let ending = match (self.monitor.first_crash(), played) {
             (None, played)
             | (_, played @ (Ok(Ending::Complete) | Err(HarnessFault::History(_)))) => played?,
@@ -420,10 +422,11 @@ impl Run<'_> {
                     let end = Entry::nemesis("end", Value::Nil);
                     Recorder::to(file, clock).record(end).map_err(unwritten)?;
                 }
-                Ending::Fault { message: format!("{} crashed", crash.subject()), log: None }
+                let verb = if crash.cause == Cause::Crash { "crashed" } else { "was killed" };
+                Ending::Fault { message: format!("{} {verb}", crash.subject()), log: None }
             }
         };
-        flushed.map(|()| ending)
+        Ok(ending)
     }
 
     /// Leaves no key in a cluster that others use, or says what stays. `healed`: no link is cut.

@@ -16,6 +16,7 @@ use splitbrain_checkers::history::{Event, Function, Kind, Name, Outcome, Process
 
 use super::feed::{self, Feed};
 use super::masking::mask_error;
+use crate::store::processes::Responses;
 use crate::support::clock::Clock;
 use crate::support::secrets::Secrets;
 
@@ -35,7 +36,7 @@ struct Inner {
     /// Lines that the kernel does not have yet.
     waiting: Vec<u8>,
     /// When an operation last succeeded at each node.
-    last_ok: Vec<(Name, Time)>,
+    last_ok: Responses,
 }
 
 /// An event but for its index and time, which the recorder gives.
@@ -85,8 +86,12 @@ impl Recorder {
 
     /// Records to an open file.
     pub fn to(file: File, clock: Clock) -> Recorder {
-        let inner =
-            Inner { file, next_index: 0, waiting: Vec::with_capacity(1024), last_ok: Vec::new() };
+        let inner = Inner {
+            file,
+            next_index: 0,
+            waiting: Vec::with_capacity(1024),
+            last_ok: Responses::new(),
+        };
         Recorder { clock, inner: Mutex::new(inner), feed: Arc::default(), secrets: OnceLock::new() }
     }
 
@@ -140,10 +145,7 @@ impl Recorder {
             .publish(|| feed::Event::History(Arc::new(Event { index, time, ..event.clone() })));
         inner.next_index += 1;
         if let (true, Some(node)) = (may_wait, event.node) {
-            match inner.last_ok.iter_mut().find(|(name, _)| *name == node) {
-                Some((_, last)) => *last = time,
-                None => inner.last_ok.push((node, time)),
-            }
+            inner.last_ok.insert(node, time);
         }
         if !may_wait {
             let written = inner.file.write_all(&inner.waiting);
@@ -153,10 +155,9 @@ impl Recorder {
         Ok(time)
     }
 
-    /// When an operation last succeeded at this node.
-    pub(crate) fn last_ok(&self, node: &Name) -> Option<Time> {
-        let inner = self.inner.lock().ok()?;
-        inner.last_ok.iter().find(|(name, _)| name == node).map(|(_, time)| *time)
+    /// When an operation last succeeded at each node.
+    pub(crate) fn last_ok(&self) -> Responses {
+        self.inner.lock().map(|inner| inner.last_ok.clone()).unwrap_or_default()
     }
 }
 

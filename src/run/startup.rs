@@ -21,6 +21,7 @@ use crate::drivers::{self, Patience};
 use crate::spec::RunSpec;
 use crate::spec::data::{Data, Preload, has_registers};
 use crate::store::SQL_ERRORS;
+use crate::store::processes::Event;
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::Update;
@@ -100,7 +101,7 @@ impl Run<'_> {
             next_process: Default::default(),
         });
         let observed = Arc::clone(&shared);
-        self.monitor.observe_clients(Box::new(move |node| observed.recorder.last_ok(node)));
+        self.monitor.observe_clients(move || observed.recorder.last_ok());
         let mut clients = self.spawn_clients(&shared, backend)?;
         if shared.registers.reads_create_keys() {
             self.sweeper.iter().for_each(|sweeper| sweeper.hear(&drivers::PROBE_KEY.into()));
@@ -117,7 +118,7 @@ impl Run<'_> {
         }
         self.first_answers(&clients, awaited).await?;
         backend.finish_bootstrap().await?;
-        self.monitor.cluster_is_ready();
+        self.monitor.record(Event::ClusterReady);
         let keys = [shared.objects.keys(), shared.warm_up_objects.keys()].concat();
         let prepared = self.driver.prepare_keys(&shared.cluster, &keys);
         // After a timeout, the operations report what is missing.

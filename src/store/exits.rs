@@ -1,4 +1,4 @@
-//! `exits.json`: the server exits that splitbrain did not command, and the faults that excuse one.
+//! `exits.json`: the judged exits and their excuses. Only runs without facts are judged from it.
 
 use std::fmt;
 use std::ops::Range;
@@ -92,22 +92,6 @@ impl Exits {
 }
 
 impl Exit {
-    /// A crash of the node's server, without log lines.
-    pub fn crash(node: Name, time: Time, status: &str) -> Exit {
-        let status = status.to_string();
-        Exit {
-            node,
-            process: None,
-            time,
-            status,
-            after: None,
-            uptime: None,
-            is_clean: false,
-            cause: Cause::Crash,
-            log: 0..0,
-        }
-    }
-
     /// `n2`, or `agent on n2`.
     pub fn subject(&self) -> String {
         match &self.process {
@@ -165,5 +149,28 @@ impl fmt::Display for Reason {
             Reason::Command => "a `run:` fault",
             Reason::Wipe => "a wipe",
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    impl Exit {
+        /// A crash of the node's server, without log lines.
+        pub fn crash(node: Name, time: Time, status: &str) -> Exit {
+            let status = status.to_string();
+            Exit {
+                node,
+                process: None,
+                time,
+                status,
+                after: None,
+                uptime: None,
+                is_clean: false,
+                cause: Cause::Crash,
+                log: 0..0,
+            }
+        }
     }
 }

@@ -7,7 +7,7 @@
 //!   happened
 //! - `triggers.jsonl`: whether and when each `when` and `until` fired
 //! - `crash-points.jsonl`: the calls that the simulated disks saw
-//! - `exits.json`: crashes and other exits that were not commanded
+//! - `processes.jsonl`, `exits.json`: the starts and exits of servers, and what those mean
 //! - `recovery.json`: outages that outlasted the deadline after the last heal
 //! - `command.json`, `command.log`: the exit status and the output of the user's command
 //! - `leaders.jsonl`, `shard-leaders.jsonl`: samples of who leads
@@ -30,6 +30,7 @@ pub(crate) mod exits;
 mod messages;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;
+pub(crate) mod processes;
 pub(crate) mod recovery;
 
 use std::fs;
@@ -76,6 +77,7 @@ pub(crate) const AUDIT: &str = "audit.json";
 /// The errors that the server found in a workload's SQL.
 pub(crate) const SQL_ERRORS: &str = "sql-errors.json";
 const BYPASSES: &str = "bypasses.jsonl";
+const PROCESSES: &str = "processes.jsonl";
 const EXITS: &str = "exits.json";
 const RECOVERY: &str = "recovery.json";
 const LEADERS: &str = "leaders.jsonl";
@@ -242,6 +244,14 @@ impl RunFolder {
     pub(crate) fn remove_data(&self) -> io::Result<()> {
         fs::remove_file(self.path.join(KEPT_DATA))?;
         fs::remove_dir_all(self.data())
+    }
+
+    pub(crate) fn append_process_fact(&self, fact: &processes::Fact) -> io::Result<()> {
+        self.append(PROCESSES, fact)
+    }
+
+    pub(crate) fn process_facts(&self) -> io::Result<Vec<processes::Fact>> {
+        self.lines(PROCESSES)
     }
 
     pub(crate) fn write_exits(&self, exits: &Exits) -> io::Result<()> {

@@ -199,6 +199,7 @@ fn exits_have_the_same_outcome() {
         (0, "restart: on-failure", 1),
         (0, "restart: unless-stopped", 0),
         (3, "restart: always", 1),
+        (137, "restart: always", 2),
         (3, "restart: always, labels: [splitbrain.may-exit=true]", 0),
     ] {
         let project = Project::with_worker(&engine, &exits_without_web(code, keys), "started");

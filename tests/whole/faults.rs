@@ -47,15 +47,6 @@ fn said_without_verdict(replacements: &[(&str, &str)]) -> String {
     said
 }
 
-/// As by the host's OOM killer.
-#[test]
-fn a_node_that_is_killed_from_outside() {
-    let dies = "--log {log} & sleep 4; [ {index} = 2 ] || wait; echo a big request; kill -9 $! $$";
-    let said = said_without_verdict(&[(SERVE, "{self} reference-node"), (LAST_ARGUMENT, dies)]);
-    assert!(said.contains("n2 exited unexpectedly (signal SIGKILL)"), "{said}");
-    assert!(said.contains("nodes/n2/log\n  | a big request\n"), "{said}");
-}
-
 /// The others do not get ready without it, but it is the one to look at.
 #[test]
 fn a_node_that_dies_while_the_cluster_comes_up() {

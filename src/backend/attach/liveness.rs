@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use splitbrain_checkers::history::Name;
 use tokio::time::{Instant, sleep};
 
 use super::host::is_patroni;
@@ -12,8 +11,7 @@ use super::keeper::Keeper;
 use super::{AttachedCluster, processes};
 use crate::backend::cluster::monitor::Monitor;
 use crate::spec::{NodeRole, NodeSpec, Site};
-use crate::store::exits::{Cause, Exit};
-use crate::support::clock::Clock;
+use crate::store::processes::{ExitStatus, Observed, Oom, Requester};
 
 /// How long a supervisor gets to replace a server that is gone.
 const REPLACED_WITHIN: Duration = Duration::from_secs(5);
@@ -36,35 +34,36 @@ impl AttachedCluster {
         join_all((0..self.nodes.len()).map(|number| self.sighting(number))).await
     }
 
-    /// Records the servers that are gone since `before`, or were replaced without a fault.
-    pub async fn record_exits(&self, before: &[Option<Sighting>], monitor: &Monitor, clock: Clock) {
-        let each =
-            self.nodes.iter().zip(before).enumerate().map(|(number, (node, before))| async move {
-                let name: &Name = &node.name;
-                // Without a listener at the start there is nothing to compare.
-                let before = before.as_ref().filter(|before| !before.listeners.is_empty())?;
-                if monitor.is_held_down(name)
-                    || monitor.exits().exits.iter().any(|exit| exit.node == *name)
-                {
-                    return None;
-                }
-                let deadline = Instant::now() + REPLACED_WITHIN;
-                let mut now = self.sighting(number).await?;
-                while now.listeners.is_empty() && Instant::now() < deadline {
-                    sleep(PAUSE).await;
-                    now = self.sighting(number).await?;
-                }
-                let is_explained = monitor.was_restarted(name)
-                    || self.managed.is_some()
-                    || before.manager.is_some() && before.manager == now.manager;
-                let (status, cause) = compare(before, &now, is_explained)?;
-                let last_sign = monitor.last_response(name).filter(|_| now.listeners.is_empty());
-                let exit =
-                    Exit::crash(name.clone(), last_sign.unwrap_or_else(|| clock.now()), &status);
-                let after = monitor.unconfirmed_restart(name).map(|restart| restart.fault);
-                Some(Exit { after, cause, ..exit })
-            });
-        join_all(each).await.into_iter().flatten().for_each(|exit| monitor.record(exit));
+    /// Reports the servers that are gone or were replaced since `before`.
+    pub async fn record_exits(&self, before: &[Option<Sighting>], monitor: &Monitor) {
+        let each = before.iter().enumerate().map(|(number, it)| self.exit(number, it.as_ref()));
+        for exit in join_all(each).await.into_iter().flatten() {
+            monitor.exited(exit);
+        }
+    }
+
+    async fn exit(&self, number: usize, before: Option<&Sighting>) -> Option<Observed> {
+        let (before, deadline) = (before?, Instant::now() + REPLACED_WITHIN);
+        let old = *before.listeners.first()?;
+        let mut now = self.sighting(number).await?;
+        while now.listeners.is_empty() && Instant::now() < deadline {
+            sleep(PAUSE).await;
+            now = self.sighting(number).await?;
+        }
+        let mut exit = Observed::new(self.nodes[number].name.clone(), ExitStatus::NoListener);
+        exit.oom = (now.oom_kills > before.oom_kills).then_some(Oom::Host);
+        if let Some(&new) = now.listeners.first() {
+            // An engine reports the restarts of its containers.
+            if self.managed.is_some()
+                || now.listeners.iter().any(|it| before.listeners.contains(it))
+            {
+                return None;
+            }
+            let is_managed = before.manager.is_some() && before.manager == now.manager;
+            exit.status = ExitStatus::Replaced { old, new };
+            exit.requester = is_managed.then_some(Requester::Manager);
+        }
+        Some(exit)
     }
 
     async fn sighting(&self, number: usize) -> Option<Sighting> {
@@ -89,44 +88,5 @@ impl AttachedCluster {
             manager,
             oom_kills: String::from_utf8_lossy(&vmstat).lines().find_map(count),
         })
-    }
-}
-
-/// The status and cause to record, if the server exited between two sightings.
-fn compare(before: &Sighting, now: &Sighting, was_restarted: bool) -> Option<(String, Cause)> {
-    let was = before.listeners.first()?;
-    let Some(is) = now.listeners.first() else {
-        let cause = match now.oom_kills > before.oom_kills {
-            true => Cause::Unclear("The OOM killer was active on its machine".into()),
-            false => Cause::Crash,
-        };
-        return Some(("no process listens at its address".into(), cause));
-    };
-    let is_same = before.listeners.iter().any(|process| now.listeners.contains(process));
-    let why = "It crashed or was restarted from outside. See its log";
-    (!is_same && !was_restarted)
-        .then(|| (format!("process {was} was replaced by {is}"), Cause::Unclear(why.into())))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_server_that_is_gone_crashed_and_one_that_was_replaced_may_have() {
-        let cause = |listeners: &[u32], oom_kills, was_restarted| {
-            let before = Sighting { listeners: vec![7, 8], manager: None, oom_kills: Some(1) };
-            let now = Sighting {
-                listeners: listeners.to_vec(),
-                manager: None,
-                oom_kills: Some(oom_kills),
-            };
-            compare(&before, &now, was_restarted).map(|(_, cause)| cause)
-        };
-        assert_eq!(cause(&[7, 9], 2, false), None);
-        assert_eq!(cause(&[9], 1, true), None);
-        assert_eq!(cause(&[], 1, true), Some(Cause::Crash));
-        assert!(matches!(cause(&[], 2, false), Some(Cause::Unclear(_))));
-        assert!(matches!(cause(&[9], 1, false), Some(Cause::Unclear(_))));
     }
 }

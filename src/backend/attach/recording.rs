@@ -6,11 +6,12 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Pulse;
 use tokio::task::JoinHandle;
 
-use crate::backend::cluster::monitor::Monitor;
+use crate::backend::cluster::monitor::{Monitor, Reaction};
 use crate::faults::restart::RESTART;
 use crate::faults::{FaultRecord, Options};
 use crate::store::RunFolder;
 use crate::store::node_logs::Timestamper;
+use crate::store::processes::{Event, Observed};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -23,6 +24,15 @@ pub struct Recording {
 }
 
 impl Recording {
+    /// Records an exit. The error ends the run without a verdict.
+    pub fn exited(&self, exit: Observed) -> Result<(), String> {
+        let (node, status) = (exit.node.clone(), exit.status.describe());
+        match self.monitor.exited(exit) {
+            Reaction::Abort(_) => Err(format!("{node} exited ({status}) before the first fault")),
+            _ => Ok(()),
+        }
+    }
+
     /// Turns the node's last unclear exit into a `restart` fault that ends now.
     pub fn restart_from_outside(
         &self,
@@ -31,7 +41,7 @@ impl Recording {
         how: &str,
     ) -> Result<(), HarnessFault> {
         let healed = self.clock.now();
-        self.monitor.restarted_by_user(node);
+        self.monitor.record(Event::RestartedByUser(node.clone()));
         let record = FaultRecord {
             fault: RESTART.name.into(),
             name: format!("{} {node}", RESTART.name),

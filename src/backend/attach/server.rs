@@ -15,7 +15,7 @@ use super::sockets::Socket;
 use super::supervisor::Supervisor;
 use super::{addresses, processes};
 use crate::backend::access::namespace::NamespaceMachine;
-use crate::faults::Server;
+use crate::faults::{Server, StillDown};
 use crate::spec::{NodeSpec, Site};
 use crate::support::moves::Moves;
 use crate::support::netns;
@@ -75,7 +75,7 @@ impl Place {
 
     /// Waits until the server listens again, and its rules are in place.
     ///
-    /// The error is [`TimedOut`](io::ErrorKind::TimedOut) only if the server stayed down.
+    /// The error is [`StillDown`] only if the server stayed down.
     async fn back(
         self: Arc<Place>,
         supervisor: Supervisor,
@@ -83,7 +83,7 @@ impl Place {
     ) -> io::Result<Instant> {
         let (ended, name, mut followed) = (Instant::now(), &self.node.name, None);
         loop {
-            let (kind, why) = match self.state(&supervisor, had_address, &mut followed).await {
+            let (is_down, why) = match self.state(&supervisor, had_address, &mut followed).await {
                 Ok(State::Up) => return Ok(Instant::now()),
                 Ok(State::Moved) => {
                     let ip = self.node.ip;
@@ -92,19 +92,20 @@ impl Place {
                          may refer to the wrong node. Give each node a fixed address"
                     )));
                 }
-                Ok(State::Down(why)) => (io::ErrorKind::TimedOut, why),
+                Ok(State::Down(why)) => (true, why),
                 // A server in a crash loop may exit while it is inspected.
-                Err(why) if supervisor.process().await == Ok(None) => {
-                    (io::ErrorKind::TimedOut, why)
-                }
-                Err(why) => (io::ErrorKind::Other, why),
+                Err(why) if supervisor.process().await == Ok(None) => (true, why),
+                Err(why) => (false, why),
             };
             if ended.elapsed() >= BACK_WITHIN {
                 let message = format!(
                     "{name} IS STILL DOWN after {} s ({why}). Start it manually",
                     BACK_WITHIN.as_secs()
                 );
-                return Err(io::Error::new(kind, message));
+                return Err(match is_down {
+                    true => io::Error::other(StillDown { node: name.clone(), message }),
+                    false => io::Error::other(message),
+                });
             }
             sleep(PAUSE).await;
         }

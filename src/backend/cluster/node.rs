@@ -28,6 +28,7 @@ use crate::sandbox::data_paths::data_of;
 use crate::sandbox::{MemoryGroup, Network, NodeClock, NodeDisk};
 use crate::spec::{Configuration, Ready, ReadyProbe, ServerSpec, quoted};
 use crate::store::node_logs::LogFile;
+use crate::store::processes::Event;
 use crate::support::error::{HarnessFault, LastWords};
 use crate::support::netns;
 use crate::support::secrets::Secrets;
@@ -256,7 +257,7 @@ impl RunningNode {
 
     /// Restarts its processes, the server with this command, and returns whether the node became ready.
     pub async fn start_as(&self, command: String) -> Result<bool, HarnessFault> {
-        self.monitor.set_joining(&self.name, true);
+        self.monitor.record(Event::Joining { node: self.name.clone(), is_joining: true });
         self.beside.iter().for_each(RunningProcess::release);
         self.server.release_with(command);
         self.server.respawned().await;
@@ -270,7 +271,7 @@ impl RunningNode {
             },
             None => Ok(true),
         };
-        self.monitor.set_joining(&self.name, false);
+        self.monitor.record(Event::Joining { node: self.name.clone(), is_joining: false });
         is_ready
     }
 

@@ -6,7 +6,6 @@ use std::io::{self, Write};
 use std::ops::Range;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::process::ExitStatus;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -20,12 +19,13 @@ use tokio::time::{Instant, sleep, timeout};
 use super::container::ContainerProcess;
 use super::family::Tag;
 use super::log_pipe::LogPipe;
-use super::monitor::{ExitKind, Monitor, Observed, Reaction};
+use super::monitor::{Monitor, Reaction};
 use super::silence::Silence;
 use super::{command, family};
 use crate::faults::SERVER;
 use crate::sandbox::Network;
 use crate::store::node_logs::{LogFile, Logs};
+use crate::store::processes::{ExitStatus, Observed};
 use crate::support::error::{HarnessFault, LastWords};
 
 /// Lines of a log that an error quotes.
@@ -250,14 +250,14 @@ impl Watched {
     async fn watch(&self, mut child: Child, reporting: Reporting) {
         let launch = &self.launch;
         loop {
-            let exit = child.wait().await;
+            let exit = child.wait().await.map_or(ExitStatus::Unknown, exit_status);
             launch.report_running(&reporting.monitor, false);
             launch.container.iter().for_each(ContainerProcess::exited);
             if !matches!(self.state().wanted, Wanted::Again | Wanted::Gone) {
                 launch.set_stopped(true, &reporting);
             }
             launch.pipe.drained().await;
-            let status = exit.as_ref().map_or_else(ToString::to_string, |exit| describe(*exit));
+            let status = exit.describe();
             let wanted = self.state().wanted;
             match wanted {
                 Wanted::Gone => return launch.note(&format!("{status}, at the end of the run")),
@@ -265,8 +265,7 @@ impl Watched {
                     launch.note(&format!("{status}, by a fault"));
                 }
                 Wanted::Up => {
-                    let log = self.current_log();
-                    if !self.react(exit.ok(), status, log, &reporting).await {
+                    if !self.react(exit, &reporting).await {
                         return;
                     }
                 }
@@ -287,31 +286,21 @@ impl Watched {
     }
 
     /// Handles an exit that we did not command. Returns whether the process is to be restarted.
-    async fn react(
-        &self,
-        exit: Option<ExitStatus>,
-        status: String,
-        log: Range<u64>,
-        reporting: &Reporting,
-    ) -> bool {
-        let launch = &self.launch;
-        let is_clean = exit.is_some_and(|exit| exit.success());
-        if is_clean && reporting.monitor.finishes_job(&launch.log.node) {
-            launch.note(&format!("{status}, as a setup job"));
-            return false;
-        }
-        reporting.monitor.excuse_late_shutdown(&launch.log.node);
+    async fn react(&self, exit: ExitStatus, reporting: &Reporting) -> bool {
+        let (launch, status, log) = (&self.launch, exit.describe(), self.current_log());
+        let left_children = family::of(&[self.state().group]).is_ok_and(|rest| !rest.is_empty());
         let reaction = reporting.monitor.exited(Observed {
-            node: launch.log.node.clone(),
             process: launch.log.process.clone(),
-            status: status.clone(),
-            kind: exit.map_or(ExitKind::Other, |exit| self.kind(exit)),
-            is_clean,
-            restarts: launch.restart
-                && reporting.monitor.allows_restart(&launch.log.node, is_clean),
+            restarts: launch.restart,
+            left_children,
             log: log.clone(),
+            ..Observed::new(launch.log.node.clone(), exit)
         });
-        let by = if reaction == Reaction::AwaitHeal { "by a fault" } else { "on its own" };
+        let by = match reaction {
+            Reaction::AwaitHeal => "by a fault",
+            Reaction::Finished => "as a setup job",
+            _ => "on its own",
+        };
         launch.note(&format!("{status}, {by}"));
         match reaction {
             Reaction::Restart => {
@@ -325,7 +314,7 @@ impl Watched {
                 }
                 true
             }
-            Reaction::StayDown => false,
+            Reaction::StayDown | Reaction::Finished | Reaction::EndRun => false,
             Reaction::Abort(why) => {
                 let died =
                     HarnessFault::NodeDied { status, last_words: launch.last_words(Some(log)) };
@@ -336,20 +325,6 @@ impl Watched {
                 let _ = reporting.faults.send(fault);
                 false
             }
-        }
-    }
-
-    fn kind(&self, exit: ExitStatus) -> ExitKind {
-        const SIGKILL: i32 = Signal::SIGKILL as i32;
-        let left_children = || family::of(&[self.state().group]).is_ok_and(|rest| !rest.is_empty());
-        match (exit.code(), exit.signal()) {
-            // A shell reports the signal of its child as 128 + signal.
-            (Some(code), _) if code == 128 + SIGKILL => ExitKind::Killed,
-            (_, Some(SIGKILL)) => ExitKind::Killed,
-            (Some(0), _) if self.launch.log.process.is_some() || left_children() => {
-                ExitKind::Finished
-            }
-            _ => ExitKind::Other,
         }
     }
 
@@ -463,14 +438,7 @@ fn group(child: &Child) -> Pid {
     Pid::from_raw(child.id().map_or(0, |id| id as i32))
 }
 
-/// `exit code 2`, `signal SIGABRT`.
-fn describe(status: ExitStatus) -> String {
-    match (status.code(), status.signal()) {
-        (Some(code), _) => format!("exit code {code}"),
-        (None, Some(signal)) => match Signal::try_from(signal) {
-            Ok(signal) => format!("signal {signal}"),
-            Err(_) => format!("signal {signal}"),
-        },
-        (None, None) => "unknown status".into(),
-    }
+fn exit_status(exit: std::process::ExitStatus) -> ExitStatus {
+    let signal = exit.signal().map_or(ExitStatus::Unknown, ExitStatus::Signal);
+    exit.code().map_or(signal, ExitStatus::Code)
 }

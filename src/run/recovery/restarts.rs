@@ -7,11 +7,12 @@ use splitbrain_checkers::history::{Name, Time};
 use tokio::time::{sleep, sleep_until};
 
 use super::{BACK_WITHIN, PAUSE};
-use crate::backend::cluster::monitor::{Monitor, Restart, damaged};
+use crate::backend::cluster::monitor::Monitor;
 use crate::run::clients::NodeClients;
 use crate::run::session::Session;
 use crate::spec::STABLE_UPTIME;
 use crate::store::exits::{Cause, Exit, Reason};
+use crate::store::processes::{ExitStatus, Observed};
 use crate::support::text;
 
 /// The run does not end sooner after a restart, so that a crash on startup is seen.
@@ -25,22 +26,17 @@ pub async fn confirm(session: &Session) {
         .filter_map(|clients| Some((clients, monitor.unconfirmed_restart(&clients.node)?)))
         .filter(|(clients, _)| !is_given_up(monitor, &clients.node))
         .partition(|(clients, _)| is_corrupted(monitor, &clients.node));
-    let has_lost_nodes = !corrupted.is_empty()
-        || session.clients.iter().any(|clients| is_given_up(monitor, &clients.node));
     for (clients, restart) in corrupted {
         // It may refuse to serve, but then the rest of the run has to have tested something.
         let served =
             |other: &NodeClients| monitor.last_response(&other.node) > Some(restart.time + PAUSE);
         if !session.clients.iter().any(served) && probe(session, clients).await.is_err() {
-            let why = format!("No node responded any more after {}", Reason::Corruption);
-            record(session, &clients.node, restart, "no response", Cause::Unclear(why));
+            record(session, &clients.node, "no node responds".into());
         }
     }
     let each = others.into_iter().map(|(clients, restart)| async move {
         let Err(status) = wait(session, clients, restart.time).await else { return };
-        let pulse = session.heart.between(monitor.last_heal(), session.shared.clock.now());
-        let cause = cause(monitor.damage(&clients.node), has_lost_nodes, pulse.is_weak());
-        record(session, &clients.node, restart, &status, cause);
+        record(session, &clients.node, status);
     });
     join_all(each).await;
     // Nodes without clients are probed later, for `recovers`.
@@ -54,18 +50,6 @@ pub async fn confirm(session: &Session) {
     });
     if let Some(last) = settled.max() {
         sleep_until(session.shared.clock.instant(last).into()).await;
-    }
-}
-
-/// Whether a node that never became ready is to blame.
-fn cause(damage: Option<Reason>, has_lost_nodes: bool, is_overloaded: bool) -> Cause {
-    match damage {
-        Some(reason) => Cause::Unclear(damaged(reason)),
-        None if has_lost_nodes => {
-            Cause::Unclear("It may need a node that a fault has damaged".into())
-        }
-        None if is_overloaded => Cause::Unclear("The machine was overloaded".into()),
-        None => Cause::Crash,
     }
 }
 
@@ -114,23 +98,9 @@ async fn probe(session: &Session, clients: &NodeClients) -> Result<(), String> {
     }
 }
 
-fn record(session: &Session, node: &Name, restart: Restart, status: &str, cause: Cause) {
-    let exit = Exit::crash(node.clone(), session.shared.clock.now(), status);
+fn record(session: &Session, node: &Name, detail: String) {
+    let pulse = session.heart.between(session.monitor.last_heal(), session.shared.clock.now());
+    let exit = Observed::new(node.clone(), ExitStatus::NotReady { detail, pulse: Some(pulse) });
     let log = session.handles.node(node).map_or(0..0, |node| node.current_log());
-    session.monitor.record(Exit { after: Some(restart.fault), cause, log, ..exit });
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_node_that_never_gets_ready_is_blamed_only_without_another_explanation() {
-        assert_eq!(cause(None, false, false), Cause::Crash);
-        for (damage, has_lost_nodes, is_overloaded) in
-            [(Some(Reason::DiskError), false, false), (None, true, false), (None, false, true)]
-        {
-            assert!(matches!(cause(damage, has_lost_nodes, is_overloaded), Cause::Unclear(_)));
-        }
-    }
+    session.monitor.exited(Observed { log, ..exit });
 }

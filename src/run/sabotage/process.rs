@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::backend::Readiness;
 use crate::backend::cluster::Reporting;
-use crate::backend::cluster::monitor::{ExitKind, Monitor, Observed, Reaction};
+use crate::backend::cluster::monitor::{Monitor, Reaction};
 use crate::faults::partition::Confinement;
 use crate::faults::partition::partitioner::{Partitioner, Switch};
 use crate::faults::partition::ruleset::Ruleset;
@@ -22,6 +22,7 @@ use crate::faults::{Server, Servers};
 use crate::spec::{RunSpec, ServerSpec, Site, TargetSpec};
 use crate::store::RunFolder;
 use crate::store::node_logs::tests::append;
+use crate::store::processes::{ExitStatus, Observed};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -330,18 +331,13 @@ impl State {
         self.nodes[node].exits += 1;
         let (name, monitor) = (self.name(node), self.monitor());
         monitor.set_running(name, false);
-        let (status, kind) = match event {
+        let status = match event {
             None => return false,
-            Some(Event::Exits(code)) => (format!("exit code {code}"), ExitKind::Other),
-            Some(_) => ("signal SIGKILL".into(), ExitKind::Killed),
+            Some(Event::Exits(code)) => ExitStatus::Code(code),
+            Some(_) => ExitStatus::Signal(nix::libc::SIGKILL),
         };
-        let is_clean = event == Some(Event::Exits(0));
-        let restarts = self.recipe(node).is_some_and(|it| it.restart)
-            && monitor.allows_restart(name, is_clean);
-        let node = name.clone();
-        let observed =
-            Observed { node, process: None, status, kind, is_clean, restarts, log: 0..0 };
-        let reaction = monitor.exited(observed);
+        let restarts = self.recipe(node).is_some_and(|it| it.restart);
+        let reaction = monitor.exited(Observed { restarts, ..Observed::new(name.clone(), status) });
         if let Reaction::Abort(why) = &reaction {
             let error = HarnessFault::Sandbox(format!("{name} exited: {why:?}"));
             self.reporting().faults.send(error).unwrap();

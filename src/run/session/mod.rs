@@ -24,17 +24,17 @@ use super::clients::{ClientContext, NodeClients};
 use super::feed::Events;
 use super::record::Entry;
 use crate::backend::Handles;
-use crate::backend::cluster::monitor::{Injection, Monitor};
+use crate::backend::cluster::monitor::Monitor;
 use crate::compat::fault_names::record_name;
 use crate::faults::admin::{AdminContext, Operator};
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
     Effect, Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState,
-    Ongoing, Resolved, Roles, Spelling, Topology,
+    Ongoing, Resolved, Roles, Spelling, StillDown, Topology,
 };
 use crate::spec::{Clients, RunSpec};
 use crate::store::RunFolder;
-use crate::store::exits::Exit;
+use crate::store::processes::{Event, ExitStatus, Observed};
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
@@ -74,7 +74,8 @@ struct ActiveFault {
     has_own_record: bool,
     leader: Option<JoinHandle<Option<Name>>>,
     ongoing: Box<dyn Ongoing>,
-    injection: Injection,
+    /// Its number in `processes.jsonl`.
+    injection: usize,
     trigger: Option<FileEvent>,
 }
 
@@ -353,10 +354,10 @@ impl Session {
             self.mark("heal", name.clone())?;
         }
         record.heal_commanded = self.shared.clock.now();
-        self.monitor.healing(&injection);
+        self.monitor.record(Event::Healing(injection));
         let (evidence, mut effect) =
             ongoing.heal().await.map_err(|error| self.not_healed(kind, &record, error))?;
-        self.monitor.healed(injection);
+        self.monitor.record(Event::Healed(injection));
         if outlasts_heal {
             self.shared.objects.seal();
             self.update_canaries()?;
@@ -399,18 +400,13 @@ impl Session {
         }
     }
 
-    /// A timeout means that the supervisor of an attached server could not bring it back.
     fn not_healed(&self, kind: &Fault, record: &FaultRecord, error: io::Error) -> HarnessFault {
-        let is_supervised = kind.leaves == NodeState::Ended && self.handles.nodes.is_empty();
-        if is_supervised && error.kind() == io::ErrorKind::TimedOut {
-            let message = error.to_string();
-            let is_named =
-                |node: &&Name| message.split([' ', ':']).any(|word| word == node.as_str());
-            if let Some(node) = record.nodes.iter().find(is_named) {
-                say(format!("splitbrain: {message}"));
-                let exit = Exit::crash(node.clone(), self.shared.clock.now(), "it is still down");
-                self.monitor.record(Exit { after: Some(record.fault.clone()), ..exit });
-            }
+        if kind.leaves == NodeState::Ended
+            && let Some(down) = error.get_ref().and_then(|it| it.downcast_ref::<StillDown>())
+        {
+            say(format!("splitbrain: {down}"));
+            let status = ExitStatus::NotReady { detail: "it is still down".into(), pulse: None };
+            self.monitor.exited(Observed::new(down.node.clone(), status));
         }
         failed(&record.name, error)
     }

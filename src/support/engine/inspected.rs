@@ -40,6 +40,8 @@ pub struct State {
     pub started_at: Timestamp,
     /// Only Podman reports it.
     pub stopped_by_user: bool,
+    #[serde(rename = "OOMKilled")]
+    pub oom_killed: bool,
     pub health: Option<Health>,
 }
 

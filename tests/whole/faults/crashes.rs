@@ -1,5 +1,6 @@
 //! A crash is a finding with a full report. An exit that a fault explains is not.
 
+use std::fs;
 use std::path::Path;
 
 use serde_json::Value;
@@ -63,6 +64,42 @@ fn a_server_that_cannot_restart_fails_the_run() {
         );
         let again = splitbrain().arg("report").arg(&folder).output().unwrap();
         assert_eq!((again.status.code(), again.stdout), (Some(1), said.into_bytes()));
+    }
+}
+
+fn report(run: &Path) -> i32 {
+    splitbrain().arg("report").arg(run).output().unwrap().status.code().unwrap()
+}
+
+/// The SIGKILL is as from the host's OOM killer.
+#[test]
+fn a_kill_from_outside_is_unknown_and_a_report_judges_the_recorded_status() {
+    let scene = Scene::new();
+    let healed = scene.results().join("short-mine/latest/faults.jsonl");
+    let dies = format!("until [ -e {} ]; do sleep 0.1; done; kill -9 $! $$", healed.display());
+    let phases = ["healthy: 1s", "{ pause: n1, for: 1s }", "healthy: 30s", "settle: 1s"];
+    let folder = run(&scene, &phases, &until(&scene, &dies), 2).run();
+    let crash = finding(&folder, "crash-free");
+    assert!(crash.to_string().contains("n2 exited (signal SIGKILL)"), "{crash}");
+    assert!(text(&folder.join("run.json")).contains("n2 was killed"));
+
+    let facts = folder.join("processes.jsonl");
+    fs::write(&facts, text(&facts).replace(r#"{"signal":9}"#, r#"{"code":2}"#)).unwrap();
+    assert_eq!(report(&folder), 1);
+    fs::remove_file(folder.join("exits.json")).unwrap();
+    assert_eq!(report(&folder), 1);
+}
+
+#[test]
+fn a_run_with_an_incomplete_record_of_its_processes_is_unknown() {
+    let scene = Scene::new();
+    let folder = run(&scene, &["healthy: 2s", "settle: 10s"], &scene.target(&[]), 0).run();
+    let file = folder.join("processes.jsonl");
+    let whole = text(&file);
+    let (_, without_first) = whole.split_once('\n').unwrap();
+    for (facts, exit) in [(without_first, 2), (&whole[..whole.len() - 5], 2), (&whole, 0)] {
+        fs::write(&file, facts).unwrap();
+        assert_eq!(report(&folder), exit, "{facts}");
     }
 }
 

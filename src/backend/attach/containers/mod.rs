@@ -2,7 +2,7 @@
 //!
 //! - `server`: kills, stops, starts and pauses them. `restore` starts them for the watchdog and `heal`.
 //! - `tracking`: notices exits and starts, and follows new addresses. `redirect` does that for the command.
-//! - `exits`, `events`, `policy`: what an exit means
+//! - `exits`, `events`, `policy`: the facts of an exit
 //! - `health`: health checks and readiness. `logs`: their output.
 
 mod events;
@@ -64,8 +64,6 @@ struct Container {
     owner: usize,
     /// Its node's port, if it listened there at the start.
     port: Option<u16>,
-    /// The host's OOM kills before the run.
-    oom_kills: Option<u64>,
     state: Mutex<State>,
     /// Held while the engine is asked for a new instance.
     observing: tokio::sync::Mutex<()>,
@@ -195,7 +193,6 @@ impl Containers {
                     .port
                     .or_else(|| health::served_port(first))
                     .filter(|port| listening.contains(port)),
-                oom_kills: exits::oom_kills(),
                 state: Mutex::new(State { instance, has_exited, is_stopped, is_held, is_paused }),
                 observing: tokio::sync::Mutex::default(),
                 serial: watch::Sender::default(),

@@ -14,7 +14,7 @@ use crate::faults::Server;
 use crate::spec::NodeRole;
 
 /// The exit code after SIGKILL.
-pub(super) const KILLED: i32 = 137;
+const KILLED: i32 = 137;
 /// How long the first process may outlive the engine's response.
 const GONE_WITHIN: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(10);

@@ -4,7 +4,7 @@
 //! - `connection`: finds a node's pod, and opens a `relay` for each of its ports
 //! - `inventory`: watches the namespaces. `tracking`: follows restarts and replaced pods.
 //! - `server`: pause, kill, stop and deletion. `tracer`: the ptrace part of those.
-//! - `exits`: what an exit means. `logs`: the servers' output.
+//! - `exits`: the facts of an exit. `logs`: the servers' output.
 //! - `leaks`, `masquerade`: Services and other pods through which traffic escapes a partition
 
 mod agent;

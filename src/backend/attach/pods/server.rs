@@ -15,7 +15,7 @@ use super::tracer::Tracer;
 use super::{Member, Pause, Pods, State, agent};
 use crate::backend::Readiness;
 use crate::backend::access::AccessError;
-use crate::faults::{Fault, NodeState, Server};
+use crate::faults::{Fault, NodeState, Server, StillDown};
 use crate::spec::{NodeSpec, RunSpec};
 use crate::support::kube::objects::Pod;
 
@@ -120,7 +120,7 @@ impl PodServer {
             let (name, seconds) = (&self.member().node.name, BACK_WITHIN.as_secs());
             let message =
                 format!("{name} IS STILL DOWN after {seconds} s. See `kubectl describe pod`");
-            io::Error::new(io::ErrorKind::TimedOut, message)
+            io::Error::other(StillDown { node: name.clone(), message })
         })
     }
 

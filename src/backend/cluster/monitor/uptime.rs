@@ -5,12 +5,11 @@ use std::time::Duration;
 use splitbrain_checkers::history::Name;
 use tokio::time::Instant;
 
-use super::{Monitor, Observed, Phase, State};
+use super::{Event, Monitor, Observed, SHORTEST_UPTIME, State};
+use crate::analysis::exits::is_clean;
 use crate::spec::STABLE_UPTIME;
 use crate::store::recovery::CrashLoop;
 
-/// How long a service runs at least before it counts as ready.
-pub(crate) const SHORTEST_UPTIME: Duration = Duration::from_secs(1);
 const LONGEST_PROBATION: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
@@ -50,7 +49,8 @@ impl Monitor {
     pub fn set_running(&self, node: &Name, is_running: bool) {
         let mut state = self.state();
         let since_heal = state.since_heal();
-        let uptime = &mut state.node(node).uptime;
+        state.record(Event::Running { node: node.clone(), is_running });
+        let uptime = state.uptime(node);
         if is_running {
             uptime.started = Some(Instant::now());
         } else {
@@ -61,16 +61,16 @@ impl Monitor {
 
     /// The time since the node's server last started.
     pub fn since_start(&self, node: &Name) -> Duration {
-        self.state().node(node).uptime.since_start()
+        self.state().uptime(node).since_start()
     }
 
     /// # Errors
     /// If the node is a service that is down or has only just started.
     pub fn check_running(&self, node: &Name) -> Result<(), String> {
         let mut state = self.state();
-        let super::Node { policy, uptime, .. } = state.node(node);
+        let (is_service, uptime) = (state.ledger.node(node).is_service(), state.uptime(node));
         let is_up = uptime.current() >= SHORTEST_UPTIME || uptime.is_periodic && uptime.was_clean;
-        if is_up || !policy.is_service() { Ok(()) } else { Err("it does not stay up".into()) }
+        if is_up || !is_service { Ok(()) } else { Err("it does not stay up".into()) }
     }
 
     /// # Errors
@@ -78,7 +78,7 @@ impl Monitor {
     pub fn check_stable(&self, node: &Name) -> Result<(), String> {
         let mut state = self.state();
         let since_heal = state.since_heal();
-        let uptime = &state.node(node).uptime;
+        let uptime = &*state.uptime(node);
         let Some(Failure { time, status, is_repeated, probation }) = &uptime.failure else {
             return Ok(());
         };
@@ -94,29 +94,29 @@ impl Monitor {
     /// `Some` if the node has failed repeatedly since the last heal, and is not stable yet.
     pub fn crash_loop(&self, node: &Name) -> Option<CrashLoop> {
         self.check_stable(node).err()?;
-        let state = self.state();
-        let exits = state.record.exits.iter().filter(|it| it.node == *node && !it.is_clean);
-        let exits = Vec::from_iter(exits.filter(|it| it.time > state.last_heal));
+        let ledger = &self.state().ledger;
+        let exits = ledger.record.exits.iter().filter(|it| it.node == *node && !it.is_clean);
+        let exits = Vec::from_iter(exits.filter(|it| it.time > ledger.last_heal));
         let [_, .., last] = exits[..] else { return None };
         Some(CrashLoop { node: node.clone(), exits: exits.len(), status: last.status.clone() })
     }
 
     /// For how long a service has to run without another failing exit. Zero if it has had none.
     pub fn probation(&self, node: &Name) -> Duration {
-        self.state().node(node).uptime.failure.as_ref().map(|it| it.probation).unwrap_or_default()
+        self.state().uptime(node).failure.as_ref().map(|it| it.probation).unwrap_or_default()
     }
 }
 
 impl State {
     pub(super) fn note_allowed_exit(&mut self, exit: &Observed) {
-        let (has_injected, is_ready) = (self.has_injected, self.phase == Phase::Ready);
-        let super::Node { policy, uptime, .. } = self.node(&exit.node);
-        uptime.was_clean = exit.is_clean;
-        uptime.is_periodic |= exit.is_clean && !has_injected;
-        if !exit.is_clean && is_ready && policy.is_service() {
+        let is_watched = self.ledger.is_ready && self.ledger.node(&exit.node).is_service();
+        let (is_before_faults, uptime) = (self.ledger.faults.is_empty(), self.uptime(&exit.node));
+        uptime.was_clean = is_clean(exit);
+        uptime.is_periodic |= uptime.was_clean && is_before_faults;
+        if !uptime.was_clean && is_watched {
             uptime.failure = Some(Failure {
                 time: Instant::now(),
-                status: exit.status.clone(),
+                status: exit.status.describe(),
                 is_repeated: uptime.failure.is_some(),
                 // The next process has to outlive this one clearly.
                 probation: (2 * uptime.lifetime).clamp(STABLE_UPTIME, LONGEST_PROBATION),
@@ -124,40 +124,42 @@ impl State {
         }
     }
 
+    fn uptime(&mut self, node: &Name) -> &mut Uptime {
+        self.uptimes.entry(node.clone()).or_default()
+    }
+
     fn since_heal(&self) -> Duration {
-        self.now().since(self.last_heal)
+        self.now().since(self.ledger.last_heal)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::ExitKind;
-    use super::super::policy::tests::monitor_of;
     use super::*;
     use crate::faults::Options;
-    use crate::spec::{Deployment, NodeRole};
+    use crate::spec::NodeRole;
+    use crate::store::processes::{ExitStatus, Policy};
     use crate::support::clock::Clock;
 
     /// Whether the service has recovered after these events. A number lets so many seconds pass.
     async fn has_recovered(events: &str) -> bool {
-        let (monitor, node) = monitor_of(NodeRole::Supporting, Deployment::default());
+        let (monitor, node) = (Monitor::default(), Name::from("a"));
+        let policy = Policy { role: Some(NodeRole::Supporting), ..Policy::default() };
+        monitor.record(Event::Policy { node: node.clone(), policy });
         monitor.set_clock(Clock::start());
-        monitor.cluster_is_ready();
+        monitor.record(Event::ClusterReady);
         for event in events.split(' ') {
             match event {
                 "start" => monitor.set_running(&node, true),
-                "heal" => monitor.healed(monitor.injecting("pause", &Options::default(), &[], &[])),
+                "heal" => {
+                    let fault = monitor.injecting("pause", &Options::default(), &[], &[]);
+                    monitor.record(Event::Healed(fault));
+                }
                 "fail" | "finish" => {
                     monitor.set_running(&node, false);
-                    monitor.exited(Observed {
-                        node: node.clone(),
-                        process: None,
-                        status: event.into(),
-                        kind: ExitKind::Other,
-                        is_clean: event == "finish",
-                        restarts: true,
-                        log: 0..0,
-                    });
+                    let status = ExitStatus::Code((event == "fail").into());
+                    monitor
+                        .exited(Observed { restarts: true, ..Observed::new(node.clone(), status) });
                 }
                 seconds => {
                     tokio::time::advance(Duration::from_secs(seconds.parse().unwrap())).await

@@ -9,7 +9,7 @@ use super::backend::seconds;
 use crate::run::recovery::Response;
 use crate::spec::hunt::LIGHT_LOAD_MARK;
 use crate::store::Ending;
-use crate::store::exits::{Cause, Exit};
+use crate::store::processes::{ExitStatus, Observed};
 use crate::store::recovery::Service;
 
 /// The kill heals at second 2.
@@ -81,8 +81,8 @@ async fn a_time_limit_omits_whole_episodes_and_the_stored_plan_has_the_others() 
 async fn a_hunt_does_not_wait_for_a_node_that_was_given_up() {
     let scene = two_episodes(true);
     let give_up = async {
-        let exit = Exit::crash("n1".into(), scene.at(4.0).await.now(), "exit code 1");
-        scene.session.monitor.record(Exit { cause: Cause::Unclear("damaged".into()), ..exit });
+        scene.at(4.0).await;
+        scene.session.monitor.exited(Observed::new("n1".into(), ExitStatus::Unknown));
     };
     let script = futures::future::join(recover_at(&scene, 999), give_up);
     let ending = scene.try_play(script).await.unwrap();
