@@ -84,10 +84,13 @@ impl Exits {
 
     /// The faults that excuse this node at this time.
     pub fn reasons(&self, node: &Name, time: Time) -> impl Iterator<Item = Reason> {
-        let covers = move |excuse: &&Excuse| {
-            excuse.node == *node && excuse.from <= time && excuse.to.is_none_or(|to| time <= to)
-        };
-        self.excuses.iter().filter(covers).map(|excuse| excuse.reason)
+        self.excuses.iter().filter(move |it| it.covers(node, time)).map(|it| it.reason)
+    }
+}
+
+impl Excuse {
+    pub fn covers(&self, node: &Name, time: Time) -> bool {
+        self.node == *node && self.from <= time && self.to.is_none_or(|to| time <= to)
     }
 }
 

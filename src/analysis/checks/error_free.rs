@@ -5,12 +5,14 @@
 use std::io::ErrorKind;
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::history::{Name, Time};
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
 use crate::analysis::context::Processes;
 use crate::analysis::diagnosis::Quoted;
+use crate::analysis::exits::GRACE;
 use crate::spec::TargetSpec;
-use crate::store::exits::Exits;
+use crate::store::exits::{Excuse, Exit, Exits, Reason};
 use crate::store::node_logs::{Line, LogFile, Logs, Quote};
 use crate::support::text;
 
@@ -56,7 +58,7 @@ fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
             if !line.is_error {
                 return;
             }
-            if line.time.is_some_and(|time| exits.reasons(&log.node, time).next().is_some()) {
+            if line.time.is_some_and(|time| is_excused(exits, &log.node, time)) {
                 search.excused += 1;
                 return;
             }
@@ -78,6 +80,17 @@ fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
         }
     }
     search
+}
+
+/// A `run` fault can do anything, so it excuses only the lines that lead up to an exit that it explains.
+fn is_excused(record: &Exits, node: &Name, time: Time) -> bool {
+    let explains_exit = |excuse: &Excuse| {
+        let follows =
+            |exit: &Exit| excuse.covers(&exit.node, exit.time) && time <= exit.time + GRACE;
+        record.exits.iter().any(follows)
+    };
+    let mut excuses = record.excuses.iter().filter(|excuse| excuse.covers(node, time));
+    excuses.any(|excuse| excuse.reason != Reason::Command || explains_exit(excuse))
 }
 
 impl Search {
@@ -120,12 +133,9 @@ fn witness(log: &LogFile, Quote { number, text, .. }: &Quote) -> Witness {
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::history::Time;
-
     use super::*;
     use crate::analysis::synthetic;
     use crate::spec::{Process, Site};
-    use crate::store::exits::{Excuse, Reason};
     use crate::store::node_logs::tests::{append, open};
 
     /// Checks n1, which has an agent, and a disk error from 1 s to 2 s.
@@ -162,6 +172,30 @@ mod tests {
         for (time, holds) in [(999, false), (1_500, true), (2_001, false)] {
             let writes = [("log", time, "panic: EIO\n"), ("agent.log", 0, "")];
             assert_eq!(checked(&["panic:"], &writes).unwrap().validity.is_valid(), holds, "{time}");
+        }
+    }
+
+    #[test]
+    fn a_run_fault_excuses_only_the_lines_before_an_exit_that_it_explains() {
+        let at = |second: u64| Time(second * 1_000_000_000);
+        let excuse = |node: &str| Excuse {
+            node: node.into(),
+            reason: Reason::Command,
+            from: at(10),
+            to: Some(at(30)),
+        };
+        for (exited, exit, line, expected) in [
+            ("n1", 12, 11, true),
+            ("n1", 12, 13, true),
+            ("n1", 12, 9, false),
+            ("n1", 12, 20, false),
+            ("n2", 12, 11, false),
+            ("n1", 9, 11, false),
+            ("n1", 31, 29, false),
+        ] {
+            let exits = vec![Exit::crash(exited.into(), at(exit), "")];
+            let record = Exits { exits, excuses: vec![excuse("n1"), excuse("n2")] };
+            assert_eq!(is_excused(&record, &"n1".into(), at(line)), expected, "{exit} {line}");
         }
     }
 

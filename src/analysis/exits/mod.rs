@@ -15,7 +15,7 @@ use crate::store::processes::{Event, Fact, Fault, Policy, Responses};
 pub use rules::{Reaction, SHORTEST_UPTIME, is_clean};
 
 /// How long after the heal a server may still react to a fault, and how long a start takes at least.
-const GRACE: Duration = Duration::from_secs(3);
+pub const GRACE: Duration = Duration::from_secs(3);
 /// A response this soon after a restart may have come from the old process.
 const IN_FLIGHT: Duration = Duration::from_millis(100);
 

@@ -146,6 +146,16 @@ fn a_panic_on_a_disk_error_is_excused_but_a_later_one_is_not() {
 }
 
 #[test]
+fn a_command_excuses_no_error_of_a_node_that_keeps_running() {
+    let scene = Scene::new();
+    let phases =
+        ["healthy: 1s", "{ run: touch go, undo: rm go, node: n2, for: 2s }", "settle: 10s"];
+    let on_file = "until [ -e go ]; do sleep 0.1; done; echo 'panic: recovered'; wait";
+    let run = run(&scene, &phases, &until(&scene, on_file), 1);
+    assert_eq!(finding(&run.run(), "error-free")["summary"], "n2 logged \"panic: recovered\"");
+}
+
+#[test]
 fn an_exit_on_a_command_is_no_finding_and_no_pass() {
     let scene = Scene::new();
     let phases =
