@@ -46,6 +46,7 @@ pub struct Ledger {
     pub faults: Vec<(Fault, Vec<usize>)>,
     nodes: BTreeMap<Name, Node>,
     now: Time,
+    heals: usize,
 }
 
 #[derive(Default)]
@@ -175,6 +176,7 @@ impl Ledger {
 
     fn healed(&mut self, (fault, excuses): (Fault, Vec<usize>)) {
         self.last_heal = self.now;
+        self.heals += 1;
         for node in ended_nodes(&fault) {
             self.node(node).held_down = self.node(node).held_down.saturating_sub(1);
         }

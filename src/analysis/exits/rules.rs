@@ -124,9 +124,12 @@ impl Ledger {
         }
         // A service may fail until its dependencies are up.
         let is_early = !self.is_ready || self.faults.is_empty() && self.now < Time(0) + GRACE;
+        // An isolated primary learns of its demotion only after the heal, and may exit to rejoin.
+        let is_in_fault = self.heals < self.faults.len()
+            || self.heals > 0 && self.now < self.last_heal + SHUTDOWN;
         !policy.restarts_only_at_start
             || is_early && node.is_started_by_run == Some(true)
-            || is_clean(exit) && policy.role == Some(NodeRole::Supporting)
+            || is_clean(exit) && (is_in_fault || policy.role == Some(NodeRole::Supporting))
     }
 
     /// The faults that explain an exit now, and the damage if the node was starting on files that a

@@ -178,6 +178,19 @@ fn the_policy_and_the_label_decide_which_exits_are_allowed() {
 }
 
 #[test]
+fn a_database_that_is_always_restarted_may_exit_with_0_on_a_fault() {
+    assert_results(
+        "database always, partition, 60, exit 0: reported
+         database always, kill n2, exit 0: reported
+         database always, partition, heal, 14, respond, exit 0: reported
+         database always, partition, heal, 16, exit 0: crash
+         database always, partition, exit 2: crash
+         database on-failure, partition, exit 0: crash
+         database, partition, exit 0: crash",
+    );
+}
+
+#[test]
 fn an_undeclared_job_must_finish_before_the_first_fault() {
     assert_results(
         "job, pause, exit 0: finished

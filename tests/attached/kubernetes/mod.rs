@@ -3,6 +3,7 @@
 
 mod cleanup;
 mod commands;
+mod exits;
 mod faults;
 mod fixtures;
 

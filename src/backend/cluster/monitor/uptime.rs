@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::{Event, Monitor, Observed, SHORTEST_UPTIME, State};
 use crate::analysis::exits::is_clean;
-use crate::spec::STABLE_UPTIME;
+use crate::spec::{NodeRole, STABLE_UPTIME};
 use crate::store::recovery::CrashLoop;
 
 const LONGEST_PROBATION: Duration = Duration::from_secs(60);
@@ -19,7 +19,7 @@ pub(super) struct Uptime {
     is_down: bool,
     /// How long the previous process ran after the last heal.
     lifetime: Duration,
-    /// The previous process exited with 0 by itself.
+    /// The previous process exited with 0, as it may at any time.
     was_clean: bool,
     /// It exits with 0 even without faults, so it need not be running.
     is_periodic: bool,
@@ -74,7 +74,7 @@ impl Monitor {
     }
 
     /// # Errors
-    /// If the node is a service whose [probation](Self::probation) has not passed since the last heal.
+    /// If the node's [probation](Self::probation) has not passed since the last heal.
     pub fn check_stable(&self, node: &Name) -> Result<(), String> {
         let mut state = self.state();
         let since_heal = state.since_heal();
@@ -109,10 +109,15 @@ impl Monitor {
 
 impl State {
     pub(super) fn note_allowed_exit(&mut self, exit: &Observed) {
-        let is_watched = self.ledger.is_ready && self.ledger.node(&exit.node).is_service();
-        let (is_before_faults, uptime) = (self.ledger.faults.is_empty(), self.uptime(&exit.node));
-        uptime.was_clean = is_clean(exit);
-        uptime.is_periodic |= uptime.was_clean && is_before_faults;
+        let (is_ready, is_before_faults) = (self.ledger.is_ready, self.ledger.faults.is_empty());
+        let node = self.ledger.node(&exit.node);
+        let is_watched =
+            is_ready && (node.is_service() || node.policy.role.is_none() && exit.process.is_none());
+        // A worker may recycle itself at any time, but a database server has to stay up.
+        let is_worker = node.policy.role == Some(NodeRole::Supporting) || exit.process.is_some();
+        let uptime = self.uptime(&exit.node);
+        uptime.is_periodic |= is_clean(exit) && is_before_faults;
+        uptime.was_clean = is_clean(exit) && (is_worker || uptime.is_periodic);
         if !uptime.was_clean && is_watched {
             uptime.failure = Some(Failure {
                 time: Instant::now(),
@@ -137,14 +142,13 @@ impl State {
 mod tests {
     use super::*;
     use crate::faults::Options;
-    use crate::spec::NodeRole;
     use crate::store::processes::{ExitStatus, Policy};
     use crate::support::clock::Clock;
 
     /// Whether the service has recovered after these events. A number lets so many seconds pass.
-    async fn has_recovered(events: &str) -> bool {
+    async fn has_recovered(role: Option<NodeRole>, events: &str) -> bool {
         let (monitor, node) = (Monitor::default(), Name::from("a"));
-        let policy = Policy { role: Some(NodeRole::Supporting), ..Policy::default() };
+        let policy = Policy { role, ..Policy::default() };
         monitor.record(Event::Policy { node: node.clone(), policy });
         monitor.set_clock(Clock::start());
         monitor.record(Event::ClusterReady);
@@ -180,8 +184,22 @@ mod tests {
             ("heal finish start 1", "heal finish start finish 5"),
             ("finish heal start finish 5", "finish heal start fail 30"),
         ] {
-            assert!(has_recovered(recovered).await, "{recovered}");
-            assert!(!has_recovered(not_recovered).await, "{not_recovered}");
+            assert!(has_recovered(Some(NodeRole::Supporting), recovered).await, "{recovered}");
+            assert!(
+                !has_recovered(Some(NodeRole::Supporting), not_recovered).await,
+                "{not_recovered}"
+            );
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_database_server_has_to_outlive_its_clean_exits_too() {
+        for role in [None, Some(NodeRole::Database)] {
+            for exit in ["fail", "finish"] {
+                assert!(has_recovered(role, &format!("heal {exit} start 10")).await);
+                assert!(!has_recovered(role, &format!("heal {exit} start 9")).await);
+            }
+            assert!(has_recovered(role, "finish start heal finish start 1").await);
         }
     }
 }
