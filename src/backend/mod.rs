@@ -64,7 +64,7 @@ pub(crate) trait Backend {
     }
 
     /// Stops or releases the cluster. `is_judged` is false after a harness error.
-    async fn close(self: Box<Self>, is_judged: bool) -> Result<(), HarnessFault>;
+    async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault>;
 }
 
 pub(crate) type Enter = Box<dyn FnOnce() -> Result<(), String> + Send>;

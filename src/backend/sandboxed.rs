@@ -125,7 +125,7 @@ impl Backend for Sandboxed<'_> {
         self.network.skew(node).map(ClientClock::skewed)
     }
 
-    async fn close(self: Box<Self>, _: bool) -> Result<(), HarnessFault> {
+    async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {
         let Sandboxed { folder, monitor, cluster, writes, timestamper, .. } = *self;
         monitor.close();
         // Whatever is left goes with the sandbox.

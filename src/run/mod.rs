@@ -235,7 +235,7 @@ impl Run<'_> {
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
-        let closed = backend.close(played.is_ok()).await;
+        let closed = backend.close(clock, played.is_ok()).await;
         let flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
         if plan.target.is_attached() && plan.target.driver.is_some() {
             self.sweep(closed.is_ok()).await;

@@ -12,6 +12,7 @@ use super::{AttachedCluster, processes};
 use crate::backend::cluster::monitor::Monitor;
 use crate::spec::{NodeRole, NodeSpec, Site};
 use crate::store::processes::{ExitStatus, Observed, Oom, Requester};
+use crate::support::clock::Clock;
 
 /// How long a supervisor gets to replace a server that is gone.
 const REPLACED_WITHIN: Duration = Duration::from_secs(5);
@@ -34,8 +35,8 @@ impl AttachedCluster {
         join_all((0..self.nodes.len()).map(|number| self.sighting(number))).await
     }
 
-    /// Reports the servers that are gone or were replaced since `before`.
-    pub async fn record_exits(&self, before: &[Option<Sighting>], monitor: &Monitor) {
+    /// Reports the servers that are gone or were replaced since `before`, on the monitor's clock.
+    pub async fn record_exits(&self, before: &[Option<Sighting>], monitor: &Monitor, _: Clock) {
         let each = before.iter().enumerate().map(|(number, it)| self.exit(number, it.as_ref()));
         for exit in join_all(each).await.into_iter().flatten() {
             monitor.exited(exit);

@@ -101,6 +101,8 @@ fn a_run_with_an_incomplete_record_of_its_processes_is_unknown() {
         fs::write(&file, facts).unwrap();
         assert_eq!(report(&folder), exit, "{facts}");
     }
+    fs::remove_file(file).unwrap();
+    assert_eq!(report(&folder), 2);
 }
 
 #[test]
