@@ -12,7 +12,7 @@ use splitbrain_checkers::partition::Partition;
 use super::checks::{CheckDef, Role, available};
 use super::evidence::Gaps;
 use super::replicas::{self, Replicas};
-use super::{CommandRun, Recorded, cap, window};
+use super::{CommandRun, Recorded, cap, recovery, window};
 use crate::store::RunFolder;
 use crate::store::exits::Exits;
 use crate::store::node_logs::Logs;
@@ -27,7 +27,7 @@ pub(crate) struct Processes {
     pub exits: Exits,
     pub logs: Logs,
     /// `None` if everything recovered.
-    pub recovery: Option<Recovery>,
+    pub recovery: Result<Option<Recovery>, recovery::Incomplete>,
     pub command: Option<CommandRun>,
 }
 
@@ -39,7 +39,10 @@ impl Processes {
                 facts => super::exits::judge(facts),
             },
             logs: Logs::open(&folder.nodes(), &folder.log_times()),
-            recovery: folder.recovery().context("recovery.json")?,
+            recovery: match recorded.has_facts() {
+                true => recovery::replay(folder),
+                false => Ok(folder.recovery().context("recovery.json")?),
+            },
             command: CommandRun::read(folder, recorded)?,
         })
     }

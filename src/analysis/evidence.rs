@@ -170,7 +170,7 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
         Some(Ending::Complete) if recorded.reading.has_gaps() => {
             "history.jsonl has events that could not be read".into()
         }
-        Some(Ending::Complete) if !facts.is_empty() && !super::exits::is_complete(facts) => {
+        Some(Ending::Complete) if recorded.has_facts() && !super::exits::is_complete(facts) => {
             "processes.jsonl is incomplete".into()
         }
         Some(Ending::Complete) => return None,

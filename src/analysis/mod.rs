@@ -29,6 +29,7 @@ pub(crate) mod nemesis;
 mod outcome;
 mod outside_files;
 mod prefix;
+pub(crate) mod recovery;
 mod regions;
 pub(crate) mod replicas;
 mod restart_loops;
@@ -56,6 +57,7 @@ use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::Reading;
+use splitbrain_checkers::history::Value;
 use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
@@ -113,6 +115,14 @@ pub(crate) struct Recorded {
     pub topology: cap::Topology,
     pub outside_files: crate::sandbox::outside::OutsideRecord,
     pub purpose: Purpose,
+}
+
+impl Recorded {
+    /// Whether the run recorded facts about its servers, and not only conclusions.
+    pub fn has_facts(&self) -> bool {
+        let mut marks = self.reading.history.nemesis.iter();
+        marks.any(|mark| mark.f.as_str() == "end" && mark.value != Value::Nil)
+    }
 }
 
 /// What the checkers say of it.

@@ -40,6 +40,9 @@ pub fn conclude_keeping(
             Err(error) => say(format!("splitbrain: cannot keep the nodes' data: {error}")),
         }
     }
+    if let Ok(Some(recovery)) = crate::analysis::recovery::replay(folder) {
+        folder.write_recovery(&recovery)?;
+    }
     folder.write(FINDINGS, json::findings(&data)?.as_bytes())?;
     folder.write("verdict.json", json::verdict(&data)?.as_bytes())?;
     folder.write("report.html", html::html(&data)?.as_bytes())?;

@@ -34,6 +34,7 @@ mod triggers;
 mod versions;
 
 use std::fs::File;
+use std::io::BufWriter;
 use std::sync::{Arc, OnceLock};
 
 use splitbrain_checkers::history::Value;
@@ -55,7 +56,7 @@ use crate::spec::{PhaseSpec, RunSpec};
 use crate::store::exits::Cause;
 use crate::store::node_logs::LogFile;
 use crate::store::processes::Event;
-use crate::store::{Ending, OVERLOADS, RunFolder};
+use crate::store::{Ending, OVERLOADS, PROBES, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::moves::AddressBook;
@@ -274,6 +275,10 @@ impl Run<'_> {
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
             };
+            let prober =
+                recovery::Prober { target: &self.current_plan().target, session: &session };
+            let probes = File::create(self.folder.path().join(PROBES));
+            prober.journal().file = Some(BufWriter::new(probes.map_err(HarnessFault::unwritten)?));
             // A session of `up` keeps its rate.
             let mut controller = match self.is_interactive() {
                 true => Controller::with_fixed_rate(self.current_plan(), &session),
@@ -285,10 +290,8 @@ impl Run<'_> {
                 warmed = controller.warm_up() => warmed?,
             }
             let network = network::apply(&session).await?;
-            recovery::expect_services(&session);
-            if self.console.is_some() || self.plan.workload.phases.iter().any(PhaseSpec::is_fault) {
-                recovery::observe_baseline(self.current_plan(), &session).await;
-            }
+            let has_faults = self.plan.workload.phases.iter().any(PhaseSpec::is_fault);
+            prober.probe_baseline(has_faults || self.console.is_some()).await;
             let feed = session.shared.recorder.feed();
             let _follower = self.follow_logs(feed, clock)?;
             self.fail_fast.start(self.current_plan(), &session).map_err(no_thread)?;

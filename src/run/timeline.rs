@@ -28,7 +28,7 @@ use super::{recovery, stopped};
 use crate::plan::plan_file;
 use crate::spec::hunt;
 use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
-use crate::store::{Ending, PLAN};
+use crate::store::{Ending, FACTS_VERSION, PLAN};
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 use status::Status;
@@ -48,6 +48,7 @@ pub struct Timeline<'a> {
     phase: usize,
     target: &'a TargetSpec,
     session: &'a Session,
+    prober: recovery::Prober<'a>,
     began: Instant,
     /// How much longer a healthy phase after a fault may wait for the cluster to recover.
     recovery: Duration,
@@ -126,6 +127,7 @@ impl<'a> Timeline<'a> {
             phase: 0,
             target: &plan.target,
             session,
+            prober: recovery::Prober { target: &plan.target, session },
             began: Instant::now(),
             recovery: match plan.workload.await_recovery || plan.tests_after_recovery() {
                 true => recovery::allowance(&plan.target),
@@ -175,36 +177,16 @@ impl<'a> Timeline<'a> {
             self.set_phase_rate(number)?;
             let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
-                PhaseSpec::Healthy { length, .. } if is_after_fault && self.for_hunt => {
-                    if let Some(shortcut) = self.end_episode(*length, progress, &stop).await? {
-                        return self.cut_short(shortcut, progress, &stop).await;
-                    }
-                }
                 PhaseSpec::Healthy { length, .. } => {
                     self.session.mark("healthy", Value::Nil)?;
                     self.resume();
-
-                    if is_after_fault && !self.recovery.is_zero() {
-                        self.end_spike()?;
-                        self.await_readiness(progress, &stop).await;
-                        self.set_phase_rate(number)?;
+                    if !is_after_fault {
+                        let is_last = first_cut == Some(number + 1);
+                        let more = if is_last { WELL_WITHIN } else { Duration::ZERO };
+                        self.baseline((*length, more), progress, &stop).await?;
+                    } else if let Some(cut) = self.end_episode(*length, progress, &stop).await? {
+                        return self.cut_short(cut, progress, &stop).await;
                     }
-                    let more = match first_cut == Some(number + 1) {
-                        true => WELL_WITHIN,
-                        false if is_after_fault => self.recovery,
-                        false => Duration::ZERO,
-                    };
-                    let stretch =
-                        Stretch { purpose: Purpose::Healthy, least: *length, most: *length + more };
-                    let services = &self.session.shared.tally.seen.services;
-                    // A hunt's first phase is shorter than the latency bound.
-                    let awaits_service =
-                        !self.recovery.is_zero() && self.session.shared.workload.clients > 0;
-                    let is_well = |it: &Controller| match is_after_fault {
-                        true => services.has_recovered(),
-                        false => it.is_well() && (!awaits_service || it.has_served()),
-                    };
-                    self.wait_healthy(stretch, is_well, progress, &stop).await?;
                 }
                 PhaseSpec::Faults { .. } => {
                     self.resume();
@@ -217,9 +199,6 @@ impl<'a> Timeline<'a> {
                 }
                 PhaseSpec::Settle { .. } => {}
             }
-            if matches!(phase, PhaseSpec::Healthy { .. }) {
-                self.test_recovery(progress, &stop).await?;
-            }
             if *stop.borrow() {
                 break;
             }
@@ -227,7 +206,9 @@ impl<'a> Timeline<'a> {
         self.phase = self.phases.len();
         self.test_last_recovery(progress, &stop).await?;
         self.finish_command(progress, &stop).await?;
-        let degraded = self.extend_last_phase(progress, &stop).await?;
+        if !self.ends_with_fault() && (first_cut.is_some() || self.session.has_had_requests()) {
+            self.rate_load(self.session.monitor.last_heal(), progress, &stop).await?;
+        }
         if let Some(&PhaseSpec::Settle { limit }) = self.phases.last().filter(|_| !*stop.borrow()) {
             // It waits for a disagreement with fewer reads than the final ones.
             let compared = self.compare_replicas(progress, &stop).await;
@@ -235,32 +216,41 @@ impl<'a> Timeline<'a> {
             self.settle(limit, progress, &stop).await?;
         }
         self.end().await?;
-        let is_complete = self.verify_recovery(degraded, progress, &stop).await?;
+        let is_complete = self.verify_recovery(progress, &stop).await?.is_some();
         Ok(if is_complete { Ending::Complete } else { Ending::Interrupted })
     }
 
     /// The wait of `await-recovery` for the nodes that have no clients to show their recovery. False if it
     /// expires.
-    async fn await_readiness(&mut self, progress: &Progress, stop: &watch::Receiver<bool>) -> bool {
-        if self.recovery.is_zero() {
-            return true;
-        }
+    async fn await_readiness(
+        &mut self,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<bool, HarnessFault> {
+        self.end_spike()?;
         let topology = self.target.nodes.topology();
         let (mut nodes, began) = (topology.long_running().to_vec(), Instant::now());
         nodes.retain(|it| self.session.shared.workload.clients == 0 || !topology.roles(it).clients);
         self.report(RECOVERY, progress);
-        let is_ready =
-            self.session.await_ready(&nodes, ReadySign::Serves, self.recovery, stop).await;
+        let hopeless = async {
+            while self.prober.given_up().is_none() {
+                tokio::time::sleep(INTERVAL).await;
+            }
+        };
+        let is_ready = tokio::select! {
+            is_ready = self.session.await_ready(&nodes, ReadySign::Serves, self.recovery, stop) => is_ready,
+            () = hopeless => false,
+        };
         self.total += began.elapsed();
         self.recovered = Some(Instant::now());
-        is_ready
+        self.set_phase_rate(self.phase).map(|()| is_ready)
     }
 
     /// Waits for the operations in flight and closes the history. Later probes add no messages to its count.
     pub async fn end(&mut self) -> Result<(), HarnessFault> {
         self.store_played_plan().map_err(HarnessFault::unwritten)?;
         self.session.pause_clients().await;
-        self.session.mark("end", Value::Nil)?;
+        self.session.mark("end", Value::Int(FACTS_VERSION))?;
         let write = |counts| {
             let trace = Trace::collect(self.session.shared.clock.origin())?;
             self.session.folder.write_messages(counts, &trace)
@@ -291,7 +281,7 @@ impl<'a> Timeline<'a> {
     ) -> Result<Ending, HarnessFault> {
         self.terminate_command().await?;
         self.end().await?;
-        match self.confirm_recovery(Vec::new(), progress, stop).await? {
+        match self.verify_recovery(progress, stop).await? {
             Some(true) => {
                 let message = "the next fault needs a leader, but the cluster had none".into();
                 Ok(Ending::Fault { message, log: None })

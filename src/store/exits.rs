@@ -82,6 +82,11 @@ impl Exits {
         self.exits.iter().filter(|exit| exit.cause == Cause::Crash)
     }
 
+    /// The first exit with which the run cannot pass.
+    pub fn first_final(&self) -> Option<&Exit> {
+        self.exits.iter().find(|exit| matches!(exit.cause, Cause::Crash | Cause::Unclear(_)))
+    }
+
     /// The faults that excuse this node at this time.
     pub fn reasons(&self, node: &Name, time: Time) -> impl Iterator<Item = Reason> {
         self.excuses.iter().filter(move |it| it.covers(node, time)).map(|it| it.reason)

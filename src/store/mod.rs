@@ -8,7 +8,7 @@
 //! - `triggers.jsonl`: whether and when each `when` and `until` fired
 //! - `crash-points.jsonl`: the calls that the simulated disks saw
 //! - `processes.jsonl`, `exits.json`: the starts and exits of servers, and what those mean
-//! - `recovery.json`: outages that outlasted the deadline after the last heal
+//! - `probes.jsonl`, `recovery.json`: the recovery probes, and the outages that outlasted the deadline after the last heal
 //! - `command.json`, `command.log`: the exit status and the output of the user's command
 //! - `leaders.jsonl`, `shard-leaders.jsonl`: samples of who leads
 //! - `bypasses.jsonl`: containers, hosts and processes that several nodes reached during a partition
@@ -30,6 +30,7 @@ pub(crate) mod exits;
 mod messages;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;
+pub(crate) mod probes;
 pub(crate) mod processes;
 pub(crate) mod recovery;
 
@@ -76,6 +77,9 @@ pub(crate) const OUTSIDE_FILES: &str = "outside-files.json";
 pub(crate) const AUDIT: &str = "audit.json";
 /// The errors that the server found in a workload's SQL.
 pub(crate) const SQL_ERRORS: &str = "sql-errors.json";
+pub(crate) const PROBES: &str = "probes.jsonl";
+/// The value of a history's `end` event. Runs without one recorded only conclusions about their servers.
+pub(crate) const FACTS_VERSION: i64 = 1;
 const BYPASSES: &str = "bypasses.jsonl";
 const PROCESSES: &str = "processes.jsonl";
 const EXITS: &str = "exits.json";
@@ -264,6 +268,10 @@ impl RunFolder {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Exits::default()),
             read => read,
         }
+    }
+
+    pub(crate) fn probes(&self) -> io::Result<Vec<probes::Fact>> {
+        self.lines(PROBES)
     }
 
     pub(crate) fn write_recovery(&self, recovery: &Recovery) -> io::Result<()> {

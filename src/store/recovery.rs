@@ -20,6 +20,8 @@ pub struct Recovery {
     pub deadline: Option<Duration>,
     /// The load on the machine from the first failure after the heal until `ended`.
     pub pulse: Pulse,
+    /// Whether a node kept serving requests meanwhile. Runs that older versions stored lack it.
+    pub peers_served: Option<bool>,
     /// Whether all the outages ended after the deadline, once a new client sent requests.
     pub new_client_was_served: bool,
     /// Of the nodes with an outage.
@@ -102,6 +104,8 @@ pub enum Service {
     ReplicaReads,
     /// The recipe's `ready` probe.
     Ready,
+    /// The first response after a restart, to a read or to that probe.
+    Restart,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,7 +119,22 @@ pub enum Extent {
     Refusal,
 }
 
+impl Recovery {
+    /// The host's load, if that can explain the failures. It explains neither a crash loop, nor an outage
+    /// while other requests were served on the same CPUs.
+    pub fn overload(&self) -> Option<Pulse> {
+        let has_peer = |it: &Outage| it.service.is_request() && it.extent != Extent::Cluster;
+        let peers_served = self.peers_served.unwrap_or_else(|| self.outages.iter().any(has_peer));
+        (self.pulse.is_weak() && !peers_served && self.crash_loops.is_empty()).then_some(self.pulse)
+    }
+}
+
 impl Service {
+    /// Whether its probe is a request through the driver.
+    pub fn is_request(self) -> bool {
+        !matches!(self, Service::Ready | Service::Restart)
+    }
+
     /// Whether the workload's clients use it.
     pub fn is_of_clients(self) -> bool {
         matches!(self, Service::Reads | Service::Writes)
@@ -129,7 +148,7 @@ impl fmt::Display for Service {
             Service::Reads => "reads",
             Service::Writes => "writes",
             Service::ReplicaReads => "replica reads",
-            Service::Ready => "ready probes",
+            Service::Ready | Service::Restart => "ready probes",
         })
     }
 }

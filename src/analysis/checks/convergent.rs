@@ -46,7 +46,7 @@ fn rank(result: &CheckResult, _: &RunSpec) -> Rank {
 fn eventual(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let replicas = context.assessment.as_ref()?;
     let nodes = context.recorded.plan.target.nodes.replicas();
-    let outages = context.processes.recovery.as_ref().map(|it| &it.outages[..]);
+    let outages = context.processes.recovery.iter().flatten().next().map(|it| &it.outages[..]);
     let divergence = match replicas.answers.agree {
         Some(false) if outage_may_explain(outages, &nodes, &replicas.answers.differences) => {
             Some(Anomaly::DivergenceInOutage)

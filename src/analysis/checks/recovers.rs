@@ -52,7 +52,15 @@ struct Failure {
 }
 
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
-    let recovery = context.processes.recovery.as_ref()?;
+    let Ok(recovery) = &context.processes.recovery else {
+        // A run that ends early or loses a node stops probing, and cannot pass anyway.
+        let is_due =
+            context.gaps.incomplete.is_none() && context.processes.exits.first_final().is_none();
+        let reason = "probes.jsonl is missing or incomplete. Restore it or repeat the run";
+        let finding = def.finding(Validity::Unknown { reason: reason.into() }, reason.into(), 0);
+        return is_due.then(|| CheckResult::new(def, finding));
+    };
+    let recovery = recovery.as_ref()?;
     let (plan, history) = (&context.recorded.plan, context.history());
     let first_fault = context.windows.iter().map(|window| window.commanded).min();
     let doubt = damage(&context.processes.exits, &context.recorded.faults)
@@ -87,10 +95,8 @@ fn check(
             .or_else(|| of_requests(recovery, data_type))
             .or_else(|| of_subscriptions(recovery))
             .or_else(|| of_degraded(recovery))?;
-    let overload = || format!("The machine was overloaded: {}", recovery.pulse);
-    // A busy host excuses a crash loop no more than a crash.
-    let is_overloaded = recovery.pulse.is_weak() && recovery.crash_loops.is_empty();
-    let doubt = doubt_of_run.or(doubt.map(String::from)).or_else(|| is_overloaded.then(overload));
+    let overload = recovery.overload().map(|pulse| format!("The machine was overloaded: {pulse}"));
+    let doubt = doubt_of_run.or(doubt.map(String::from)).or(overload);
     let deadline = recovery.deadline.map(text::duration);
     let advice = deadline.as_ref().map_or(String::new(), |deadline| {
         format!(". The deadline was {deadline}; `ready.within` or `failover-allowance` extends it")
@@ -291,7 +297,7 @@ fn last_requests(outage: &Outage, operations: &[Operation]) -> Vec<Operation> {
         Service::Reads => Some(Class::Read),
         Service::Writes => Some(Class::Write),
         Service::ReplicaReads => None,
-        Service::Ready => return Vec::new(),
+        Service::Ready | Service::Restart => return Vec::new(),
     };
     let is_its =
         |it: &&Operation| it.node.as_ref() == Some(&outage.node) && Class::of(&it.f) == class;

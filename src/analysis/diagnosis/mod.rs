@@ -59,7 +59,8 @@ pub struct Quoted {
 pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes) -> Diagnosis {
     let Processes { exits, logs, recovery, command } = processes;
     // Nodes that are stopped one by one complain about each other.
-    let last_events = exits.exits.iter().map(|exit| exit.time).chain(recovery.map(|it| it.ended));
+    let last_probe = recovery.ok().flatten().map(|it| it.ended);
+    let last_events = exits.exits.iter().map(|exit| exit.time).chain(last_probe);
     let teardown = last_events.fold(data.history.end, Time::max);
     let leaders = leaders::spans(&data.measurements.leaders);
     let files = LogFile::all(&data.plan.target);

@@ -15,7 +15,6 @@ use tokio::time::{Instant, sleep};
 use super::beside::Beside;
 use super::process::LogicalProcess;
 use super::{ClientContext, Duties, Mode};
-use crate::run::recovery::Response;
 use crate::workload::canaries::ReplicaWatcher;
 use crate::workload::{BackgroundClient, BackgroundProcess, Objects};
 
@@ -78,12 +77,12 @@ impl Beside {
     }
 
     /// Fails if a background process has stalled.
-    pub(super) async fn probe_background(&self) -> Response {
+    pub(super) async fn probe_background(&self) -> Result<(), String> {
         let each = self.background.iter().map(|background| async move {
             let (task, process) = &mut *background.0.lock().await;
             task.stall(&mut Connection { beside: self, process }).await
         });
-        join_all(each).await.into_iter().flatten().next().map_or(Response::Served, Response::Failed)
+        join_all(each).await.into_iter().flatten().next().map_or(Ok(()), Err)
     }
 }
 

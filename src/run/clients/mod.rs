@@ -39,7 +39,6 @@ use self::duties::Duties;
 pub(super) use self::service::{Probe, ServiceProbe};
 use self::suspension::Suspension;
 use super::controller::Seen;
-use super::recovery::Response;
 pub use crate::compat::clients::Shared;
 use crate::drivers::Patience;
 use crate::faults::Pausable;
@@ -89,7 +88,7 @@ enum Command {
     /// Look for warm-up data under a key that was never written.
     KeepsKeysApart(oneshot::Sender<Result<(), String>>),
     /// Send these at once, unrecorded.
-    Probe(Vec<Probe>, oneshot::Sender<Vec<Response>>),
+    Probe(Vec<Probe>, oneshot::Sender<Vec<Result<(), String>>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
     /// Let the background processes finish, until this deadline at most.
@@ -194,10 +193,10 @@ impl NodeClients {
     }
 
     /// Returns the responses in the order of the probes.
-    pub(super) async fn probe(&self, probes: Vec<Probe>) -> Vec<Response> {
+    pub(super) async fn probe(&self, probes: Vec<Probe>) -> Vec<Result<(), String>> {
         let count = probes.len();
         let responses = self.call(|reply| Command::Probe(probes, reply)).await;
-        responses.unwrap_or_else(|error| vec![Response::Failed(error); count])
+        responses.unwrap_or_else(|error| vec![Err(error); count])
     }
 
     async fn call<T>(

@@ -12,7 +12,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{
     Function, Kind, MISMATCH, Name, Operation, Outcome, Process, Time, Value,
 };
-use splitbrain_checkers::response::FROM_READ;
+use splitbrain_checkers::response::{FROM_READ, Response};
 use splitbrain_targets::driver::{Client, Driver, Reply, Request, SessionToken};
 use tokio::time::{Instant, timeout_at};
 
@@ -20,8 +20,8 @@ use super::beside::Beside;
 use super::{ClientContext, Mode};
 use crate::compat::driver_errors::tagged;
 use crate::run::record::Entry;
-use crate::run::recovery::{Completion, Response, service_of};
-
+use crate::run::recovery::service_of;
+use crate::store::probes::Sample;
 use crate::support::error::HarnessFault;
 
 /// The longest that a lock is held in the warm-up, whose end waits for every release.
@@ -115,7 +115,6 @@ impl Beside {
             self.record(entry.clone());
         }
         let start = self.shared.clock.now();
-        let service = service_of(request);
         let index = self.shared.tally.seen.invoked(&entry, start);
         let reply = self.ask(&self.shared.driver, process, request).await;
         let (mut kind, value, mut error) = completion(request, reply);
@@ -124,25 +123,31 @@ impl Beside {
             error = Some(FROM_READ.into());
         }
         let end = self.shared.clock.now();
-        let response = Response::of(request, error.as_deref().map_or(Ok(&value), Err));
-        let has_failed = matches!(response, Response::Failed(_));
-
-        if let Some(service) = service {
-            let services = &self.shared.tally.seen.services;
-            let (node, workload) = (&self.node.name, &self.shared.workload);
-            if mode != Mode::WarmUp {
-                let completion = Completion { kind, error: error.as_deref(), time: end };
-                services.observe_request(
-                    (node, service),
-                    start,
-                    response,
-                    workload,
-                    request,
-                    completion,
-                );
-            } else {
-                services.observe(node, service, start..end, response);
+        entry.kind = kind;
+        let response = match Response::of(&request.f, entry.outcome(), error.as_deref()) {
+            // A store that accepts no write can report an empty queue too.
+            Response::Success if request.f.as_str() == "dequeue" && value == Value::Nil => {
+                Response::DataError
             }
+            response => response,
+        };
+        if let Some(service) = service_of(request).filter(|_| response != Response::FromRead) {
+            let (node, f) = (self.node.name.clone(), Some(request.f.as_str().into()));
+            let error =
+                error.as_ref().map_or(String::new(), |it| self.shared.recorder.mask_error(it));
+            let mut journal = self.shared.tally.seen.journal();
+            if mode != Mode::WarmUp {
+                journal.suspects.observe(&self.shared.workload, request, (kind, response), end);
+            }
+            journal.count(Sample {
+                node,
+                service,
+                f,
+                count: 1,
+                during: start..end,
+                response,
+                error,
+            });
         }
         if kind == Kind::Fail && self.shared.workload.data_type.lapses.contains(&request.f.as_str())
         {
@@ -163,7 +168,7 @@ impl Beside {
         if kind == Kind::Info {
             *process = self.fresh();
         }
-        Ended { kind, has_failed, next }
+        Ended { kind, has_failed: response.is_failure(), next }
     }
 
     /// Connects if need be and sends the request, both within the workload's time-out.

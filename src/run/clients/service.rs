@@ -1,4 +1,4 @@
-//! Unrecorded requests after the workload: does the node still serve?
+//! Probes after the workload: does the node still serve?
 //!
 //! The workload's clients have stopped, so nothing contends with a probe. A write that is refused again and
 //! again has therefore failed, whatever the error says.
@@ -9,15 +9,15 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Kind, MISMATCH, Name, Value};
-use splitbrain_checkers::response::Response as Tag;
+use splitbrain_checkers::response::Response;
 use splitbrain_targets::driver::{Driver, Reply, Request};
 
 use super::ClientContext;
 use super::beside::Beside;
 use super::process::LogicalProcess;
 use crate::compat::driver_errors::tagged;
-use crate::run::recovery::{Response, service_of};
-use crate::store::recovery::Service;
+use crate::run::recovery::service_of;
+use crate::store::recovery::{Service, Stalled};
 use crate::workload::Objects;
 
 /// How many transactions are generated at most to get one that writes.
@@ -29,16 +29,8 @@ const REFUSED: &str = "refused as a conflict or mismatch";
 
 /// One test of a node, on a new connection.
 pub(in crate::run) enum Probe {
-    /// The response is `Served` or `Failed`.
     Service(ServiceProbe),
-    /// A write to this key of the workload. In SQL, the transaction of this name.
-    Key(Name),
-    /// A read of this key of the workload.
-    Read(Name),
-    /// A write of this kind.
-    Operation(Function),
-    /// Whether the node still serves its background processes, such as watchers.
-    Subscriptions,
+    Suspect(Stalled),
 }
 
 pub(in crate::run) struct ServiceProbe {
@@ -59,19 +51,21 @@ struct Connection<'a> {
 }
 
 impl Beside {
-    pub(super) async fn probe(&self, probe: Probe) -> Response {
+    pub(super) async fn probe(&self, probe: Probe) -> Result<(), String> {
         // A server may have no connection to spare.
         self.idle.borrow_mut().clear();
         match probe {
             Probe::Service(probe) => self.probe_service(probe).await,
-            Probe::Key(key) => self.probe_key(&key).await,
-            Probe::Read(key) => self.probe_read(&key).await,
-            Probe::Operation(f) => self.probe_operation(&f).await,
-            Probe::Subscriptions => self.probe_background().await,
+            Probe::Suspect(Stalled::Key(key)) => self.probe_key(&key).await,
+            Probe::Suspect(Stalled::Read(key)) => self.probe_read(&key).await,
+            Probe::Suspect(Stalled::Operation(f)) => {
+                self.probe_kind(&Function::from_name(&f)).await
+            }
+            Probe::Suspect(Stalled::Subscription(_)) => self.probe_background().await,
         }
     }
 
-    async fn probe_service(&self, probe: ServiceProbe) -> Response {
+    async fn probe_service(&self, probe: ServiceProbe) -> Result<(), String> {
         let ServiceProbe { service, spares_data, has_cas, separate } = probe;
         let shared = &*self.shared;
         let data_type = shared.workload.data_type;
@@ -95,36 +89,37 @@ impl Beside {
             } else {
                 Ok(())
             };
-            match result {
-                Ok(()) => return Response::Served,
-                Err(error) => match Response::from(&*error) {
-                    Response::NoEffect => refusal = error,
-                    response => return response,
-                },
+            let Err(error) = result else { return Ok(()) };
+            match Response::from_tag(&error) {
+                Response::NotHeld => return Ok(()),
+                response if response.is_failure() => return Err(error),
+                _ => refusal = error,
             }
         }
         failed(refusal)
     }
 
-    async fn probe_key(&self, key: &Name) -> Response {
+    async fn probe_key(&self, key: &Name) -> Result<(), String> {
         let shared = &*self.shared;
-        let Some(f) = shared.workload.plainest(Class::Write) else { return Response::NoEffect };
+        let Some(f) = shared.workload.plainest(Class::Write) else { return Ok(()) };
         let mut random = random(shared);
         let requests = (0..DRAWS).map(|_| shared.objects.request_for(key, &f, &mut random));
-        let Some(request) = first_for(Service::Writes, requests) else { return Response::NoEffect };
+        let Some(request) = first_for(Service::Writes, requests) else { return Ok(()) };
         let mut connection = self.connection(shared.driver.clone());
         self.of_write(connection.send_for(&shared.warm_up_objects, &request).await)
     }
 
-    async fn probe_read(&self, key: &Name) -> Response {
+    async fn probe_read(&self, key: &Name) -> Result<(), String> {
         let Some(request) = self.shared.workload.data_type.read(key) else {
-            return Response::NoEffect;
+            return Ok(());
         };
-        let result = self.connection(self.shared.driver.clone()).send(&request).await;
-        Response::of(&request, result.as_ref().map_err(String::as_str))
+        unexplained(
+            self.connection(self.shared.driver.clone()).send(&request).await.map(drop),
+            false,
+        )
     }
 
-    async fn probe_operation(&self, f: &Function) -> Response {
+    async fn probe_kind(&self, f: &Function) -> Result<(), String> {
         let ClientContext { objects, driver, .. } = &*self.shared;
         let mut connection = self.connection(driver.clone());
         if *f == Function::Cas {
@@ -136,21 +131,16 @@ impl Beside {
             let slot = random.random_range(0..objects.slots().max(1));
             objects.request(f, slot, &mut random)
         });
-        let Some(request) = requests.find(|it| it.f == *f) else { return Response::NoEffect };
+        let Some(request) = requests.find(|it| it.f == *f) else { return Ok(()) };
         match connection.send_for(objects, &request).await {
             // The value may have been removed before, so a mismatch is a correct response.
-            Err(error) if error == MISMATCH && f.as_str() == "remove" => Response::NoEffect,
+            Err(error) if error == MISMATCH && f.as_str() == "remove" => Ok(()),
             result => self.of_write(result),
         }
     }
 
-    fn of_write(&self, result: Result<(), String>) -> Response {
-        let may_refuse = self.shared.workload.data_type.has_user_constraints();
-        match result {
-            Ok(()) => Response::Served,
-            Err(error) if Tag::from_tag(&error).is_refusal() && !may_refuse => failed(error),
-            Err(error) => Response::from(&*error),
-        }
+    fn of_write(&self, result: Result<(), String>) -> Result<(), String> {
+        unexplained(result, self.shared.workload.data_type.has_user_constraints())
     }
 
     fn connection(&self, driver: Arc<dyn Driver>) -> Connection<'_> {
@@ -198,8 +188,19 @@ impl Connection<'_> {
     }
 }
 
-fn failed(refusal: String) -> Response {
-    Response::Failed(if refusal == MISMATCH { REFUSED.into() } else { refusal })
+/// Drops an error that the data explains.
+fn unexplained(result: Result<(), String>, may_refuse: bool) -> Result<(), String> {
+    let Err(error) = result else { return Ok(()) };
+    let response = Response::from_tag(&error);
+    if response.is_failure() || response.is_refusal() && !may_refuse {
+        failed(error)
+    } else {
+        Ok(())
+    }
+}
+
+fn failed(refusal: String) -> Result<(), String> {
+    Err(if refusal == MISMATCH { REFUSED.into() } else { refusal })
 }
 
 fn random(shared: &ClientContext) -> ChaCha8Rng {
@@ -221,7 +222,7 @@ fn request(shared: &ClientContext, service: Service, objects: &Objects) -> Optio
         Service::Writes => generate(Class::Write),
         Service::Reads => generate(Class::Read).or_else(|| workload.data_type.read(&key()?)),
         Service::ReplicaReads => Some(workload.data_type.question(Function::ReplicaRead, &key()?)),
-        Service::Ready => None,
+        Service::Ready | Service::Restart => None,
     }
 }
 

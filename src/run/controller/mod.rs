@@ -5,7 +5,7 @@
 //! - `seen`: how the clients report them
 //! - `sample`, `rate`: the rate that the store serves
 //! - `load`: the mean rate, for reports and replays
-//! - `health`: the success rates before the first fault and after the last
+//! - `health`: whether the first fault can begin
 //!
 //! A partition is rated by [`Outlook::missing`], with the code that later judges the history. `refutation`
 //! checks the recorded history if a violation would make the verdict final.
@@ -25,7 +25,6 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Missing, Outlook};
 use tokio::time::{Instant, sleep};
 
-use self::health::Health;
 use self::load::Load;
 use self::rate::RateControl;
 use self::refutation::Refutation;
@@ -34,7 +33,6 @@ use super::clients::NodeClients;
 use super::session::Session;
 use crate::plan::partition_length;
 use crate::spec::{PACE_MARK, RATE_MARK, RunSpec};
-use crate::store::recovery::Degraded;
 use crate::support::error::HarnessFault;
 use crate::support::progress::INTERVAL;
 
@@ -62,7 +60,6 @@ pub(super) struct Controller<'a> {
     search_ends: Option<Instant>,
     load: Load,
     stage: Stage,
-    health: Health,
     /// `None` until the baseline has ended.
     standard: Option<Standard>,
     outlook: Outlook,
@@ -95,7 +92,7 @@ impl<'a> Controller<'a> {
     }
 
     pub fn with_fixed_rate(plan: &'a RunSpec, session: &'a Session) -> Controller<'a> {
-        let (log, control, applied, search_ends, load, health, standard) = Default::default();
+        let (log, control, applied, search_ends, load, standard) = Default::default();
         let mut outlook = Outlook::default();
         outlook.is_excused = plan.workload.weak_verdict().is_some();
         Controller {
@@ -107,7 +104,6 @@ impl<'a> Controller<'a> {
             search_ends,
             load,
             stage: Stage::Unrecorded,
-            health,
             standard,
             outlook,
             refutation: Refutation::default(),
@@ -132,8 +128,6 @@ impl<'a> Controller<'a> {
         }
         self.session.pause_clients().await;
         self.session.shared.tally.seen.stop_collecting();
-        // The baseline of a run that starts with a fault.
-        self.health = Health::of(&self.log.operations, self.applied.1);
         first.keeps_keys_apart().await.map_err(HarnessFault::Sandbox)
     }
 
@@ -221,15 +215,12 @@ impl<'a> Controller<'a> {
             && health::is_well(&self.log.operations, self.now() - self.latency_bound())
     }
 
-    /// As [`Health::has_served`]. Unlike [`is_well`](Self::is_well), it does not wait for the latency bound.
+    /// As [`health::has_served`]. Unlike [`is_well`](Self::is_well), it does not wait for the latency bound.
     pub fn has_served(&self) -> bool {
-        Health::of(&self.log.operations, self.now()).has_served()
+        health::has_served(&self.log.operations)
     }
 
     pub fn faults_begin(&mut self, may_be_extended: bool) {
-        if self.standard.is_none() && !self.log.operations.is_empty() {
-            self.health = Health::of(&self.log.operations, self.now());
-        }
         // The baseline of a partition lasts until its rules are commanded, which may be seconds later.
         if !may_be_extended {
             self.end_baseline(&[]);
@@ -301,9 +292,10 @@ impl<'a> Controller<'a> {
         })
     }
 
-    /// As [`Health::degraded`], for the operations since this time.
-    pub fn degraded(&self, since: Time) -> Vec<Degraded> {
-        self.health.degraded(&self.log.operations, since, self.applied.1)
+    /// The invocation of the oldest operation since this time that was in flight at the last update.
+    pub fn in_flight(&self, since: Time) -> Option<Time> {
+        let recent = invoked_since(&self.log.operations, since);
+        recent.iter().find(|it| it.complete.is_none()).map(|it| it.invoke)
     }
 
     /// Call at the end of the history. Returns the plan with the mean rate.

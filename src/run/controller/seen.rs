@@ -9,13 +9,13 @@ use splitbrain_checkers::partition::{Partition, Proof};
 use splitbrain_checkers::response::Response;
 
 use crate::run::record::Entry;
-use crate::run::recovery::Services;
+use crate::run::recovery::Journal;
 
 /// What the clients of all nodes have seen so far.
 #[derive(Debug, Default)]
 pub struct Seen {
     state: Mutex<State>,
-    pub(in crate::run) services: Services,
+    journal: Mutex<Journal>,
 }
 
 #[derive(Debug, Default)]
@@ -119,6 +119,10 @@ impl Seen {
     /// The operations of a node that have ended so far.
     pub(in crate::run) fn total(&self, node: &Name) -> Answered {
         self.state().totals.get(node).copied().unwrap_or_default()
+    }
+
+    pub(in crate::run) fn journal(&self) -> MutexGuard<'_, Journal> {
+        self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -1,397 +1,276 @@
-//! After the last phase: did every node come back, and does it still serve what it served at first?
+//! Sends the probes that the [recovery rule](crate::analysis::recovery) needs, and records them.
 //!
-//! - `restarts`: the wait for restarted nodes, for `crash-free`
-//! - `services`: which node serves what, according to clients and probes
-//! - `failing_writes`, `stalls`: single keys, kinds of write and subscriptions that stay broken
-//! - `ready`: when a failing `ready` probe shows an outage
-//! - `separate`: the driver for the last probes
-//!
-//! The probes follow the end of the history, so no checker sees them. Outages that remain go to
-//! `recovery.json`, where `recovers` judges them.
+//! They stay out of the history, so no checker sees them.
 
-mod failing_writes;
-mod ready;
-mod restarts;
+mod journal;
 mod separate;
-mod services;
-mod stalls;
+mod snapshot;
+mod suspects;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::ops::Range;
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use futures::future::join_all;
-use splitbrain_checkers::history::{Function, Name};
-use splitbrain_targets::driver::Driver;
-use tokio::time::{Instant, sleep};
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::{Function, Name, Time};
+use splitbrain_checkers::partition::Pulse;
+use splitbrain_checkers::response::Response;
+use splitbrain_targets::driver::{Driver, Request};
+use tokio::time::{Instant, sleep, sleep_until};
 
-pub use self::failing_writes::Completion;
-pub use self::services::{Response, Services, service_of};
-use super::clients::{ClientContext, NodeClients, Probe, ServiceProbe};
-use super::session::Session;
-use crate::backend::Readiness;
-use crate::backend::cluster::monitor::Monitor;
-use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
-use crate::store::RunFolder;
-use crate::store::recovery::{Degraded, Outage, Recovery, Service};
-use crate::support::error::HarnessFault;
-use crate::support::pulse::Heart;
+pub use self::journal::Journal;
+pub use self::snapshot::allowance;
+use super::clients::{NodeClients, Probe, ServiceProbe};
+use super::session::{ReadySign, Session};
+use crate::analysis::recovery::{Goal, STEADY, Standing};
+use crate::spec::{PhaseSpec, STABLE_UPTIME, TargetSpec};
+use crate::store::probes::{Fact, Sample};
+use crate::store::processes::{ExitStatus, Observed};
+use crate::store::recovery::{Outage, Recovery, Service, Stalled};
 use crate::support::screen::say;
 use crate::support::text;
+use crate::workload::is_read_only_transaction;
 use separate::Separate;
 
-/// How long a node has at least to come back after the last heal.
-const BACK_WITHIN: Duration = Duration::from_secs(30);
-/// How long an outage lasts before the user is told what the run is waiting for.
-const ANNOUNCED_AFTER: Duration = Duration::from_secs(5);
-
 /// The pause between two probes of a node.
-const PAUSE: Duration = Duration::from_millis(250);
-/// For how long, and how often at least, a separate driver repeats the probes after the deadline.
-const LAST_PROBES: (Duration, usize) = (Duration::from_secs(5), 3);
+pub const PAUSE: Duration = Duration::from_millis(250);
+/// For how long a separate driver repeats the probes after the deadline.
+const LAST_PROBES: Duration = Duration::from_secs(5);
+/// The run does not end sooner after a restart, so that a crash on startup is seen.
+const SHORTEST_UPTIME: Duration = Duration::from_secs(2);
 
-/// How long a cluster may take to serve again after a heal.
-pub fn allowance(target: &TargetSpec) -> Duration {
-    2 * target.failover_allowance + BACK_WITHIN
+/// The service that a request of the workload uses. A watcher's requests use none.
+pub fn service_of(request: &Request) -> Option<Service> {
+    Class::of(&request.f).map(|class| match class {
+        Class::Write if !is_read_only_transaction(&request.f, &request.value) => Service::Writes,
+        _ => Service::Reads,
+    })
 }
 
-/// Requires every service but the setup jobs to be ready at the end of the run. Call before the first fault.
-pub fn expect_services(session: &Session) {
-    let (seen, now) = (&session.shared.tally.seen, session.shared.clock.now());
-    for node in session.topology.all().iter().filter(|node| session.monitor.is_service(node)) {
-        seen.services.observe(node, Service::Ready, now..now, Response::Served);
-    }
-}
-
-/// Probes the services that the workload does not use. Clients that are routed to the leader cannot see a
-/// follower that never rejoins. Call before the first fault.
-pub async fn observe_baseline(plan: &RunSpec, session: &Session) {
-    let (workload, prober) = (&plan.workload, Prober::of(&plan.target, session));
-    let now = session.shared.clock.now();
-    for (node, _) in &prober.readiness {
-        // The run has started, so the probe has passed.
-        prober.services().observe(node, Service::Ready, now..now, Response::Served);
-    }
-    if plan.target.is_attached() {
-        return;
-    }
-    // An external driver needs to know replica reads only for `settle`.
-    let is_supported =
-        !plan.target.has_driver("external") || workload.phases.iter().any(PhaseSpec::is_settle);
-    if is_supported && workload.data_type.copies.is_some() && workload.clients > 0 {
-        let each =
-            session.topology.replicas().into_iter().map(|node| (node, Service::ReplicaReads));
-        prober.probe(each.collect(), &[], None).await;
-    }
-}
-
-/// Waits until every node has recovered or the deadline has passed. Returns whether it recorded an outage.
-/// `degraded` is what remained of the wait under load.
-///
-/// # Errors
-/// If the record cannot be written.
-pub async fn confirm(
-    target: &TargetSpec,
-    session: &Session,
-    degraded: Vec<Degraded>,
-) -> Result<bool, HarnessFault> {
-    restarts::confirm(session).await;
-    if session.monitor.first_crash().is_some() || given_up(session).is_some() {
-        return Ok(false);
-    }
-
-    let Some(mut recovery) = Prober::of(target, session).unrecovered(degraded).await else {
-        return Ok(false);
-    };
-    let errors = recovery.outages.iter_mut().map(|it| &mut it.error);
-    let errors = errors.chain(recovery.degraded.iter_mut().map(|it| &mut it.error));
-    for error in errors.chain(recovery.stalls.iter_mut().map(|it| &mut it.error)) {
-        *error = session.shared.recorder.mask_error(error);
-    }
-
-    session.folder.write_recovery(&recovery).map_err(HarnessFault::unwritten)?;
-    Ok(true)
-}
-
-/// How long the nodes may take to recover after the last heal.
-pub fn deadline(target: &TargetSpec, session: &Session) -> Duration {
-    Prober::of(target, session).longest_deadline()
-}
-
-/// Whether the node has finished its job, or a corruption lets it stay down.
-pub fn may_stay_down(session: &Session, node: &Name) -> bool {
-    session.monitor.has_finished(node) || restarts::is_lost(&session.monitor, node)
-}
-
-/// A node that has exited for an unclear reason and stays down, so that the run cannot pass.
-pub fn given_up(session: &Session) -> Option<&Name> {
-    session.topology.all().iter().find(|node| restarts::is_given_up(&session.monitor, node))
-}
-
-/// Whether every node serves the workload's clients again, unless a corruption lets it stay down.
-pub fn serves_clients(session: &Session) -> bool {
-    let outages = session.shared.tally.seen.services.outages();
-    let mut of_clients = outages.iter().filter(|outage| outage.service.is_of_clients());
-    of_clients.all(|outage| restarts::is_lost(&session.monitor, &outage.node))
-}
-
-/// Sends the probes of a run.
+#[derive(Clone, Copy)]
 pub(super) struct Prober<'a> {
     pub target: &'a TargetSpec,
-    pub shared: &'a ClientContext,
-    pub clients: &'a [NodeClients],
-    pub readiness: Vec<(Name, Arc<dyn Readiness>)>,
-    pub monitor: &'a Monitor,
-    pub heart: &'a Heart,
-    pub folder: &'a RunFolder,
-    pub patience: Patience,
+    pub session: &'a Session,
 }
 
-/// How long the probes go on.
-pub(super) struct Patience {
-    /// The deadline, unless a node's `ready.within` is longer.
-    pub allowance: Duration,
-    pub pause: Duration,
-    /// For how long a separate driver repeats the probes after the deadline.
-    pub last_probes: Duration,
-}
-
-impl<'a> Prober<'a> {
-    fn of(target: &'a TargetSpec, session: &'a Session) -> Prober<'a> {
-        let Session { shared, clients, handles, monitor, heart, folder, .. } = session;
-        // A lock whose release was lost stays taken until its lease expires.
-        let lease = shared.workload.data_type.is_held().then(|| shared.cluster.lock_lease());
-        let backoff = target.is_attached().then(|| shared.workload.tcp_backoff());
-        let allowance = allowance(target) + lease.unwrap_or_default() + backoff.unwrap_or_default();
-        let patience = Patience { allowance, pause: PAUSE, last_probes: LAST_PROBES.0 };
-        let readiness = handles.readiness();
-        Prober { target, shared, clients, readiness, monitor, heart, folder, patience }
-    }
-
-    /// `None` if everything works before the deadline.
-    pub async fn unrecovered(&self, degraded: Vec<Degraded>) -> Option<Recovery> {
-        let mut overdue = self.outages();
-        overdue.retain(|outage| self.is_overdue(outage));
-        let mut remaining = self.wait().await;
-        if !remaining.is_empty() {
-            overdue = remaining;
-            remaining = self.probe_separately().await;
+impl Prober<'_> {
+    /// Records the services that the workload does not use. Clients that are routed to the leader cannot see
+    /// a follower that never rejoins. Call after the warm-up.
+    pub async fn probe_baseline(&self, has_faults: bool) {
+        let Session { shared, topology, monitor, .. } = self.session;
+        let (workload, now) = (&shared.workload, self.now());
+        self.journal().record(Fact::Epoch(now));
+        for node in topology.all().iter().filter(|node| has_faults || monitor.is_service(node)) {
+            // The run has started, so the probe has passed.
+            self.record(&(node.clone(), Service::Ready), now..now, Ok(()));
         }
-        let new_client_was_served = remaining.is_empty() && !overdue.is_empty();
-        let outages = if remaining.is_empty() { overdue } else { remaining };
-        let stalls = if outages.is_empty() { self.stalls().await } else { Vec::new() };
-        let starts = outages.iter().map(|it| it.since).chain(stalls.iter().map(|it| it.since));
-        let starts = starts.chain(degraded.first().map(|_| self.monitor.last_heal()));
-        let (since, ended) = (starts.min()?, self.shared.clock.now());
-        let deadline = outages.iter().map(|outage| self.deadline(&outage.node)).min();
-        let nodes = BTreeSet::from_iter(outages.iter().map(|it| &it.node));
-        Some(Recovery {
-            healed: self.monitor.last_heal(),
-            ended,
-            deadline: deadline.or(Some(self.longest_deadline())),
-            pulse: self.heart.between(since, ended),
-            new_client_was_served,
-            crash_loops: nodes
-                .into_iter()
-                .filter_map(|node| self.monitor.crash_loop(node))
-                .collect(),
-            outages,
-            stalls,
-            degraded,
-        })
+        // An external driver needs to know replica reads only for `settle`.
+        let is_supported = !self.target.is_attached()
+            && (!self.target.has_driver("external")
+                || workload.phases.iter().any(PhaseSpec::is_settle));
+        if has_faults && is_supported && workload.data_type.copies.is_some() && workload.clients > 0
+        {
+            let each = topology.replicas().into_iter().map(|node| (node, Service::ReplicaReads));
+            self.probe(each.collect(), None).await;
+        }
     }
 
-    /// Probes until there is no outage or each of their nodes is overdue, and returns them.
-    async fn wait(&self) -> Vec<Outage> {
-        let mut is_announced = false;
-        // A node may hang while the run waits for another, so a wait is followed by a second pass.
-        for _ in 0..2 {
-            self.services().start_epoch(self.shared.clock.now());
-            let (mut outages, mut has_waited) = (self.outages(), false);
-            while !outages.is_empty() {
-                outages = self.probe_again(&outages, None).await;
-                if !outages.is_empty() {
-                    let is_overdue =
-                        |node| outages.iter().any(|it| it.node == node && self.is_overdue(it));
-                    if outages.iter().all(|outage| is_overdue(outage.node.clone())) {
-                        return outages;
-                    }
-                    if !is_announced && outages.iter().any(|it| it.asked >= ANNOUNCED_AFTER) {
-                        self.announce(&outages);
-                        is_announced = true;
-                    }
-                    has_waited = true;
-                    sleep(self.patience.pause).await;
-                }
-            }
-            if !has_waited {
-                break;
+    /// Lets the restarted nodes that have not responded yet run for a while, and probes those with clients.
+    pub async fn probe_restarts(&self) {
+        let Session { shared, topology, monitor, clients, .. } = self.session;
+        let mut probes = BTreeSet::new();
+        for node in topology.all().iter().filter(|node| !monitor.has_finished(node)) {
+            let Some(restart) = monitor.unconfirmed_restart(node) else { continue };
+            let is_serving = topology.serving().contains(node);
+            let uptime = if is_serving { SHORTEST_UPTIME } else { STABLE_UPTIME };
+            sleep_until(shared.clock.instant(restart.time + uptime).into()).await;
+            if clients.iter().any(|it| it.node == *node) {
+                probes.insert((node.clone(), Service::Restart));
             }
         }
-        Vec::new()
+        self.probe(probes, None).await;
     }
 
-    fn announce(&self, outages: &[Outage]) {
-        let nodes: BTreeSet<&Name> = outages.iter().map(|outage| &outage.node).collect();
-        let deadline = nodes.iter().map(|node| self.deadline(node)).max().unwrap_or_default();
-        let topology = self.target.nodes.topology();
-        let labels: Vec<String> = nodes.iter().map(|node| topology.label(node)).collect();
-        say(format!(
-            "splitbrain: waiting up to {} for {} to recover",
-            text::duration(deadline),
-            text::list(&labels)
-        ));
+    /// Applies the rule, after a round of probes if the goal has any.
+    pub async fn standing(&self, goal: Goal) -> Standing {
+        if goal == Goal::Probes {
+            let outages = self.outages();
+            // A former follower may have taken over.
+            let is_wanted = |(node, service): &(Name, Service), is_served: bool| {
+                let mut alike = outages.iter().filter(|it| it.service == *service);
+                !is_served && alike.any(|it| it.node == *node || it.failures > 0)
+            };
+            self.probe(self.services(is_wanted), None).await;
+            let stalls = self.journal().tracker().stalls.clone();
+            self.probe_each(stalls.into_iter().map(|it| it.subject).collect()).await;
+        }
+        let snapshot = self.snapshot();
+        self.journal().tracker().standing(goal, &snapshot)
     }
 
-    /// Returns the overdue outages that a separate driver sees too.
-    async fn probe_separately(&self) -> Vec<Outage> {
-        let driver = Separate::start(self.target, self.shared);
-        let (end, mut rounds) = (Instant::now() + self.patience.last_probes, 0);
-        let mut outages = self.outages();
-        while !outages.is_empty() && (Instant::now() < end || rounds < LAST_PROBES.1) {
-            sleep(self.patience.pause).await;
-            outages = self.probe_again(&outages, driver.as_ref()).await;
+    /// Repeats the probes with a separate driver. Those of the other nodes show whether the host has CPU time.
+    pub async fn probe_separately(&self) {
+        let driver = Separate::start(self.target, &self.session.shared);
+        let (end, mut rounds) = (Instant::now() + LAST_PROBES, 0);
+        while rounds < STEADY || Instant::now() < end && !self.outages().is_empty() {
+            sleep(PAUSE).await;
+            let probes =
+                self.services(|(_, service), is_served| service.is_request() || !is_served);
+            self.probe(probes, driver.as_ref()).await;
             rounds += 1;
         }
-        outages.retain(|outage| self.is_overdue(outage));
-        outages
     }
 
-    /// Probes the outages once, and returns those that remain.
-    async fn probe_again(
-        &self,
-        outages: &[Outage],
-        driver: Option<&Arc<dyn Driver>>,
-    ) -> Vec<Outage> {
-        let mut probes = BTreeSet::new();
-        let failing: Vec<&Outage> = outages.iter().filter(|outage| outage.failures > 0).collect();
-        // A former follower may have taken over.
-        for service in failing.iter().map(|outage| outage.service) {
-            probes.extend(self.services().lacking(service).into_iter().map(|node| (node, service)));
+    /// Probes what can stay broken while every node serves: keys, kinds of write and subscriptions.
+    pub async fn probe_suspects(&self) {
+        let is_native = self.target.types.has(self.session.shared.workload.data_type);
+        let mut suspects = self.journal().suspects.list(is_native);
+        suspects.retain(|it| {
+            let used =
+                if matches!(it, Stalled::Read(_)) { Service::Reads } else { Service::Writes };
+            !self.services(|(_, service), is_served| *service == used && is_served).is_empty()
+        });
+        suspects.extend(self.session.serving().map(|it| Stalled::Subscription(it.node.clone())));
+        self.probe_each(suspects).await;
+    }
+
+    /// One node that accepts a request clears its key or kind.
+    async fn probe_each(&self, mut suspects: Vec<Stalled>) {
+        for clients in self.session.serving() {
+            let (mut own, sent) = (suspects.clone(), self.now());
+            own.retain(|it| !matches!(it, Stalled::Subscription(node) if *node != clients.node));
+            let results = clients.probe(own.iter().cloned().map(Probe::Suspect).collect()).await;
+            for (suspect, result) in own.into_iter().zip(results) {
+                suspects.retain(|it| result.is_err() || *it != suspect);
+                let error = result.err().map(|it| self.session.shared.recorder.mask_error(&it));
+                self.journal().record(Fact::Suspect(suspect, sent, error));
+            }
         }
-        probes.extend(outages.iter().map(|outage| (outage.node.clone(), outage.service)));
-        self.probe(probes, &failing, driver).await;
-        self.outages()
     }
 
-    /// Sends all probes at once and records their responses.
-    async fn probe(
-        &self,
-        probes: BTreeSet<(Name, Service)>,
-        failing: &[&Outage],
-        driver: Option<&Arc<dyn Driver>>,
-    ) {
-        let (clock, probes) = (self.shared.clock, &probes);
+    /// Sends all probes at once.
+    async fn probe(&self, probes: BTreeSet<(Name, Service)>, driver: Option<&Arc<dyn Driver>>) {
+        let (session, start) = (self.session, self.now());
         // An outage may be limited to the workload's keys, but one of its locks may be held.
         let spares_data = !self.target.warm_up.is_zero()
-            && (self.shared.workload.data_type.is_held()
-                || !failing.iter().any(|outage| outage.service == Service::Writes));
+            && (session.shared.workload.data_type.is_held()
+                || !self
+                    .outages()
+                    .iter()
+                    .any(|it| it.service == Service::Writes && it.failures > 0));
         let has_cas = self.target.operations.contains(&Function::Cas);
         let probe = |service| {
-            let separate = driver.cloned();
-            Probe::Service(ServiceProbe { service, spares_data, has_cas, separate })
+            Probe::Service(ServiceProbe {
+                service,
+                spares_data,
+                has_cas,
+                separate: driver.cloned(),
+            })
         };
-        let of_node = async |clients: &NodeClients| {
-            let wanted = probes.iter().filter(|it| it.0 == clients.node && it.1 != Service::Ready);
-            let responses = clients.probe(wanted.clone().map(|it| probe(it.1)).collect()).await;
-            wanted.zip(responses).collect::<Vec<_>>()
+        let request = async |clients: &NodeClients| {
+            let own = probes.iter().filter(|it| it.0 == clients.node && it.1.is_request());
+            let results = clients.probe(own.clone().map(|it| probe(it.1)).collect()).await;
+            own.zip(results).collect::<Vec<_>>()
         };
-        let ready = probes.iter().filter(|(_, service)| *service == Service::Ready);
-        let start = clock.now();
-        let (of_ready, of_clients) = tokio::join!(
-            join_all(ready.clone().map(|(node, _)| self.probe_ready(node))),
-            join_all(self.clients.iter().map(of_node)),
-        );
-        let end = clock.now();
-        for ((node, service), response) in
-            ready.zip(of_ready).chain(of_clients.into_iter().flatten())
-        {
-            self.services().observe(node, *service, start..end, response);
+        let healed = session.monitor.last_heal();
+        let check = async |(node, service): &(Name, Service)| {
+            if *service == Service::Restart {
+                return session.check_ready(node, ReadySign::Serves, healed).await;
+            }
+            self.check_process(node)?;
+            let Some(readiness) = self.readiness(node) else { return Ok(()) };
+            readiness.check(healed).await
+        };
+        let checks = probes.iter().filter(|it| !it.1.is_request());
+        let requests = join_all(session.clients.iter().map(request));
+        let (checked, requested) = tokio::join!(join_all(checks.clone().map(check)), requests);
+        for (probe, result) in checks.zip(checked).chain(requested.into_iter().flatten()) {
+            self.record(probe, start..self.now(), result);
         }
     }
 
-    async fn probe_ready(&self, node: &Name) -> Response {
-        if let Err(reason) = self.check_process(node) {
-            return Response::Failed(reason);
-        }
-        let Some(readiness) = self.readiness_of(node) else { return Response::NoEffect };
-        let result = readiness.check(self.monitor.last_heal()).await;
-        result.map_or_else(Response::Failed, |()| Response::Served)
+    fn record(&self, probe: &(Name, Service), during: Range<Time>, result: Result<(), String>) {
+        let response = result.as_ref().err().map_or(Response::Success, |it| Response::from_tag(it));
+        let error = self.session.shared.recorder.mask_error(&result.err().unwrap_or_default());
+        let (node, service) = probe.clone();
+        let sample = Sample { node, service, f: None, count: 1, during, response, error };
+        self.journal().record(Fact::Sample(sample));
     }
 
-    /// A service in a crash loop can pass its probe between two exits, or have none.
-    fn check_process(&self, node: &Name) -> Result<(), String> {
-        if restarts::is_lost(self.monitor, node) {
-            return Ok(());
-        }
-        self.monitor.check_stable(node).and_then(|()| self.monitor.check_running(node))
+    /// Tells the user which nodes the run is waiting for. False if there are none.
+    pub fn announce(&self) -> bool {
+        let nodes = BTreeSet::from_iter(self.outages().into_iter().map(|it| it.node));
+        let Some(deadline) = nodes.iter().map(|it| self.deadline(it)).max() else { return false };
+        let labels = Vec::from_iter(nodes.iter().map(|node| self.session.topology.label(node)));
+        let (deadline, labels) = (text::duration(deadline), text::list(&labels));
+        say(format!("splitbrain: waiting up to {deadline} for {labels} to recover"));
+        true
     }
 
-    /// The outages, without those that an injected corruption or a change of roles explains.
-    fn outages(&self) -> Vec<Outage> {
-        let (monitor, nodes) = (self.monitor, self.nodes());
-        let mut outages = self.services().outages();
-        outages.retain(|outage| !monitor.has_finished(&outage.node));
-        // Only the probe of a database's recipe may expect a role.
-        let has_roles = |node: &Name| {
-            !self.target.is_attached()
-                && self.nodes().any(|it| it == node)
-                && self.check_process(node).is_ok()
-        };
-        let is_failing_probe =
-            |it: &Outage| it.service == Service::Ready && it.failures > 0 && has_roles(&it.node);
-        let failing = outages.iter().filter(|outage| is_failing_probe(outage)).count();
-        if failing > 0 {
-            let probes = ready::Probes {
-                nodes: self.nodes().filter_map(|node| self.readiness_of(node)).count(),
-                failing,
-                leaders: &self.leaders(),
-                first_node: &self.target.nodes.database()[0].name,
+    pub fn has_overdue_outage(&self) -> bool {
+        let (snapshot, pulse) = (self.snapshot(), self.pulse());
+        self.journal().tracker().judge(&snapshot, pulse).is_some_and(|it| !it.outages.is_empty())
+    }
+
+    /// Completes the record, unless an exit has decided the run. Returns whether it has a failure.
+    pub fn finish(&self) -> std::io::Result<bool> {
+        let (snapshot, pulse) = (self.snapshot(), self.pulse());
+        let recovery = self.journal().tracker().judge(&snapshot, pulse);
+        self.report_restarts(recovery.as_ref());
+        if self.given_up().is_some() {
+            return Ok(false);
+        }
+        self.journal().close(snapshot, pulse)?;
+        recovery.map_or(Ok(false), |it| self.session.folder.write_recovery(&it).map(|()| true))
+    }
+
+    /// Reports the restarted nodes that never responded, for `crash-free`.
+    fn report_restarts(&self, recovery: Option<&Recovery>) {
+        let Session { monitor, clients, handles, .. } = self.session;
+        let unresponsive = self.journal().tracker().failures(Service::Restart);
+        for Outage { node, error, .. } in unresponsive {
+            let Some(restart) = monitor.unconfirmed_restart(&node) else { continue };
+            let failure = recovery.filter(|it| it.outages.iter().any(|it| it.node == node));
+            // A corrupted node may refuse to serve, but then the rest of the run has to have tested something.
+            let latest = clients.iter().filter_map(|it| monitor.last_response(&it.node)).max();
+            let detail = if failure.is_some() {
+                let error = text::fit(&text::plain(&error), 200);
+                format!("not ready within {}: {error}", text::duration(self.deadline(&node)))
+            } else if self.is_lost(&node) && latest <= Some(restart.time + PAUSE) {
+                "no node responds".into()
+            } else {
+                continue;
             };
-            outages.retain(|outage| {
-                let is_command = self.readiness_of(&outage.node).is_some_and(|it| it.is_command());
-                !is_failing_probe(outage) || probes.show_outage_of(&outage.node, is_command)
-            });
+            let pulse = failure.and_then(Recovery::overload);
+            let log = handles.node(&node).map_or(0..0, |node| node.current_log());
+            let status = ExitStatus::NotReady { detail, pulse };
+            monitor.exited(Observed { log, ..Observed::new(node, status) });
         }
-        // The probes of other nodes may count the one that is down.
-        let lost: Vec<&Name> = nodes.filter(|it| restarts::is_lost(monitor, it)).collect();
-        outages.retain(|outage| {
-            lost.is_empty() || outage.service != Service::Ready && !lost.contains(&&outage.node)
-        });
-        outages
     }
 
-    /// The nodes that have led, in the order in which they first did.
-    fn leaders(&self) -> Vec<Name> {
-        let (samples, mut seen) = (self.folder.leaders(), BTreeSet::new());
-        let leaders = samples.unwrap_or_default().into_iter().filter_map(|sample| sample.leader);
-        leaders.filter(|leader| seen.insert(leader.clone())).collect()
+    /// The host's load since the first outage began, or else since the last heal.
+    fn pulse(&self) -> Pulse {
+        let since = self.outages().iter().map(|it| it.since).min();
+        self.session.heart.between(since.unwrap_or(self.session.monitor.last_heal()), self.now())
     }
 
-    fn is_overdue(&self, outage: &Outage) -> bool {
-        outage.asked >= self.deadline(&outage.node)
+    fn services(&self, keep: impl Fn(&(Name, Service), bool) -> bool) -> BTreeSet<(Name, Service)> {
+        let mut journal = self.journal();
+        journal.tracker().services().filter(|it| keep(it.0, it.1)).map(|it| it.0.clone()).collect()
     }
 
-    fn deadline(&self, node: &Name) -> Duration {
-        self.patience
-            .allowance
-            .max(self.readiness_of(node).map(|it| it.within()).unwrap_or_default())
-            + self.monitor.probation(node)
+    fn outages(&self) -> Vec<Outage> {
+        let snapshot = self.snapshot();
+        self.journal().tracker().outages(&snapshot)
     }
 
-    fn longest_deadline(&self) -> Duration {
-        self.nodes().map(|node| self.deadline(node)).max().unwrap_or_default()
+    pub fn journal(&self) -> MutexGuard<'_, Journal> {
+        self.session.shared.tally.seen.journal()
     }
 
-    fn nodes(&self) -> impl Iterator<Item = &Name> {
-        self.target.nodes.database().iter().map(|node| &node.name)
-    }
-
-    fn readiness_of(&self, node: &Name) -> Option<&dyn Readiness> {
-        self.readiness.iter().find(|(name, _)| name == node).map(|(_, readiness)| &**readiness)
-    }
-
-    fn services(&self) -> &Services {
-        &self.shared.tally.seen.services
+    pub fn now(&self) -> Time {
+        self.session.shared.clock.now()
     }
 }

@@ -9,6 +9,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::backend::Recording;
 use crate::analysis::{Outcome, Status, judge_run};
+use crate::store::probes::Fact;
 use crate::support::error::HarnessFault;
 
 pub trait Case: Debug {
@@ -97,6 +98,10 @@ pub async fn assert_truth(cases: impl IntoIterator<Item = impl Case>) {
 
 fn judge(Recording { folder, .. }: &Recording) -> Outcome {
     let (data, summary) = judge_run(folder, folder.spec().unwrap()).unwrap();
+    let stored = crate::analysis::recovery::replay(folder);
+    let probes = folder.probes().unwrap();
+    assert_eq!(stored.is_ok(), matches!(probes.last(), Some(Fact::End(..))));
+    assert_eq!(stored.ok().flatten(), folder.recovery().unwrap(), "the live judgement differs");
     super::commands::assert_agreement(&data, &summary);
     data.outcome
 }

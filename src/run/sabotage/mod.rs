@@ -11,6 +11,7 @@ mod feed;
 mod gossip;
 mod harness;
 mod new_type;
+mod probes;
 mod process;
 mod responses;
 mod seeds;

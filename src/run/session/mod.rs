@@ -33,8 +33,8 @@ use crate::faults::{
     Ongoing, Resolved, Roles, Spelling, StillDown, Topology,
 };
 use crate::spec::{Clients, RunSpec};
-use crate::store::RunFolder;
 use crate::store::processes::{Event, ExitStatus, Observed};
+use crate::store::{RunFolder, probes};
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
@@ -214,7 +214,7 @@ impl Session {
         // The fault strikes at some point during the injection, so keys retire on both sides.
         self.shared.objects.seal();
         let commanded = self.shared.clock.now();
-        self.shared.tally.seen.services.faults_changed(commanded);
+        self.shared.tally.seen.journal().record(probes::Fact::Fault(commanded));
         let trigger = hit.as_ref().map(|hit| hit.event.clone());
         let ongoing = match hit.zip(spec.held_call()) {
             Some((hit, held)) => self.strike(hit, held, (id, &nodes), kind.inject(context)).await,
@@ -362,7 +362,7 @@ impl Session {
             self.shared.objects.seal();
             self.update_canaries()?;
         }
-        self.shared.tally.seen.services.faults_changed(self.shared.clock.now());
+        self.shared.tally.seen.journal().record(probes::Fact::Fault(self.shared.clock.now()));
         if !has_own_record {
             return Ok(());
         }

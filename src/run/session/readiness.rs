@@ -74,7 +74,12 @@ impl Session {
         }
     }
 
-    async fn check_ready(&self, node: &Name, sign: ReadySign, since: Time) -> Result<(), String> {
+    pub async fn check_ready(
+        &self,
+        node: &Name,
+        sign: ReadySign,
+        since: Time,
+    ) -> Result<(), String> {
         let mut read = Ok(());
         if sign == ReadySign::Started {
             if self.handles.node(node).is_some_and(|node| node.listening_ports().is_empty()) {

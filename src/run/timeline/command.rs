@@ -132,7 +132,7 @@ impl<'a> Timeline<'a> {
         self.session.mark("healthy", Value::Nil)
     }
 
-    async fn prolong(
+    pub(super) async fn prolong(
         &mut self,
         length: Duration,
         progress: &Progress,

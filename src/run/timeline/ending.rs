@@ -1,98 +1,84 @@
-//! The end of a run: every node must be back near its healthy success rate under the workload's load, and
-//! pass the probes of [`recovery`].
+//! The wait for recovery, and the end of a run: every node must be back near its healthy success rate under
+//! the workload's load, and pass its probes.
 
 use std::time::Duration;
 
 use splitbrain_checkers::history::Time;
 use tokio::sync::watch;
 
-use super::{Purpose, RECOVERY, Stretch, Timeline};
+use super::{HUNT_INTERVAL, RECOVERY, Timeline};
+use crate::analysis::recovery::{Goal, Standing};
 use crate::run::clients::NodeClients;
-use crate::run::controller::Controller;
-use crate::run::{recovery, stopped};
+use crate::run::recovery::PAUSE;
+use crate::run::stopped;
 use crate::spec::PhaseSpec;
-use crate::store::recovery::Degraded;
+use crate::store::probes::Fact;
 use crate::support::error::HarnessFault;
-use crate::support::progress::Progress;
+use crate::support::progress::{INTERVAL, Progress};
 
 /// The least time under load after the final reads.
 const LEAST_LOAD: Duration = Duration::from_millis(500);
+/// For how long probes fail before the user is told what the run is waiting for.
+const ANNOUNCED_AFTER: Duration = Duration::from_secs(5);
 
 impl Timeline<'_> {
+    /// Waits while the recovery rule says pending. The result stays pending if the limit expires, `stop` turns
+    /// true or a node is given up.
+    pub(super) async fn await_recovery(
+        &mut self,
+        goal: Goal,
+        limit: Duration,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<Standing, HarnessFault> {
+        let (prober, began, mut is_announced) = (self.prober, self.prober.now(), false);
+        while !*stop.borrow() && prober.given_up().is_none() {
+            let (mut until, waited) = (prober.now(), prober.now().since(began));
+            if let Goal::Rate { since } = goal {
+                // Successes are known sooner than timeouts, so the rate ends at the oldest request in flight.
+                until =
+                    self.controller.in_flight(since).filter(|_| waited < limit).unwrap_or(until);
+                prober.journal().record(Fact::Rated(since..until));
+            }
+            let pause = match (prober.standing(goal).await, goal) {
+                (standing, _) if waited >= limit => return Ok(standing),
+                (Standing::Pending, Goal::Probes) => {
+                    is_announced = is_announced || waited >= ANNOUNCED_AFTER && prober.announce();
+                    PAUSE
+                }
+                (Standing::Pending, _) => {
+                    self.end_spike()?;
+                    if self.for_hunt { HUNT_INTERVAL } else { INTERVAL }
+                }
+                _ if until < began => HUNT_INTERVAL,
+                (standing, _) => return Ok(standing),
+            };
+            self.prolong(pause.min(limit - waited), progress, stop).await?;
+        }
+        Ok(Standing::Pending)
+    }
+
     /// Whether the clients stop directly after a fault, so that their writes cannot hide data loss.
     pub(super) fn ends_with_fault(&self) -> bool {
         self.phases.iter().rfind(|phase| !phase.is_settle()).is_some_and(PhaseSpec::is_fault)
     }
 
-    /// Call before the clients stop, which could end an outage that their load sustains.
-    pub(super) async fn extend_last_phase(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<Vec<Degraded>, HarnessFault> {
-        let has_faults =
-            self.phases.iter().any(PhaseSpec::is_fault) || self.session.has_had_requests();
-        if self.ends_with_fault() || !has_faults {
-            return Ok(Vec::new());
-        }
-        self.await_health(self.session.monitor.last_heal(), Duration::ZERO, progress, stop).await
-    }
-
-    /// Call after the history has ended. False if the run is stopped first.
-    pub(super) async fn verify_recovery(
-        &mut self,
-        degraded: Vec<Degraded>,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<bool, HarnessFault> {
-        let (has_outage, session) =
-            (self.confirm_recovery(degraded, progress, stop).await?, self.session);
-        if has_outage != Some(false)
-            || !self.ends_with_fault()
-            || session.shared.workload.clients == 0
-        {
-            return Ok(has_outage.is_some());
-        }
-        session.clients.iter().for_each(NodeClients::resume_unrecorded);
-        let degraded =
-            self.await_health(session.shared.clock.now(), LEAST_LOAD, progress, stop).await?;
-        session.pause_clients().await;
-        let is_confirmed = self.confirm_recovery(degraded, progress, stop).await?.is_some();
-        Ok(is_confirmed || session.monitor.first_crash().is_some())
-    }
-
-    /// Returns what is still degraded at the deadline, which counts from `since`.
-    async fn await_health(
+    /// Prolongs the load, which has run `since` then. Stopping it could end an outage that it sustains.
+    pub(super) async fn rate_load(
         &mut self,
         since: Time,
-        least: Duration,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
-    ) -> Result<Vec<Degraded>, HarnessFault> {
-        let session = self.session;
-        let degraded = |controller: &Controller| {
-            let mut all = controller.degraded(since);
-            all.retain(|it| {
-                recovery::given_up(session).is_none() && !recovery::may_stay_down(session, &it.node)
-            });
-            all
-        };
+    ) -> Result<Standing, HarnessFault> {
         // Even after a long healthy phase, a brief stall at its end gets the time to pass.
-        let (deadline, elapsed) =
-            (recovery::deadline(self.target, session), session.shared.clock.now().since(since));
-        let stretch = Stretch {
-            purpose: Purpose::Recovery,
-            least,
-            most: deadline.saturating_sub(elapsed).max(deadline / 2),
-        };
-        self.wait_healthy(stretch, |it| degraded(it).is_empty(), progress, stop).await?;
-        Ok(degraded(&self.controller).into_iter().filter(Degraded::is_significant).collect())
+        let deadline = self.prober.snapshot().deadline;
+        let limit = deadline.saturating_sub(self.prober.now().since(since)).max(deadline / 2);
+        self.await_recovery(Goal::Rate { since }, limit, progress, stop).await
     }
 
-    /// Whether an outage remains after the probes. `None` if the run is stopped first.
-    pub(super) async fn confirm_recovery(
-        &self,
-        degraded: Vec<Degraded>,
+    /// Whether something did not recover. `None` if the run is stopped first. Call after the history has ended.
+    pub(super) async fn verify_recovery(
+        &mut self,
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<Option<bool>, HarnessFault> {
@@ -100,12 +86,54 @@ impl Timeline<'_> {
             return Ok(None);
         }
         self.report(RECOVERY, progress);
+        let (session, prober) = (self.session, self.prober);
+        let needs_load = self.phase == self.phases.len()
+            && self.ends_with_fault()
+            && session.shared.workload.clients > 0;
+        let verify = async {
+            prober.probe_restarts().await;
+            if self.probe(progress, stop).await? && needs_load {
+                let since = prober.now();
+                session.clients.iter().for_each(NodeClients::resume_unrecorded);
+                self.prolong(LEAST_LOAD, progress, stop).await?;
+                self.rate_load(since, progress, stop).await?;
+                session.pause_clients().await;
+                self.probe(progress, stop).await?;
+            }
+            let has_failure = (!*stop.borrow()).then(|| prober.finish());
+            has_failure.transpose().map_err(HarnessFault::unwritten)
+        };
         tokio::select! {
             biased;
-            has_outage = recovery::confirm(self.target, self.session, degraded) => has_outage.map(Some),
             // The history is complete, whatever the node does now.
-            () = self.session.monitor.crashed() => Ok(Some(false)),
+            () = session.monitor.crashed() => Ok(Some(false)),
             () = stopped(stop) => Ok(None),
+            has_failure = verify => has_failure,
         }
+    }
+
+    /// Probes every service, and then the suspects. Returns whether all were back in time.
+    async fn probe(
+        &mut self,
+        progress: &Progress,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<bool, HarnessFault> {
+        let (prober, began) = (self.prober, self.prober.now());
+        for pass in 0..3 {
+            match pass {
+                // A node may hang while the run waits for another, so only a wait needs a second pass.
+                1 if prober.now().since(began) < PAUSE => continue,
+                0 | 1 => prober.journal().record(Fact::Epoch(prober.now())),
+                _ => prober.probe_suspects().await,
+            }
+            let standing = self.await_recovery(Goal::Probes, Duration::MAX, progress, stop).await?;
+            if standing == Standing::Failed {
+                prober.probe_separately().await;
+            }
+            if prober.given_up().is_some() || prober.has_overdue_outage() {
+                return Ok(false);
+            }
+        }
+        Ok(prober.journal().tracker().stalls.is_empty())
     }
 }

@@ -1,22 +1,20 @@
-//! The end of an episode in a hunt's run. The run waits for recovery only while that can still lead to a
-//! result, and compares the replicas before the next fault can repair them. It omits the episodes for
-//! which the hunt has no time left.
+//! The end of an episode: the run waits for recovery, and compares the replicas before the next fault can
+//! repair them. A hunt's run ends at the first outage, and omits the episodes for which it has no time left.
 
 use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
 use tokio::sync::watch;
-use tokio::time::sleep;
 
-use super::{Purpose, RECOVERY, Stretch, Timeline};
+use super::{Purpose, Stretch, Timeline};
+use crate::analysis::recovery::{Goal, Standing};
 use crate::run::clients::{NodeClients, settle_clients};
-use crate::run::controller::Controller;
-use crate::run::{recovery, stopped};
+use crate::run::stopped;
 use crate::spec::PhaseSpec;
 use crate::spec::hunt::LIGHT_LOAD_MARK;
 use crate::store::Ending;
 use crate::support::error::HarnessFault;
-use crate::support::progress::{INTERVAL, Progress};
+use crate::support::progress::Progress;
 use crate::support::text;
 use crate::workload::final_reads::comparison::{Compared, Comparison, sample};
 
@@ -62,68 +60,42 @@ impl Timeline<'_> {
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<Option<Shortcut>, HarnessFault> {
-        self.session.mark("healthy", Value::Nil)?;
-        self.resume();
-        let has_recovered = self.await_recovery(length, progress, stop).await?;
-        if *stop.borrow() {
-            return Ok(None);
-        }
-        if !self.recovery.is_zero() {
-            if let Some(node) = recovery::given_up(self.session) {
-                return Ok(Some(Shortcut::Outage(format!("{node} stays down"))));
+        let is_ready = self.recovery.is_zero() || self.await_readiness(progress, stop).await?;
+        let stretch = Stretch { purpose: Purpose::Healthy, least: length, most: length };
+        self.wait(stretch, |_| None, progress, stop).await?;
+        // A hunt spends half of the time under light load, so that an overload does not count as an outage.
+        let light = if self.for_hunt { self.recovery / 2 } else { Duration::ZERO };
+        let mut has_recovered = is_ready
+            && self.await_recovery(Goal::Service, self.recovery - light, progress, stop).await?
+                == Standing::Back;
+        if !has_recovered && !light.is_zero() && !*stop.borrow() {
+            if is_ready && self.prober.given_up().is_none() {
+                let half = text::duration(light);
+                self.suspicion.replace(Some(format!(
+                    "the cluster has not recovered after {half}. It gets {half} more under light load"
+                )));
+                self.set_light_load(true);
+                let standing = self.await_recovery(Goal::Service, light, progress, stop).await?;
+                has_recovered = standing == Standing::Back;
             }
             if !has_recovered {
                 let waited = text::duration(self.recovery);
-                let message = format!("the cluster did not recover within {waited}");
-                return Ok(Some(Shortcut::Outage(message)));
+                return Ok(Some(Shortcut::Outage(match self.prober.given_up() {
+                    Some(node) => format!("{node} stays down"),
+                    None => format!("the cluster did not recover within {waited}"),
+                })));
             }
+            self.session.mark(LIGHT_LOAD_MARK, Value::Nil)?;
+            self.set_light_load(false);
+            self.suspicion.take();
         }
+        self.test_recovery(progress, stop).await?;
         // A schedule that does not wait for recovery means its next fault to hit it.
         if !has_recovered || !self.phases.get(self.phase + 1).is_some_and(PhaseSpec::is_fault) {
             return Ok(None);
         }
         let compared = self.compare_replicas(progress, stop).await;
         Ok(compared.filter(|it| !it.agree).map(|it| Shortcut::Disagreement(it.left)))
-    }
-
-    /// Waits for the first half of the allowance under the workload's load, and for the second under light
-    /// load, so that an overload does not count as an outage. Returns whether the cluster has recovered.
-    async fn await_recovery(
-        &mut self,
-        length: Duration,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<bool, HarnessFault> {
-        let (session, half) = (self.session, self.recovery / 2);
-        let is_hopeless = || recovery::given_up(session).is_some();
-        let hopeless = async {
-            while !is_hopeless() {
-                sleep(INTERVAL).await;
-            }
-        };
-        let is_ready = tokio::select! {
-            is_ready = self.await_readiness(progress, stop) => is_ready,
-            () = hopeless => false,
-        };
-        let is_over = || !is_ready || is_hopeless() || recovery::serves_clients(session);
-        let awaited = |_: &mut Controller| (!is_over()).then_some(RECOVERY);
-        let stretch = Stretch { purpose: Purpose::Healthy, least: length, most: length + half };
-        self.wait(stretch, awaited, progress, stop).await?;
-        if !half.is_zero() && !is_over() && !*stop.borrow() {
-            let half_way = text::duration(half);
-            self.suspicion.replace(Some(format!(
-                "the cluster has not recovered after {half_way}. It gets {half_way} more under light load"
-            )));
-            self.set_light_load(true);
-            let stretch = Stretch { purpose: Purpose::Recovery, least: Duration::ZERO, most: half };
-            self.wait(stretch, awaited, progress, stop).await?;
-            if recovery::serves_clients(session) {
-                session.mark(LIGHT_LOAD_MARK, Value::Nil)?;
-                self.set_light_load(false);
-                self.suspicion.take();
-            }
-        }
-        Ok(is_ready && recovery::serves_clients(session))
     }
 
     /// Pauses the clients and compares the replicas. `None` if this run compares none, or is stopped first.
@@ -176,7 +148,7 @@ impl Timeline<'_> {
         let message = match shortcut {
             Shortcut::Outage(message) => {
                 self.end().await?;
-                self.confirm_recovery(Vec::new(), progress, stop).await?;
+                self.verify_recovery(progress, stop).await?;
                 message
             }
             Shortcut::Disagreement(left) => {

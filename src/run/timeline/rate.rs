@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Value;
 use tokio::sync::watch;
 
-use super::{Purpose, RECOVERY, Stretch, Timeline};
+use super::{Purpose, Stretch, Timeline};
 use crate::run::controller::Controller;
 use crate::spec::{RATE_MARK, RunSpec};
 use crate::support::error::HarnessFault;
@@ -14,47 +14,39 @@ use crate::support::progress::Progress;
 /// The most operations per second per node while a hunt confirms a stall.
 const LIGHT_LOAD: f64 = 10.0;
 
-impl<'a> Timeline<'a> {
+impl Timeline<'_> {
     /// Applies the rate of the phase with this index.
     pub(super) fn set_phase_rate(&mut self, number: usize) -> Result<(), HarnessFault> {
         self.whole.map_or(Ok(()), |plan| self.change_rate(plan, plan.workload.rate_in(number)))
     }
 
-    /// Returns to the workload's rate if the current one is higher.
+    /// Returns to the workload's rate if the current one is higher, which may be what keeps the nodes unhealthy.
     pub(super) fn end_spike(&mut self) -> Result<(), HarnessFault> {
-        self.spiking().map_or(Ok(()), |plan| self.change_rate(plan, plan.workload.rate))
+        let spiking =
+            self.whole.filter(|it| it.workload.rate.is_some() && self.rate > it.workload.rate);
+        spiking.map_or(Ok(()), |plan| self.change_rate(plan, plan.workload.rate))
     }
 
-    /// As [`wait`](Self::wait), but a load spike ends on time, because it may be what keeps the nodes
-    /// unhealthy.
-    pub(super) async fn wait_healthy(
+    /// Plays a healthy phase before the first fault. It lasts up to `more` longer, until the cluster is well.
+    pub(super) async fn baseline(
         &mut self,
-        mut stretch: Stretch,
-        is_well: impl Fn(&Controller) -> bool,
+        (length, more): (Duration, Duration),
         progress: &Progress,
         stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
-        let Stretch { purpose, least, most } = stretch;
-        if most > least && self.spiking().is_some() {
-            self.wait(Stretch { purpose, least, most: least }, |_| None, progress, stop).await?;
-
-            if *stop.borrow() || is_well(&self.controller) {
-                return Ok(());
-            }
-            self.end_spike()?;
-
-            stretch = Stretch { purpose, least: Duration::ZERO, most: most - least };
-        }
-        let awaited = match purpose {
-            Purpose::Recovery => RECOVERY,
-            _ => "waiting for all nodes to serve",
+        // A hunt's first phase is shorter than the latency bound.
+        let awaits_service = !self.recovery.is_zero() && self.session.shared.workload.clients > 0;
+        let awaited = |it: &mut Controller| {
+            let is_well = it.is_well() && (!awaits_service || it.has_served());
+            (!is_well).then_some("waiting for all nodes to serve")
         };
-        self.wait(stretch, |it| (!is_well(it)).then_some(awaited), progress, stop).await
-    }
-
-    /// The plan, if the current rate is above its workload's.
-    fn spiking(&self) -> Option<&'a RunSpec> {
-        self.whole.filter(|plan| plan.workload.rate.is_some() && self.rate > plan.workload.rate)
+        let stretch = |least, most| Stretch { purpose: Purpose::Healthy, least, most };
+        self.wait(stretch(length, length), awaited, progress, stop).await?;
+        if !more.is_zero() && !*stop.borrow() && awaited(&mut self.controller).is_some() {
+            self.end_spike()?;
+            self.wait(stretch(Duration::ZERO, more), awaited, progress, stop).await?;
+        }
+        self.test_recovery(progress, stop).await
     }
 
     fn change_rate(&mut self, plan: &RunSpec, rate: Option<f64>) -> Result<(), HarnessFault> {

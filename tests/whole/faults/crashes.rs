@@ -180,7 +180,7 @@ fn a_server_that_hangs_after_a_restart_does_not_pass() {
     let exit = run.end();
     let summary = finding(&run.run(), "crash-free")["summary"].to_string();
     assert!(summary.contains("n2 did not restart after a kill"), "{summary}");
-    assert_eq!(exit, if summary.contains("overloaded") { 2 } else { 1 }, "{summary}");
+    assert_eq!(exit, 1, "its peers serve, so the host is not the cause: {summary}");
 }
 
 #[test]

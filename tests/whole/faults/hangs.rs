@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use serde_json::{Value, json};
-
 use crate::scene::{Scene, Started, text};
 use crate::support::splitbrain;
 
@@ -50,28 +48,29 @@ fn a_late_recovery_and_a_failover_pass() {
         let mut run = run(&scene, bug, &[PAUSE, "healthy: 500ms"]);
         assert_eq!(run.end(), 0, "{bug}: {}{}", run.stdout(), run.stderr());
         assert!(!run.run().join("recovery.json").exists() && !run.stdout().contains("recovers"));
+        fs::remove_file(run.run().join("probes.jsonl")).unwrap();
+        assert_eq!(
+            splitbrain().arg("report").arg(run.run()).output().unwrap().status.code(),
+            Some(2)
+        );
     }
 }
 
-/// The stored load of the machine decides between violated and unknown, so the test sets it.
+/// Other requests are still served, so the load of the host excuses nothing.
 #[track_caller]
 fn assert_is_found(bug: &str, phases: &[&str], outage: &str) {
     let scene = Scene::new();
     let mut run = run(&scene, bug, phases);
     let (exit, folder, said) = (run.end(), run.run(), run.stdout());
-    // A load that only the fault window had is a warning, and leaves the violation.
-    let is_excused = text(&folder.join("findings.json")).contains("The machine was overloaded");
-    assert_eq!(exit, if is_excused { 2 } else { 1 }, "{said}{}", run.stderr());
+    assert_eq!(exit, 1, "{said}{}", run.stderr());
     scene.assert_nothing_is_left();
     let report = || splitbrain().arg("report").arg(&folder).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&report().stdout), said);
     let file = folder.join("recovery.json");
-    let mut recovery: Value = serde_json::from_str(&text(&file)).unwrap();
-    for (idle, exit) in [(0, 2), (90, 1)] {
-        recovery["pulse"] = json!({ "wanted": 100, "kept": 100, "idle_percent": idle });
-        fs::write(&file, recovery.to_string()).unwrap();
-        assert_eq!(report().status.code(), Some(exit), "{said}");
-    }
+    let live = text(&file);
+    fs::remove_file(&file).unwrap();
+    assert_eq!(report().status.code(), Some(1), "{said}");
+    assert_eq!(text(&file), live);
     for file in ["summary.json", "findings.json", "junit.xml", "report.html"] {
         assert!(text(&folder.join(file)).contains(outage), "{file}: {said}");
     }

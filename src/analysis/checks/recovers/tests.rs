@@ -28,6 +28,7 @@ fn recovery(outages: &[(&str, Service, Extent)]) -> Recovery {
         ended: at(52),
         deadline: None,
         pulse: Pulse { wanted: 4_200, kept: 4_190, idle_percent: Some(80) },
+        peers_served: Some(false),
         new_client_was_served: false,
         crash_loops: Vec::new(),
         outages: outages.iter().map(outage).collect(),
@@ -181,4 +182,18 @@ fn a_record_of_the_first_format_opens() {
         "error": "timed out", "extent": "node"}]}"#;
     let finding = check(&serde_json::from_str(stored).unwrap(), None, &REGISTER_TYPE, &[]).unwrap();
     assert_eq!(finding.summary, "n1 stopped serving writes and did not recover");
+}
+
+#[test]
+fn in_an_older_record_the_extent_shows_whether_peers_served_on_a_busy_host() {
+    for (service, extent, is_violated) in
+        [(Writes, Node, true), (Writes, Cluster, false), (Ready, Node, false)]
+    {
+        let mut stored = Recovery { peers_served: None, ..recovery(&[("n2", service, extent)]) };
+        stored.pulse.idle_percent = Some(0);
+        assert_eq!(
+            check(&stored, None, &REGISTER_TYPE, &[]).unwrap().validity.is_invalid(),
+            is_violated
+        );
+    }
 }

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Kind;
+use splitbrain_checkers::response::Response;
 
 use super::Scene;
 use super::backend::seconds;
-use crate::run::recovery::Response;
 use crate::spec::hunt::LIGHT_LOAD_MARK;
 use crate::store::Ending;
 use crate::store::processes::{ExitStatus, Observed};
-use crate::store::recovery::Service;
 
 /// The kill heals at second 2.
 fn two_episodes(for_hunt: bool) -> Scene {
@@ -28,13 +27,9 @@ async fn recover_at(scene: &Scene, recovered: u32) {
     scene.at(0.1).await;
     (0..100).for_each(|_| scene.operation("n1", "read", Kind::Ok));
     for second in [0].into_iter().chain(2..200) {
-        let now = scene.at(f64::from(second) + 0.5).await.now();
-        let response = match second == 0 || second >= recovered {
-            true => Response::Served,
-            false => Response::Failed("timed out".into()),
-        };
-        let services = &scene.session.shared.tally.seen.services;
-        services.observe(&"n1".into(), Service::Reads, now..now, response);
+        let serves = second == 0 || second >= recovered;
+        let response = if serves { Response::Success } else { Response::Timeout };
+        scene.at(f64::from(second) + 0.5).await.read(response);
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Kind, Process, Time, Value};
+use splitbrain_checkers::response::Response;
 use tempfile::TempDir;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, sleep_until};
@@ -23,6 +24,8 @@ use crate::run::record::{Entry, Recorder};
 use crate::run::session::Session;
 use crate::run::timeline::Timeline;
 use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
+use crate::store::probes::Sample;
+use crate::store::recovery::Service;
 use crate::store::{Ending, LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -191,6 +194,18 @@ impl Scene {
         seen.completed(seen.invoked(&entry, self.now()), &entry, self.now());
         context.recorder.record(Entry { kind: Kind::Invoke, ..entry.clone() }).unwrap();
         context.recorder.record(entry).unwrap();
+    }
+
+    /// A read at n1 that only the recovery rule sees.
+    pub fn read(&self, response: Response) {
+        self.read_since(self.now(), response);
+    }
+
+    pub fn read_since(&self, sent: Time, response: Response) {
+        let (node, f, during) = ("n1".into(), Some("read".into()), sent..self.now());
+        let (service, error) = (Service::Reads, String::new());
+        let sample = Sample { node, service, f, count: 1, during, response, error };
+        self.session.shared.tally.seen.journal().count(sample);
     }
 
     /// The nemesis events of the history: the second, the function and the value.

@@ -1,15 +1,16 @@
 //! The sequence of phases, their extension, and interrupts.
 
 use std::ops::Range;
+use std::time::Duration;
 
-use splitbrain_checkers::history::Kind;
+use splitbrain_checkers::history::{Kind, Value};
+use splitbrain_checkers::response::Response;
 
 use super::Scene;
 use super::backend::seconds;
-use crate::run::recovery::Response;
+use crate::run::record::Entry;
 use crate::run::session::is_missing_leader;
 use crate::store::Ending;
-use crate::store::recovery::Service;
 
 /// Reports 100 reads and writes per second at every node, during these seconds.
 async fn operations(scene: &Scene, during: Range<u32>, end: Kind) {
@@ -84,9 +85,7 @@ async fn await_recovery_extends_a_healthy_phase_until_the_node_serves_again() {
             scene.at(0.1).await;
             (0..100).for_each(|_| scene.operation("n1", "read", Kind::Ok));
             for second in [0.5].into_iter().chain((6..60).map(f64::from)) {
-                let now = scene.at(second).await.now();
-                let services = &scene.session.shared.tally.seen.services;
-                services.observe(&"n1".into(), Service::Reads, now..now, Response::Served);
+                scene.at(second).await.read(Response::Success);
             }
         };
         assert_eq!(second_of(&scene.play_with(script).await, "pause"), expected);
@@ -101,15 +100,11 @@ async fn a_missing_leader_is_an_error_unless_an_earlier_fault_left_an_outage() {
         let scene = Scene::new(phases);
         scene.backend.set_leader(None);
         if has_outage {
-            let (services, now) = (&scene.session.shared.tally.seen.services, scene.now());
-            services.observe(&"n1".into(), Service::Reads, now..now, Response::Served);
+            scene.read(Response::Success);
         }
         let script = async {
             for second in (2..100).filter(|_| has_outage) {
-                let now = scene.at(second.into()).await.now();
-                let services = &scene.session.shared.tally.seen.services;
-                let failed = Response::Failed("no leader".into());
-                services.observe(&"n1".into(), Service::Reads, now..now, failed);
+                scene.at(second.into()).await.read(Response::Unavailable);
             }
         };
         match scene.try_play(script).await {
@@ -161,4 +156,27 @@ async fn an_interrupt_ends_a_healthy_phase_a_lookup_and_a_rolling_fault() {
     let rolling = Scene::new("{ restart: [n1, n2], rolling: 5s, for: 60s }");
     assert_eq!(rolling.interrupt_at(1.0).await, ["0 stop n1", "0 start n1"]);
     assert_eq!(rolling.marks().last().unwrap(), "1 end");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_success_rate_is_not_judged_before_the_requests_in_flight_have_ended() {
+    for (response, is_degraded) in [(Response::Success, false), (Response::Timeout, true)] {
+        let scene = Scene::new("{ healthy: 1s }, { pause: n2, for: 1s }");
+        let seen = &scene.session.shared.tally.seen;
+        // After the heal, every other read takes 5 s, which is longer than the last phase.
+        let slow_read = async |tick: u32| {
+            let sent = scene.at(f64::from(tick) / 20.0).await.now();
+            scene.read(Response::Success);
+            if tick > 40 {
+                let entry = Entry::nemesis("read", Value::Nil);
+                let index = seen.invoked(&entry, sent);
+                tokio::time::sleep(Duration::from_secs(5)).await;
+                scene.read_since(sent, response);
+                seen.completed(index, &entry, scene.now());
+            }
+        };
+        scene.play_with(futures::future::join_all((0..1000).map(slow_read))).await;
+        let recovery = scene.session.folder.recovery().unwrap();
+        assert_eq!(recovery.map(|it| it.degraded.len()), is_degraded.then_some(1));
+    }
 }

@@ -1,16 +1,16 @@
 //! The keys, and the kinds of write, whose latest attempts all failed at whichever node. A node that serves
-//! other writes hides them.
+//! other requests hides them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::history::{Kind, Name, Time};
+use splitbrain_checkers::history::{Function, Kind, Name, Time};
 use splitbrain_checkers::response::Response;
 use splitbrain_targets::driver::Request;
 
 use crate::spec::WorkloadSpec;
-use crate::store::recovery::Stalled;
+use crate::store::recovery::{Service, Stalled};
 use crate::workload::written_keys;
 
 /// A key or a kind is suspect after this many failures in a row.
@@ -18,12 +18,13 @@ const LEAST_FAILURES: usize = 2;
 /// The most keys that are remembered. Keys keep retiring during a long outage.
 const REMEMBERED: usize = 1024;
 /// The most keys that are probed. Each probe changes data that a diagnosis may need.
-pub const PROBED: usize = 4;
+const PROBED: usize = 4;
 
 #[derive(Debug, Default)]
-pub struct FailingWrites {
+pub struct Suspects {
     /// By the workload's plainest kind of write, which must succeed whatever the key holds.
     keys: Streaks,
+    reads: Streaks,
     /// The other kinds, such as `cas` and `dequeue`.
     kinds: Streaks,
     /// A kind that never worked has not stopped working.
@@ -34,24 +35,22 @@ pub struct FailingWrites {
     awaited: BTreeSet<Name>,
 }
 
-/// How a write ended.
-pub struct Completion<'a> {
-    pub kind: Kind,
-    pub error: Option<&'a str>,
-    pub time: Time,
-}
-
-impl FailingWrites {
+impl Suspects {
     pub fn observe(
         &mut self,
         workload: &WorkloadSpec,
         request: &Request,
-        completion: Completion<'_>,
+        (kind, response): (Kind, Response),
+        time: Time,
     ) {
-        let Completion { kind, error, time } = completion;
-        let has_failed = error.map(Response::from_tag).is_some_and(|it| {
-            it.is_failure() || it.is_refusal() && !workload.data_type.has_user_constraints()
-        });
+        if request.f == Function::Read && !request.key.is_empty() {
+            self.reads.count(&request.key, response.is_failure(), time);
+        }
+        if super::service_of(request) != Some(Service::Writes) {
+            return;
+        }
+        let has_failed = response.is_failure()
+            || response.is_refusal() && !workload.data_type.has_user_constraints();
         let is_plainest = workload.plainest(Class::Write).as_ref() == Some(&request.f);
         if is_plainest {
             written_keys(request).for_each(|key| self.keys.count(key, has_failed, time));
@@ -73,26 +72,27 @@ impl FailingWrites {
 
     /// Call when a fault begins or ends: earlier failures say nothing about the time after it.
     pub fn forget_failures(&mut self) {
-        (self.keys, self.kinds) = Default::default();
+        (self.keys, self.reads, self.kinds) = Default::default();
     }
 
     /// The deadline covers the lease of an emulated lock. That of a native one is the server's, and may be
     /// longer.
-    pub fn suspects(&self, is_native: bool) -> Vec<Stalled> {
+    pub fn list(&self, is_native: bool) -> Vec<Stalled> {
         let is_taken =
             |key: &Name| self.held.contains(key) || (is_native && self.awaited.contains(key));
         let keys = self.keys.suspects().filter(|key| !is_taken(key)).take(PROBED);
         let kinds = self.kinds.suspects().filter(|kind| self.working_kinds.contains(*kind));
-        keys.cloned().map(Stalled::Key).chain(kinds.cloned().map(Stalled::Operation)).collect()
+        let writes = keys.cloned().map(Stalled::Key).chain(kinds.cloned().map(Stalled::Operation));
+        writes.chain(self.reads.suspects().take(PROBED).cloned().map(Stalled::Read)).collect()
     }
 }
 
 /// For each name, the failures since its last success and the time of the latest.
 #[derive(Debug, Default)]
-pub struct Streaks(BTreeMap<Name, (usize, Time)>);
+struct Streaks(BTreeMap<Name, (usize, Time)>);
 
 impl Streaks {
-    pub fn count(&mut self, name: &Name, has_failed: bool, time: Time) {
+    fn count(&mut self, name: &Name, has_failed: bool, time: Time) {
         if !has_failed {
             self.0.remove(name);
             return;
@@ -105,7 +105,7 @@ impl Streaks {
     }
 
     /// The one that failed last comes first.
-    pub fn suspects(&self) -> impl Iterator<Item = &Name> {
+    fn suspects(&self) -> impl Iterator<Item = &Name> {
         let mut all: Vec<_> = self.0.iter().filter(|(_, it)| it.0 >= LEAST_FAILURES).collect();
         all.sort_by_key(|(_, (_, latest))| Reverse(*latest));
         all.into_iter().map(|(name, _)| name)
@@ -114,33 +114,33 @@ impl Streaks {
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::history::{Function, MISMATCH, Value};
+    use splitbrain_checkers::history::Value;
 
     use super::*;
     use crate::analysis::synthetic;
     use crate::workload;
 
     fn suspects(data_type: &str, writes: &str) -> Vec<Stalled> {
-        observed(data_type, writes).suspects(true)
+        observed(data_type, writes).list(true)
     }
 
     /// `writes` are such as `cas a refused`.
-    fn observed(data_type: &str, writes: &str) -> FailingWrites {
+    fn observed(data_type: &str, writes: &str) -> Suspects {
         let data_type = workload::find(data_type).unwrap();
         let operations = data_type.functions().map(|f| (f, 1)).collect();
         let workload =
             WorkloadSpec { data_type, operations, ..synthetic::consistent().plan.workload };
-        let mut failing = FailingWrites::default();
+        let mut failing = Suspects::default();
         for (time, write) in (0..).zip(writes.split(", ")) {
             let words: Vec<&str> = write.split(' ').collect();
-            let (kind, error) = match words[2] {
-                "ok" => (Kind::Ok, None),
-                "refused" => (Kind::Fail, Some(MISMATCH)),
-                _ => (Kind::Info, Some("timed out")),
+            let completion = match words[2] {
+                "ok" => (Kind::Ok, Response::Success),
+                "refused" => (Kind::Fail, Response::Mismatch),
+                _ => (Kind::Info, Response::Timeout),
             };
             let (f, key) = (Function::from_name(words[0]), words[1].into());
             let request = Request { f, key, value: Value::Nil };
-            failing.observe(&workload, &request, Completion { kind, error, time: Time(time) });
+            failing.observe(&workload, &request, completion, Time(time));
         }
         failing
     }
@@ -177,7 +177,7 @@ mod tests {
     fn a_native_lock_may_be_granted_to_a_lost_acquire_after_another_holders_release() {
         let before = "acquire a ok, acquire a lost, release a ok";
         let failing = observed("lock", &format!("{before}, acquire a refused, acquire a refused"));
-        assert_eq!(failing.suspects(true), []);
-        assert_eq!(failing.suspects(false), [Stalled::Key("a".into())]);
+        assert_eq!(failing.list(true), []);
+        assert_eq!(failing.list(false), [Stalled::Key("a".into())]);
     }
 }

@@ -1,0 +1,163 @@
+//! The recovery rule: are the nodes back, pending or failed? Pure.
+//!
+//! A run applies it to its facts to decide how long to wait. The analysis replays them from `probes.jsonl`.
+
+mod rates;
+mod ready;
+mod tracker;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::partition::Pulse;
+
+pub use self::tracker::Tracker;
+use crate::store::RunFolder;
+use crate::store::probes::{Fact, Snapshot};
+use crate::store::recovery::{Degraded, Outage, Recovery, Service};
+
+/// A node that passes this many probes in a row does not lack CPU time.
+pub const STEADY: usize = 3;
+
+/// What has to work again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Goal {
+    /// The latest request of the workload at every node.
+    Service,
+    /// The load since this time, at nearly its healthy success rate.
+    Rate { since: Time },
+    /// Every service of every node, and every suspect.
+    Probes,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Standing {
+    Back,
+    Pending,
+    /// Every node that is not back has missed its deadline. Only probes show that.
+    Failed,
+}
+
+/// The record is missing, truncated or damaged, or ends before recovery was decided.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Incomplete;
+
+/// What did not recover in a stored run.
+pub fn replay(folder: &RunFolder) -> Result<Option<Recovery>, Incomplete> {
+    let (mut tracker, mut facts) = (Tracker::default(), folder.probes().unwrap_or_default());
+    let Some(Fact::End(lines, snapshot, pulse)) = facts.pop() else { return Err(Incomplete) };
+    let is_whole = lines == facts.len();
+    facts.into_iter().for_each(|fact| tracker.apply(fact));
+    let recovery = tracker.judge(&snapshot, pulse);
+    let is_back = tracker.standing(Goal::Probes, &snapshot) == Standing::Back;
+    if is_whole && (is_back || recovery.is_some()) { Ok(recovery) } else { Err(Incomplete) }
+}
+
+impl Tracker {
+    pub fn standing(&self, goal: Goal, snapshot: &Snapshot) -> Standing {
+        let outages = self.outages(snapshot);
+        let is_overdue = |node| outages.iter().any(|it| it.node == node && snapshot.is_overdue(it));
+        let have_failed = outages.iter().all(|it| is_overdue(it.node.clone()))
+            && self.stalls.iter().all(|it| snapshot.time.since(it.since) >= snapshot.deadline);
+        match goal {
+            Goal::Service if !outages.iter().any(|it| it.service.is_of_clients()) => Standing::Back,
+            Goal::Rate { .. } if self.degraded(snapshot).is_empty() => Standing::Back,
+            Goal::Probes if outages.is_empty() && self.stalls.is_empty() => Standing::Back,
+            Goal::Probes if have_failed => Standing::Failed,
+            _ => Standing::Pending,
+        }
+    }
+
+    /// What has missed its deadline, if anything has.
+    pub fn judge(&self, snapshot: &Snapshot, pulse: Pulse) -> Option<Recovery> {
+        let overdue =
+            |all: Vec<Outage>| all.into_iter().filter(|it| snapshot.is_overdue(it)).collect();
+        let ended = self.cells.iter().filter_map(|(key, it)| Some((key, it.ended.as_ref()?)));
+        let ended = ended.filter_map(|(key, streak)| self.outage(key, Some(streak)));
+        let [lasting, late]: [Vec<Outage>; 2] =
+            [self.outages(snapshot), snapshot.unexcused(ended.collect())].map(overdue);
+        let new_client_was_served = lasting.is_empty() && !late.is_empty();
+        let outages = if new_client_was_served { late } else { lasting };
+        let (mut stalls, mut degraded) = (self.stalls.clone(), self.degraded(snapshot));
+        stalls.retain(|it| snapshot.time.since(it.since) >= snapshot.deadline);
+        // Chance may explain the others.
+        degraded.retain(|it| it.served.interval().1 < rates::required(it.healthy));
+        if outages.is_empty() && stalls.is_empty() && degraded.is_empty() {
+            return None;
+        }
+        let nodes =
+            snapshot.nodes.iter().filter(|node| outages.iter().any(|it| it.node == *node.0));
+        Some(Recovery {
+            healed: snapshot.healed,
+            ended: snapshot.time,
+            deadline: nodes.clone().map(|(_, it)| it.deadline).min().or(Some(snapshot.deadline)),
+            pulse,
+            peers_served: Some(self.peers_served(&outages)),
+            new_client_was_served,
+            crash_loops: nodes.filter_map(|(_, it)| it.crash_loop.clone()).collect(),
+            outages,
+            stalls,
+            degraded,
+        })
+    }
+
+    /// The services that nodes must provide, and have not provided in this epoch.
+    pub fn outages(&self, snapshot: &Snapshot) -> Vec<Outage> {
+        let lacking = self.cells.iter().filter(|(_, cell)| !self.is_serving(cell));
+        let outages = lacking.filter_map(|(key, cell)| self.outage(key, cell.streak.as_ref()));
+        snapshot.unexcused(outages.collect())
+    }
+
+    /// The current failures of a service, excused or not.
+    pub fn failures(&self, service: Service) -> Vec<Outage> {
+        let failing = self.cells.iter().filter(|(key, it)| key.1 == service && it.streak.is_some());
+        failing.filter_map(|(key, cell)| self.outage(key, cell.streak.as_ref())).collect()
+    }
+
+    /// A replica read is cheaper than a client's request, so it is evidence only about other replica reads.
+    fn peers_served(&self, outages: &[Outage]) -> bool {
+        self.cells.iter().any(|((_, service), cell)| {
+            let is_alike = service.is_request() && outages.iter().any(|it| it.service == *service);
+            cell.passed >= STEADY && (service.is_of_clients() || is_alike)
+        })
+    }
+
+    fn degraded(&self, snapshot: &Snapshot) -> Vec<Degraded> {
+        let classes = [(Service::Reads, Class::Read), (Service::Writes, Class::Write)].into_iter();
+        let all = classes.flat_map(|(service, class)| rates::degraded(self, service, class));
+        all.filter(|it| !snapshot.may_stay_down(&it.node)).collect()
+    }
+}
+
+impl Snapshot {
+    fn is_overdue(&self, outage: &Outage) -> bool {
+        outage.asked >= self.nodes.get(&outage.node).map_or(self.deadline, |it| it.deadline)
+    }
+
+    fn may_stay_down(&self, node: &Name) -> bool {
+        self.nodes.get(node).is_some_and(|it| it.has_finished || it.is_lost)
+    }
+
+    /// Without the outages that an injected corruption or a change of roles explains.
+    fn unexcused(&self, mut outages: Vec<Outage>) -> Vec<Outage> {
+        let is_command = |it: &Outage| {
+            let node = self.nodes.get(&it.node).filter(|node| node.is_stable)?;
+            node.has_ready_command.filter(|_| it.service == Service::Ready && it.failures > 0)
+        };
+        let probes = ready::Probes {
+            nodes: self.nodes.values().filter_map(|it| it.has_ready_command).count(),
+            failing: outages.iter().filter_map(is_command).count(),
+            leaders: &self.leaders,
+            first_node: &self.first_node,
+        };
+        outages.retain(|it| is_command(it).is_none_or(|is| probes.show_outage_of(&it.node, is)));
+        // The probes of other nodes may count the one that is down.
+        let all_run = !self.nodes.values().any(|it| it.is_lost);
+        outages.retain(|it| {
+            !self.may_stay_down(&it.node) && (all_run || it.service != Service::Ready)
+        });
+        outages
+    }
+}
+
+#[cfg(test)]
+mod tests;

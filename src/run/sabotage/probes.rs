@@ -1,0 +1,44 @@
+//! Recovery is judged from `probes.jsonl` alone.
+
+use std::fs;
+
+use super::Fault;
+use super::Sabotage::{ConflictsForEver, LeaksLocks, Nothing};
+use super::harness::{plan, record};
+use crate::analysis::{Status, judge_run};
+use crate::report::conclude::conclude;
+use crate::store::PROBES;
+use crate::workload::REGISTER;
+
+#[tokio::test(start_paused = true)]
+async fn report_rebuilds_a_deleted_conclusion() {
+    for sabotage in [ConflictsForEver, LeaksLocks] {
+        let plan = plan(&REGISTER, Fault::Pause, "");
+        let run = record(&plan, &REGISTER, sabotage).await;
+        let live = run.folder.recovery().unwrap();
+        fs::remove_file(run.folder.path().join("recovery.json")).unwrap();
+        assert_eq!(conclude(&run.folder, plan).unwrap().data.outcome.status, Status::Fail);
+        assert_eq!(run.folder.recovery().unwrap(), live);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_without_all_of_its_probes_is_unknown() {
+    for (sabotage, intact) in [(Nothing, Status::Pass), (ConflictsForEver, Status::Fail)] {
+        let plan = plan(&REGISTER, Fault::Pause, "");
+        let run = record(&plan, &REGISTER, sabotage).await;
+        let status = || judge_run(&run.folder, plan.clone()).unwrap().0.outcome.status;
+        assert_eq!(status(), intact);
+        let file = run.folder.path().join(PROBES);
+        let whole = fs::read_to_string(&file).unwrap();
+        let (_, tail) = whole.split_once('\n').unwrap();
+        let (head, _) = whole.trim_end().rsplit_once('\n').unwrap();
+        for damaged in ["", head, tail, &whole[..whole.len() - 3], &whole.replacen("fault", "?", 1)]
+        {
+            fs::write(&file, damaged).unwrap();
+            assert_eq!(status(), Status::Unknown);
+        }
+        fs::remove_file(&file).unwrap();
+        assert_eq!(status(), Status::Unknown);
+    }
+}
