@@ -13,6 +13,7 @@
 //! - Data *crossed* if a read (or a successful cas) that ended before the heal returned a value
 //!   that was only ever written on a side apart from it, by an operation invoked after the cut
 //!   began: then the cut was not what it seemed. Values written by two operations prove nothing.
+//!   Nor does a value that other keys have too, at a node that returns values under the wrong key.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -100,7 +101,11 @@ impl Probes<'_> {
 }
 
 /// Who wrote each value, over the whole history.
-pub(super) struct Writers<'a>(HashMap<(&'a Name, &'a Value), Writer<'a>>);
+pub(super) struct Writers<'a> {
+    by_key: HashMap<(&'a Name, &'a Value), Writer<'a>>,
+    /// How many writes of any key had each value.
+    counts: HashMap<&'a Value, usize>,
+}
 
 #[derive(Clone, Copy)]
 enum Writer<'a> {
@@ -110,23 +115,43 @@ enum Writer<'a> {
 
 impl<'a> Writers<'a> {
     pub fn of(history: &'a History) -> Self {
-        let mut writers = HashMap::new();
+        let (mut by_key, mut counts) = (HashMap::new(), HashMap::new());
         for operation in &history.operations {
             // Nil is also the initial value, so reading it proves nothing.
             let written = operation.written().filter(|value| **value != Value::Nil);
             if let (Some(key), Some(value)) = (&operation.key, written) {
-                writers
+                *counts.entry(value).or_default() += 1;
+                by_key
                     .entry((key, value))
                     .and_modify(|writer| *writer = Writer::Several)
                     .or_insert(Writer::One(operation));
             }
         }
-        Writers(writers)
+        Writers { by_key, counts }
+    }
+
+    /// Whether it observed a value that only other keys had been given by then.
+    fn is_of_other_key(&self, operation: &'a Operation) -> bool {
+        let Some((key, value)) = operation.key.as_ref().zip(observed(operation)) else {
+            return false;
+        };
+        match self.by_key.get(&(key, value)) {
+            None => self.counts.contains_key(value),
+            Some(Writer::One(writer)) => {
+                operation.complete < Some(writer.invoke) && self.is_ambiguous(operation)
+            }
+            Some(Writer::Several) => false,
+        }
+    }
+
+    /// Whether several writes, of any keys, had the value that it observed.
+    fn is_ambiguous(&self, operation: &'a Operation) -> bool {
+        observed(operation).and_then(|value| self.counts.get(value)).is_some_and(|count| *count > 1)
     }
 
     /// The only operation that tried to write what this one observed.
     fn of_observed(&self, operation: &'a Operation) -> Option<&'a Operation> {
-        match self.0.get(&(operation.key.as_ref()?, observed(operation)?))? {
+        match self.by_key.get(&(operation.key.as_ref()?, observed(operation)?))? {
             Writer::One(writer) => Some(writer),
             Writer::Several => None,
         }
@@ -168,6 +193,8 @@ pub(super) fn probes<'a>(
 ) -> Probes<'a> {
     let (began, healed) = (partition.began, partition.heal_commanded);
     let during = invoked_between(history, began, healed);
+    let confusing_keys: BTreeSet<&Option<Name>> =
+        during.iter().filter(|read| writers.is_of_other_key(read)).map(|read| &read.node).collect();
 
     let mut probes = Probes::default();
     let mut firsts: BTreeMap<&Name, Firsts> = BTreeMap::new();
@@ -184,7 +211,9 @@ pub(super) fn probes<'a>(
                 }
             }
         }
-        if acknowledged_before(operation, healed) && probes.crossing.is_none() {
+        let is_doubtful =
+            confusing_keys.contains(&operation.node) && writers.is_ambiguous(operation);
+        if acknowledged_before(operation, healed) && probes.crossing.is_none() && !is_doubtful {
             probes.crossing = crossing(operation, side, began, sides, writers);
         }
     }

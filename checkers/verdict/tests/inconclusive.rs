@@ -354,6 +354,22 @@ fn data_that_crossed_discards_the_partition() {
 }
 
 #[test]
+fn a_value_that_may_be_from_another_key_has_not_crossed() {
+    for (other_value, confused, has_crossed) in
+        [(77, "n1", false), (77, "n3", true), (76, "n1", true)]
+    {
+        let mut run = Run::cut(valid(), majority_only);
+        run.history.write("n1", "other", other_value, (100, 110), Ends::Ok);
+        run.history.write("n1", "other", -5, (120, 130), Ends::Ok);
+        run.history.write("n2", "k", 77, (6000, 6010), Ends::Info);
+        run.history.read("n1", "k", Value::Int(77), (6100, 6110), Ends::Ok);
+        run.history.read(confused, "k", Value::Int(-5), (6200, 6210), Ends::Ok);
+        let found = matches!(run.verdict().partitions[0].exercise, Exercise::Crossed { .. });
+        assert_eq!(found, has_crossed, "{other_value} at {confused}");
+    }
+}
+
+#[test]
 fn partial_partitions_are_no_partitions_of_cap() {
     let kinds: [(&[(&str, &str)], Components); 3] = [
         // A bridge: n1 and n2 reach n3.
