@@ -12,8 +12,19 @@ pub struct Source {
 }
 
 impl Source {
+    const BUILT_IN: &str = "built-in ";
+
     pub fn new(name: impl Into<String>, text: impl Into<String>) -> Arc<Source> {
         Arc::new(Source { name: name.into(), text: text.into() })
+    }
+
+    /// `kind` is `target` or `workload`.
+    pub(crate) fn built_in(kind: &str, name: &str, text: &str) -> Arc<Source> {
+        Source::new(format!("{}{kind} {name}", Source::BUILT_IN), text)
+    }
+
+    pub(crate) fn is_built_in(&self) -> bool {
+        self.name.starts_with(Source::BUILT_IN)
     }
 }
 

@@ -1,6 +1,7 @@
 //! How a target replicates, and which inconsistency a workload tolerates.
 
 use std::fmt;
+use std::ops::Not;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -35,6 +36,9 @@ pub(crate) enum Diverges {
 pub(crate) struct Replication {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub diverges: Option<Diverges>,
+    /// Whether `diverges` is from the user's own target file. False in the plans up to 84dd4ce.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub own_diverges: bool,
     /// Added to the `settle` phase.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repair_time: Option<Duration>,
@@ -112,6 +116,7 @@ impl fmt::Display for Diverges {
 impl Replication {
     pub fn over(self, below: Replication) -> Replication {
         Replication {
+            own_diverges: self.own_diverges || self.diverges.is_none() && below.own_diverges,
             diverges: self.diverges.or(below.diverges),
             repair_time: self.repair_time.or(below.repair_time),
             replica_reads: self.replica_reads.or(below.replica_reads),
@@ -188,10 +193,11 @@ impl WorkloadSpec {
 }
 
 impl RunSpec {
-    /// Whether lasting divergence is excused. The target's declaration counts only with a weak verdict, so
-    /// that a recipe cannot waive a check that the user asked for.
+    /// Whether lasting divergence is excused. A built-in recipe's declaration counts only with a weak verdict,
+    /// so that it cannot waive a check that the user asked for.
     pub fn may_diverge(&self, has_weak_verdict: bool) -> bool {
-        let of_target = self.target.replication.diverges.as_ref().filter(|_| has_weak_verdict);
+        let Replication { diverges, own_diverges, .. } = &self.target.replication;
+        let of_target = diverges.as_ref().filter(|_| has_weak_verdict || *own_diverges);
         match self.workload.tolerance.diverges.as_ref().or(of_target) {
             Some(Diverges::Always(always)) => *always,
             Some(Diverges::After(kinds)) => {

@@ -20,7 +20,7 @@ pub(super) fn implied(target: &TargetSpec) -> Replication {
     let diverges = (never_repairs || repairs_slowly).then_some(Diverges::Always(true));
     let forwards = ["maelstrom", "nats", "olric"].contains(&target.driver_name())
         || ["cockroachdb", "spanner"].contains(&target.name.as_str());
-    Replication { diverges, repair_time: None, replica_reads: forwards.then_some(false) }
+    Replication { diverges, replica_reads: forwards.then_some(false), ..Replication::default() }
 }
 
 /// These systems fail over, so a verdict from a partition that healed before that was wrong.

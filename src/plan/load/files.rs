@@ -36,7 +36,7 @@ pub fn find(
 ) -> Option<Found> {
     let built_in = |kind: Kind| {
         let (name, text) = kind.built_in(registry).iter().find(|(name, _)| *name == written)?;
-        let source = Source::new(format!("built-in {} {name}", kind.as_str()), *text);
+        let source = Source::built_in(kind.as_str(), name, text);
         let name = name.rsplit('/').next().unwrap_or(name);
         Some(Found { name: name.to_string(), kind: Some(kind), folder: None, source })
     };

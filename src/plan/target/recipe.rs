@@ -280,7 +280,7 @@ fn require_ready(reader: &Reader, fields: &Fields, layer: &Layer) {
 
 /// A target that is built in.
 pub fn built_in(name: &str, text: &str, registry: &Registry) -> Recipe {
-    let source = Source::new(format!("built-in target {name}"), text);
+    let source = Source::built_in("target", name, text);
     let root = document::parse(&source).expect("a built-in target is YAML");
     read(&Reader::new(&source), &root, registry)
 }

@@ -14,8 +14,10 @@ pub const REPLICA_READS: Field = ("replica-reads", "false", Shape::Boolean);
 
 pub fn of_target(reader: &Reader, fields: &Fields) -> Replication {
     let (name, example, _) = REPAIR_TIME;
+    let diverges = diverges(reader, fields);
     Replication {
-        diverges: diverges(reader, fields),
+        own_diverges: diverges.is_some() && !reader.source.is_built_in(),
+        diverges,
         repair_time: fields.get(name).and_then(|it| reader.duration(&it.value, name, example)),
         replica_reads: values::boolean(reader, fields, REPLICA_READS.0),
     }

@@ -17,7 +17,7 @@ recipe attached when:
   observe-failed-cas: "Whether a compare-and-set mismatch means that the value differed. Default: the driver's."
   private-tmp: "Whether each node has a /tmp of its own. Default: false."
   warm-up: "Duration of the unrecorded operations before the first phase. Default: 1s."
-  diverges: "`true`, or the faults after which replicas stay different by design. It applies where AP, mixed or neither is expected."
+  diverges: "`true`, or the faults after which replicas stay different by design. A built-in recipe's applies only where AP, mixed or neither is expected."
   repair-time: How long replicas may take to catch up. It is added to the workload's `settle`.
   replica-reads: "`false` if the driver cannot read a node's local replica. The summary then says so."
   max-value-size: "The largest `value-size` that the database accepts. Default: no limit."

@@ -103,7 +103,7 @@ fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) 
         reader.refuse(bytes, format!("`{name}` is not a built-in target"), accepted);
         return None;
     };
-    let source = Source::new(format!("built-in target {name}"), *text);
+    let source = Source::built_in("target", &name, text);
     let mut root = document::parse(&source).expect("a built-in target is YAML");
     if attached::is_attached(&root) {
         let message = format!("cannot extend `{name}`: it describes an existing cluster");
