@@ -10,8 +10,9 @@ use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::partition::Partition;
 
 use super::checks::{CheckDef, Role, available};
+use super::diagnosis::leaders::spans;
 use super::evidence::Gaps;
-use super::replicas::{self, Replicas};
+use super::replicas::{self, Events, Replicas};
 use super::{CommandRun, Recorded, cap, recovery, window};
 use crate::store::RunFolder;
 use crate::store::exits::Exits;
@@ -80,9 +81,11 @@ impl<'r> Context<'r> {
         let is_wanted = needs_replicas
             || plan.workload.weak_verdict().is_some() && plan.settle_limit().is_some();
         let mut replicas = is_wanted.then(compare).flatten();
+        let leaders = [spans(&recorded.topology.leaders), spans(&recorded.topology.shard_leaders)];
+        let events = Events::new(&windows, faults, &leaders.concat());
         let assessment = replicas
             .as_mut()
-            .map(|it| Replicas::of(plan, &reading.history, &windows, &processes.exits, it));
+            .map(|it| Replicas::of(plan, &reading.history, &events, &processes.exits, it));
         let availability = available::measure(recorded, &windows);
         Context {
             recorded,

@@ -3,7 +3,7 @@
 
 use splitbrain_checkers::finding::Validity;
 
-use super::replicas::Replicas;
+use super::replicas::{Cause, Replicas};
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files};
 use crate::support::text;
@@ -29,12 +29,8 @@ pub fn warnings(data: &RunData) -> Vec<String> {
 }
 
 fn of_replicas(data: &RunData) -> Vec<String> {
-    let Some(Replicas {
-        answers, eventual, blind_spot, only_lost_conflicts, unwritten_reads, ..
-    }) = &data.replicas
-    else {
-        return Vec::new();
-    };
+    let Some(replicas) = &data.replicas else { return Vec::new() };
+    let Replicas { answers, eventual, blind_spot, unwritten_reads, .. } = replicas;
     if !data.plan.workload.checks_agreement() {
         let unchecked = format!(
             "the final reads violate `eventual`: {}. Add it to `check` to fail such a run.",
@@ -45,20 +41,15 @@ fn of_replicas(data: &RunData) -> Vec<String> {
     let holds = eventual.validity.is_valid();
     let repaired = text::count(answers.repaired_by_reads, "key", "keys");
     let has_passed = data.outcome.status == Status::Pass;
-    let has_unexplained_loss =
-        data.plan.workload.data_type.properties().overwrites && !only_lost_conflicts;
     let has_diverged = answers.agree == Some(false);
     let reads = if has_diverged { "the clients' reads after the deadline" } else { "reads" };
     let mut warnings = Vec::new();
     if let Some(unwritten) = unwritten_reads.as_ref().filter(|_| has_passed) {
         warnings.push(format!("the history has {unwritten}. Only the final values were checked."));
     }
-    if has_passed && has_unexplained_loss {
-        warnings.push(
-            "some discarded writes yielded to no conflicting write, so last-write-wins does not \
-             explain them."
-                .into(),
-        );
+    if has_passed && replicas.worst_loss() >= Some(Cause::Unexplained) {
+        warnings
+            .push("no conflict or recorded leader change explains some discarded writes.".into());
     }
     if let Some(gap) = blind_spot.as_ref().filter(|_| holds) {
         warnings.push(format!("{gap}. Put `settle` directly after that fault."));

@@ -18,7 +18,7 @@ use crate::workload::final_reads::Patience;
 /// The bounds of the allowance for TCP's backoff. The upper one is Linux's `TCP_RTO_MAX`.
 const BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
 
-/// The verdicts that give up linearizability. The first excuses the most.
+/// The verdicts that give up linearizability.
 pub(crate) const WEAK_VERDICTS: [Kind; 3] = [Kind::AP, Kind::Mixed, Kind::Neither];
 
 /// `diverges`: whether replicas may stay different by design.
@@ -69,7 +69,7 @@ pub(crate) enum Assumed {
 impl Assumed {
     pub const ALL: [Assumed; 3] = [Assumed::Ap, Assumed::Mixed, Assumed::Neither];
 
-    /// The one of these verdicts that excuses the most.
+    /// The first of AP, mixed and neither among these verdicts.
     pub fn weakest(verdicts: &[Kind]) -> Option<Assumed> {
         Assumed::ALL.into_iter().find(|it| verdicts.contains(&it.kind()))
     }
@@ -177,10 +177,8 @@ impl WorkloadSpec {
         }
         match self.weak_verdict() {
             Some(_) if self.limits(Quantity::Lost) => Patience::AllWrites,
-            Some(_) if self.ends_nodes() => match self.tolerance.assume {
-                Some(Assumed::Ap) => Patience::ExceptConflicts,
-                _ => Patience::AllWrites,
-            },
+            Some(Kind::AP) => Patience::ExceptConflicts,
+            Some(_) if self.ends_nodes() => Patience::AllWrites,
             _ => Patience::None,
         }
     }

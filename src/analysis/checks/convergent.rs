@@ -99,7 +99,8 @@ fn convergent(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
 /// The acknowledged writes that the final values do not reflect, in words.
 pub(crate) fn discarded(plan: &RunSpec, finals: &Convergence, answers: &Answers) -> Option<String> {
     let back = finals.breaches.iter().filter(|it| matches!(it, Breach::Resurrected { .. })).count();
-    let (lost, sums) = (finals.lost.len(), answers.discarded - finals.lost.len() - back);
+    let (lost, sums) =
+        (finals.lost.len(), answers.discarded.saturating_sub(finals.lost.len() + back));
     let parts = [
         (lost > 0).then(|| durable::loss_in_words(plan, lost, finals.acknowledged)),
         (back > 0).then(|| {

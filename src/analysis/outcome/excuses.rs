@@ -4,6 +4,7 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Reason, Source, Status, headline};
+use crate::analysis::replicas::{Cause, Replicas};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::spec::{Assumed, Check, WEAK_VERDICTS};
 
@@ -15,7 +16,8 @@ type Ruling = Result<String, Reason>;
 
 pub struct Excuses<'d> {
     data: &'d RunData,
-    assumed: Option<Assumed>,
+    /// Whether the weak verdict is AP.
+    is_ap: bool,
     /// The observed verdict, if it was expected.
     confirmed: Option<Kind>,
     /// `AP was expected`, if a verdict without linearizability is expected or assumed.
@@ -33,9 +35,10 @@ impl<'d> Excuses<'d> {
         let confirmed = expected().find(|kind| *kind == observed);
         let weak = expected()
             .find(|kind| WEAK_VERDICTS.contains(kind) && confirmed.is_none_or(|it| it == *kind));
+        let is_ap = weak.or(assumed.map(Assumed::kind)) == Some(Kind::AP);
         let weak = weak.map(|kind| format!("{kind} was expected"));
         let weak = weak.or(assumed.map(|it| format!("{} is assumed", it.kind())));
-        Excuses { data, assumed, confirmed, weak }
+        Excuses { data, is_ap, confirmed, weak }
     }
 
     /// For a result that is violated or unknown.
@@ -52,9 +55,7 @@ impl<'d> Excuses<'d> {
             Role::Durability if durable::is_advisory(&data.plan, result) => {
                 Some(INFORMATIONAL.into())
             }
-            Role::Durability if is_violated => {
-                self.for_loss().filter(|_| !self.may_be_crash_loss())
-            }
+            Role::Durability if is_violated => return self.of_loss(result),
             Role::Durability => {
                 self.weak.clone().or_else(|| self.by_design().filter(|_| self.has_diverged()))
             }
@@ -68,18 +69,23 @@ impl<'d> Excuses<'d> {
         excuse.or(undecided.map(|kind| format!("{kind} was expected"))).ok_or(reason)
     }
 
-    fn for_loss(&self) -> Option<String> {
-        self.weak
-            .clone()
-            .filter(|_| self.data.replicas.as_ref().is_none_or(|it| !it.has_resurrection))
-    }
-
-    /// Audits and hunts add crashes to every workload, so an assumed AP store may lose conflicts in those
-    /// runs too.
-    fn may_be_crash_loss(&self) -> bool {
-        let are_conflicts = self.data.replicas.as_ref().is_some_and(|it| it.only_lost_conflicts);
-        self.data.plan.workload.ends_nodes()
-            && !(self.assumed == Some(Assumed::Ap) && are_conflicts)
+    /// AP excuses conflicts and recorded rollbacks. The other weak verdicts also excuse rollbacks that were not
+    /// recorded. In a run that ends nodes, a rollback cannot be distinguished from a loss in a crash.
+    fn of_loss(&self, result: &CheckResult) -> Ruling {
+        let mut reason = self.reason(&CheckResult { anomaly: None, ..result.clone() });
+        let Some(weak) = self.weak.clone() else { return Err(reason) };
+        let tests_crashes =
+            result.role() == Role::Durability && self.data.plan.workload.ends_nodes();
+        match self.data.replicas.as_ref().and_then(Replicas::worst_loss) {
+            Some(Cause::Resurrection) => Err(reason),
+            Some(Cause::Conflict) if self.is_ap => Ok(weak),
+            Some(Cause::Unexplained) if self.is_ap => {
+                reason.message += ", which conflicts do not explain";
+                Err(reason)
+            }
+            _ if tests_crashes => Err(reason),
+            _ => Ok(weak),
+        }
     }
 
     fn by_design(&self) -> Option<String> {
@@ -109,12 +115,10 @@ impl<'d> Excuses<'d> {
         };
         let counts_loss =
             replicas.answers.discarded > 0 && result.def.request == Some(Check::Convergent);
-        if counts_loss && self.for_loss().is_none() {
-            return Err(self.reason(&CheckResult { anomaly: None, ..result.clone() }));
-        }
+        let loss = counts_loss.then(|| self.of_loss(result)).transpose()?;
         let agreement =
             agreement.map_err(|why| super::unknown(Source::Check, &result.check, why.clone()))?;
-        let excuses = agreement.into_iter().chain(self.weak.clone().filter(|_| counts_loss));
+        let excuses = agreement.into_iter().chain(loss);
         excuses.reduce(|all, one| format!("{all}; {one}")).ok_or_else(|| self.reason(result))
     }
 

@@ -1,5 +1,6 @@
 //! The outcome in words: a label for the badge and a headline.
 
+use splitbrain_checkers::convergence::Breach;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Function, Time};
 use splitbrain_checkers::verdict::Kind;
@@ -8,6 +9,7 @@ use super::{Excused, Reason, Source, Status};
 use crate::analysis::checks::convergent::undone_deletes;
 use crate::analysis::violations::{Timing, ViolationKind};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
+use crate::spec::Check;
 use crate::support::text;
 
 pub struct Headline {
@@ -86,6 +88,12 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> Headli
         }
         (None, None) => (format!("no violations in {operations}"), false),
     };
+    let excused_losses =
+        data.findings.iter().filter(|result| is_expected(result) && counts_loss(result));
+    let text = match excused_losses.map(|it| it.lost_writes).max().and_then(|it| loss(data, it)) {
+        Some(loss) => format!("{text}; excused: {loss}"),
+        None => text,
+    };
     let command =
         data.result(Role::Command).map(|result| format!("the command {}", result.summary));
     let (text, names_verdict) = match command {
@@ -100,22 +108,39 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> Headli
     Headline { label, text, names_verdict }
 }
 
-/// Names the undone deletes among this many lost updates, and the writes.
-fn loss(data: &RunData, updates: usize) -> String {
-    let replicas = data.convergence.as_ref();
-    let deletes = replicas.map_or(0, |it| undone_deletes(&data.plan, it).count());
-    let keys = text::count(deletes, "deleted key", "deleted keys");
-    let writes = |count| text::count(count, "acknowledged write", "acknowledged writes");
-    match (deletes, updates.saturating_sub(deletes)) {
-        (0, lost) => format!("{} lost", writes(lost)),
-        (_, 0) => format!("{keys} came back"),
-        (_, lost) => format!("{keys} came back, {} lost", writes(lost)),
+fn counts_loss(result: &CheckResult) -> bool {
+    result.shows_loss()
+        || result.def.request == Some(Check::Convergent) && result.validity.is_invalid()
+}
+
+/// This many lost updates in words, and the undone removes of sets, which do not count among them. `None` if
+/// nothing was discarded.
+fn loss(data: &RunData, updates: usize) -> Option<String> {
+    let finals = data.convergence.as_ref();
+    let deletes = finals.map_or(0, |it| undone_deletes(&data.plan, it).count());
+    let breaches = finals.into_iter().flat_map(|it| &it.breaches);
+    let removes = breaches.filter(|it| matches!(it, Breach::Resurrected { .. })).count() - deletes;
+    let losses = data.replicas.iter().flat_map(|it| &it.losses);
+    // Only `durable` counts the increments.
+    let counters = losses.filter(|loss| loss.write.is_none() && updates == 0).count();
+    let mut parts = Vec::new();
+    for (count, noun, verb) in [
+        (deletes, "deleted key", "came back"),
+        (updates.saturating_sub(deletes), "acknowledged write", "lost"),
+        (removes, "removed element", "came back"),
+        (counters, "counter", "lost increments"),
+    ] {
+        if count > 0 {
+            parts.push(format!("{} {verb}", text::count(count, noun, &format!("{noun}s"))));
+        }
     }
+    (!parts.is_empty()).then(|| format!("{}{}", durable::at_least(&data.plan), parts.join(", ")))
 }
 
 /// A violated check as a headline.
 pub fn violation(data: &RunData, result: &CheckResult) -> String {
     let (summary, after) = (&result.summary, after_faults(data, result));
+    let lost = loss(data, result.lost_writes).filter(|_| counts_loss(result)).unwrap_or_default();
     match (result.role(), &data.plan.workload.promise) {
         (Role::Server(_), _) => summary.clone(),
         (Role::Command, _) => match &result.assertion {
@@ -131,9 +156,7 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
             let summary = nodes.as_ref().unwrap_or(summary);
             format!("{}{after}: {summary}", result.label())
         }
-        _ if result.shows_loss() => {
-            format!("{}{}{after}", durable::at_least(&data.plan), loss(data, result.lost_writes))
-        }
+        _ if !lost.is_empty() => format!("{lost}{after}"),
         // Only the workload's author can state an invariant. A data type's default check is no
         // promise that the database made.
         (Role::Model(_), Some(invariant)) => {

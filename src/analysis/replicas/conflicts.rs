@@ -4,12 +4,12 @@ use std::collections::{BTreeSet, HashSet};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::convergence::{self, Convergence, KeyState, KeyStatus};
-use splitbrain_checkers::history::{Name, Operation, Time, Value};
+use splitbrain_checkers::history::{Name, Operation, Value};
 use splitbrain_checkers::partition::Partition;
 
 use super::coverage::side;
 use super::divergence::members;
-use super::polls::{Polls, acknowledgement};
+use super::polls::Polls;
 use crate::workload::DataType;
 
 /// A partition in which several sides acknowledged writes.
@@ -85,32 +85,7 @@ pub fn of(
     (1..).zip(windows).filter_map(of_window).collect()
 }
 
-/// Whether each of these writes of a register, by key and index, yielded to a write at another node that its
-/// own node had not been seen to hold. Last-write-wins replication may order such writes either way.
-pub fn explain<'k>(
-    polls: &Polls<'_>,
-    finals: &Convergence,
-    mut discarded: impl Iterator<Item = (&'k Name, u64)>,
-) -> bool {
-    let is_conflict = |(key, index): (&Name, u64)| {
-        let (log, state) = (polls.get(key)?, finals.keys.iter().find(|it| it.key == *key)?);
-        let (loser, held) = (log.writes.iter().find(|it| it.index == index)?, final_values(state));
-        let was_seen = |value: &Value| {
-            let is_earlier =
-                |read: &Operation| acknowledgement(read).unwrap_or(Time::MAX) < loser.invoke;
-            *value != Value::Nil
-                && log
-                    .reads
-                    .iter()
-                    .any(|it| it.node == loser.node && it.output == *value && is_earlier(it))
-        };
-        let mut winners = log.writes.iter().filter(|it| held.contains(written(it)));
-        Some(winners.any(|it| it.node != loser.node && !was_seen(written(it))))
-    };
-    discarded.all(|write| is_conflict(write) == Some(true))
-}
-
-fn final_values(state: &KeyState) -> HashSet<&Value> {
+pub fn final_values(state: &KeyState) -> HashSet<&Value> {
     state.last_reads().flat_map(|(_, last)| members(&last.value)).collect()
 }
 

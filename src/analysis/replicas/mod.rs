@@ -4,6 +4,7 @@
 mod conflicts;
 mod coverage;
 mod divergence;
+mod losses;
 mod polls;
 mod read_repair;
 #[cfg(test)]
@@ -11,6 +12,7 @@ mod tests;
 mod timing;
 
 use std::borrow::Cow;
+use std::collections::HashSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -18,9 +20,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::{self, Agreement, Breach, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Outcome, Time};
-use splitbrain_checkers::partition::Partition;
 
-use super::checks::convergent::{lost_updates, undone_deletes};
 use crate::spec::{Check, RunSpec, hunt};
 use crate::store::exits::Exits;
 use crate::support::text;
@@ -30,6 +30,7 @@ pub(super) use conflicts::written;
 pub use divergence::Difference;
 pub use divergence::keys as diverged_keys;
 pub(super) use divergence::members;
+pub use losses::{Cause, Events, Loss};
 pub use polls::Polls;
 pub use timing::Heal;
 
@@ -63,10 +64,7 @@ pub struct Replicas {
     pub blind_spot: Option<String>,
     /// Why no run like this one could decide agreement, if none could.
     pub undecidable: Option<&'static str>,
-    /// Whether every discarded write may have lost a conflict, so that none proves a loss in a crash.
-    pub only_lost_conflicts: bool,
-    /// Whether a deleted key came back with a value that was no concurrent write.
-    pub has_resurrection: bool,
+    pub losses: Vec<Loss>,
     /// The reads of invented values before the final ones, in words.
     pub unwritten_reads: Option<String>,
 }
@@ -118,21 +116,18 @@ impl Replicas {
     pub fn of(
         plan: &RunSpec,
         history: &History,
-        windows: &[Partition],
+        events: &Events<'_>,
         exits: &Exits,
         (finals, convergent): &mut (Convergence, Finding),
     ) -> Replicas {
-        let data_type = plan.workload.data_type;
+        let (data_type, windows) = (plan.workload.data_type, events.windows);
         let polls = Polls::of(data_type, history);
         let heals = timing::heals(&polls, history, windows, finals);
         let (impossible, invention) = invented(plan, history, finals);
         let invented = finals.phantoms.len() + impossible.len();
         let diverged: Vec<Name> = divergence::keys(finals).map(|it| it.key.clone()).collect();
-        // The replicas of a diverged counter may have all updates between them.
-        let is_discarded = |breach: &&Breach| match breach {
-            Breach::OutOfBounds { key, .. } => !impossible.contains(key) && !diverged.contains(key),
-            _ => true,
-        };
+        let mut losses = losses::of(data_type.copies.unwrap_or_default(), &polls, finals, events);
+        losses.retain(|loss| !impossible.contains(&loss.key));
         let replicated = if plan.target.nodes.replicas().len() > 1 { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let answers = Answers {
@@ -145,7 +140,7 @@ impl Replicas {
                 Agreement::Unknown { .. } => None,
             },
             invented,
-            discarded: finals.lost.len() + finals.breaches.iter().filter(is_discarded).count(),
+            discarded: losses.len(),
             differences: divergence::by_node(finals, data_type),
             conflicts: conflicts::of(&polls, windows, finals, data_type),
             repaired_by_reads: read_repair::keys(&polls, history, finals),
@@ -183,9 +178,7 @@ impl Replicas {
             violations: diverged.len() + invented,
             keys: convergent.keys.iter().filter(is_violated).cloned().collect(),
         };
-        let resurrection = resurrection(plan, history, &polls, finals);
-        let has_resurrection = resurrection.is_some();
-        if let Some(witness) = resurrection {
+        if let Some(witness) = unexplained_loss(plan, history, &losses) {
             convergent.validity = Validity::Invalid { witness: Box::new(witness) };
         }
         if convergent.validity.is_valid() {
@@ -194,14 +187,17 @@ impl Replicas {
         Replicas {
             blind_spot: coverage.gap.filter(|_| coverage.covered == 0 || plan.has_canaries()),
             undecidable: undecidable(history, finals, exits),
-            only_lost_conflicts: data_type.properties().overwrites
-                && conflicts::explain(&polls, finals, lost_updates(plan, finals)),
-            has_resurrection,
+            losses,
             unwritten_reads: super::invented::find(data_type, history).map(|it| it.summary()),
             answers,
             eventual,
             invention,
         }
+    }
+
+    /// The least excusable cause of a loss.
+    pub fn worst_loss(&self) -> Option<Cause> {
+        self.losses.iter().map(|loss| loss.cause).max()
     }
 }
 
@@ -275,20 +271,31 @@ fn invented(
     (found.breaches.iter().map(|it| it.key().clone()).collect(), witness)
 }
 
-/// The counterexample of an undone delete that lost no conflict.
-fn resurrection(
-    plan: &RunSpec,
-    history: &History,
-    polls: &Polls<'_>,
-    finals: &Convergence,
-) -> Option<Witness> {
-    let mut deletes = undone_deletes(plan, finals);
-    let (key, _) =
-        deletes.find(|delete| !conflicts::explain(polls, finals, [*delete].into_iter()))?;
+/// The counterexample of a loss that the workload's verdict may not excuse. The checker's own could be one that it
+/// does excuse.
+fn unexplained_loss(plan: &RunSpec, history: &History, losses: &[Loss]) -> Option<Witness> {
+    let worst = losses.iter().rev().max_by_key(|loss| loss.cause)?;
+    let remark = match worst.cause {
+        Cause::Resurrection if plan.workload.data_type.properties().overwrites => {
+            ". The deleting node had written or returned that value"
+        }
+        Cause::Resurrection => ". Every replica had applied the remove",
+        Cause::Unexplained if plan.workload.weak_verdict().is_some() => {
+            ". No conflicting write or recorded leader change explains the loss"
+        }
+        _ => return None,
+    };
+    let explained: HashSet<u64> = losses
+        .iter()
+        .filter(|loss| loss.cause < worst.cause)
+        .filter_map(|loss| loss.write)
+        .collect();
     let mut of_key = history.clone();
-    of_key.operations.retain(|it| it.key.as_ref() == Some(key));
+    of_key
+        .operations
+        .retain(|it| it.key.as_ref() == Some(&worst.key) && !explained.contains(&it.index));
     let mut witness = compare(plan, &of_key)?.1.validity.witness()?.clone();
-    witness.sentence += ". The deleting node had written or returned that value";
+    witness.sentence += remark;
     Some(witness)
 }
 

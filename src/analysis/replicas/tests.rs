@@ -1,11 +1,15 @@
+mod losses;
+
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Event, NOT_HELD, Operation, Value};
 use splitbrain_checkers::notation;
+use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::*;
-use crate::analysis::{self, Status, synthetic};
+use crate::analysis::{self, LeaderSpan, Status, synthetic};
+use crate::faults::FaultRecord;
 use crate::spec::expect::Expectation;
 use crate::spec::{Diverges, PhaseSpec};
 use crate::workload::canaries::WATCH_MARK;
@@ -22,6 +26,15 @@ fn assess(data_type: &str, lines: &str) -> Replicas {
 }
 
 fn compared(data_type: &str, lines: &str) -> (Replicas, (Convergence, Finding)) {
+    compared_with(data_type, lines, &[], &[])
+}
+
+fn compared_with(
+    data_type: &str,
+    lines: &str,
+    faults: &[FaultRecord],
+    leaders: &[LeaderSpan],
+) -> (Replicas, (Convergence, Finding)) {
     static BASE: std::sync::LazyLock<(RunSpec, Partition)> = std::sync::LazyLock::new(|| {
         let mut data = synthetic::consistent();
         (data.plan, data.partitions.remove(0))
@@ -56,7 +69,9 @@ fn compared(data_type: &str, lines: &str) -> (Replicas, (Convergence, Finding)) 
         ..synthetic::mark(WATCH_MARK, Time(HEAL))
     });
     let mut finals = compare(&plan, &history).unwrap();
-    (Replicas::of(&plan, &history, &[window], &Exits::default(), &mut finals), finals)
+    let windows = [window];
+    let events = Events::new(&windows, faults, leaders);
+    (Replicas::of(&plan, &history, &events, &Exits::default(), &mut finals), finals)
 }
 
 fn poll(key: &str, time: u64, values: [i64; 3]) -> String {
@@ -170,18 +185,6 @@ fn divergence_names_the_node_and_conflicts_name_the_winner() {
 }
 
 #[test]
-fn a_write_loses_a_conflict_only_to_one_that_its_node_had_not_seen() {
-    for (more, is_conflict) in [
-        ("3 write@k 2 120..121", true),
-        ("1 write@k 2 120..121", false),
-        ("3 read@k -> 1 115..116\n3 write@k 2 120..121", false),
-    ] {
-        let lines = format!("1 write@k 1 110..111\n{more}\n{}", finals("k", [1; 3]));
-        assert_eq!(assess("register", &lines).only_lost_conflicts, is_conflict, "{more}");
-    }
-}
-
-#[test]
 fn repair_by_reads_is_told_from_slow_repair() {
     let writes = ["k", "w"]
         .map(|key| format!("1 write@{key} 1 10..11\n1 write@{key} 2 110..111\n"))
@@ -263,6 +266,7 @@ fn each_question_needs_its_own_excuse() {
             finals("k", [1; 3]) + &undecided,
             [Fail, Unknown, Fail, Pass, Fail],
         ),
+        ("no conflict", finals("k", [2; 3]) + "3 write@k 3 130..131", [Fail; 5]),
         ("invented", finals("k", [2, 2, 9]), [Fail; 5]),
         (
             "a delete lost a conflict",

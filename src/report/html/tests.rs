@@ -151,8 +151,13 @@ fn not_known_is_neither_agreed_nor_refuted() {
     let reason = "n2 was never read".to_string();
     let mut finals = (data.convergence.clone().unwrap(), data.findings[1].finding.clone());
     finals.0.agreement = Agreement::Unknown { reason };
-    data.replicas =
-        Some(Replicas::of(&data.plan, &data.history, &[], &Default::default(), &mut finals));
+    data.replicas = Some(Replicas::of(
+        &data.plan,
+        &data.history,
+        &Default::default(),
+        &Default::default(),
+        &mut finals,
+    ));
     let page = html(&data).unwrap();
     assert!(page.contains("Unknown: n2 was never read."));
     assert!(!page.contains("<td>Yes") && !page.contains("No loss is visible"));

@@ -174,8 +174,11 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
     Kind::ALL.into_iter().filter(|_| data_type.is_one_copy).find_map(|kind| {
         (again.verdict.kind, again.plan.workload.expect) = (kind, vec![Expectation::Verdict(kind)]);
         let outcome = Outcome::of(&again);
-        let must_pass =
-            sabotage.must_pass(data_type.name) || is_implied && WEAK_VERDICTS.contains(&kind);
+        // The store has one copy, so no conflict explains its losses.
+        let needs_conflict =
+            kind == Kind::AP && data_type.copies.is_some() && sabotage != ServesStaleData;
+        let is_excused = is_implied && WEAK_VERDICTS.contains(&kind) && !needs_conflict;
+        let must_pass = sabotage.must_pass(data_type.name) || is_excused;
         ((outcome.status == Status::Pass) != must_pass).then_some((kind, outcome))
     })
 }

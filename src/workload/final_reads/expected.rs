@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::convergence::{self, Settings};
+use splitbrain_checkers::convergence::{self, Lost, Settings};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 
 use crate::workload::DataType;
@@ -14,7 +14,7 @@ use crate::workload::DataType;
 pub enum Patience {
     #[default]
     None,
-    /// Not those of a register that yielded to a write at another node.
+    /// Not those of a register that yielded to a write at another node, which their own had not returned.
     ExceptConflicts,
     AllWrites,
 }
@@ -25,6 +25,8 @@ pub struct Expected {
     patience: Patience,
     data: convergence::DataType,
     writes: BTreeMap<Name, Vec<Operation>>,
+    /// The successful reads, if conflicts are accepted.
+    reads: BTreeMap<Name, Vec<Operation>>,
     /// The history without its operations.
     frame: History,
 }
@@ -33,13 +35,23 @@ impl Expected {
     /// `history` includes the start of the `settle` phase.
     pub fn of(data_type: &DataType, mut history: History, patience: Patience) -> Expected {
         let mut writes: BTreeMap<Name, Vec<Operation>> = BTreeMap::new();
+        let mut reads: BTreeMap<Name, Vec<Operation>> = BTreeMap::new();
         for operation in std::mem::take(&mut history.operations) {
-            if let (Some(key), Some(Class::Write)) = (&operation.key, Class::of(&operation.f)) {
-                writes.entry(key.clone()).or_default().push(operation);
+            let Some(key) = operation.key.clone() else { continue };
+            if Class::of(&operation.f) == Some(Class::Write) {
+                writes.entry(key).or_default().push(operation);
+            } else if patience == Patience::ExceptConflicts && operation.outcome == Outcome::Ok {
+                reads.entry(key).or_default().push(operation);
             }
         }
         history.nemesis.retain(|event| event.f.as_str() == "settle");
-        Expected { patience, data: data_type.copies.unwrap_or_default(), writes, frame: history }
+        Expected {
+            patience,
+            data: data_type.copies.unwrap_or_default(),
+            writes,
+            reads,
+            frame: history,
+        }
     }
 
     /// Asks the checker what it would find if this were the key's final state.
@@ -62,8 +74,16 @@ impl Expected {
         let (found, _) = convergence::check(&history, &[node], &settings);
         let has_conflicts = (self.patience, self.data)
             == (Patience::ExceptConflicts, convergence::DataType::Register);
-        let winner = writes.iter().find(|it| has_conflicts && it.input == *state);
-        found.lost.iter().all(|lost| winner.is_some_and(|it| it.node != lost.node))
-            && found.breaches.is_empty()
+        let winner = writes.iter().find(|it| has_conflicts && it.written() == Some(state));
+        let is_conflict = |lost: &Lost| {
+            let mut reads = self.reads.get(key).into_iter().flatten();
+            winner.is_some_and(|it| it.node != lost.node)
+                && !reads.any(|read| {
+                    read.node == lost.node
+                        && read.output == *state
+                        && read.invoke < lost.acknowledged
+                })
+        };
+        found.lost.iter().all(is_conflict) && found.breaches.is_empty()
     }
 }

@@ -1,0 +1,109 @@
+//! Why each discarded write is gone: it lost a conflict, a replaced leader's writes were rolled back, or nothing
+//! in the record explains it. The outcome decides which of these a verdict excuses.
+
+mod counters;
+mod events;
+mod sets;
+
+use std::collections::{BTreeMap, HashSet};
+
+use splitbrain_checkers::convergence::{Breach, Convergence, DataType, KeyState, KeyStatus};
+use splitbrain_checkers::history::{Name, Operation, Value};
+
+use super::conflicts::{final_values, written};
+use super::polls::{KeyLog, Polls};
+pub use events::Events;
+use sets::SetLog;
+
+/// From the most excusable to the least.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Cause {
+    Conflict,
+    Rollback,
+    Unexplained,
+    /// A delete was undone, and not even an unrecorded failover is accepted as the reason.
+    Resurrection,
+}
+
+/// A lost write, an undone delete or remove, or a counter that lacks increments.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Loss {
+    pub key: Name,
+    /// The index of the operation. `None` for a counter, whose increments cannot be distinguished.
+    pub write: Option<u64>,
+    pub cause: Cause,
+}
+
+/// The losses in the final values, by key.
+pub fn of(
+    data_type: DataType,
+    polls: &Polls<'_>,
+    finals: &Convergence,
+    events: &Events<'_>,
+) -> Vec<Loss> {
+    let mut discarded: BTreeMap<&Name, HashSet<u64>> = BTreeMap::new();
+    for lost in &finals.lost {
+        discarded.entry(&lost.key).or_default().insert(lost.write);
+    }
+    for breach in &finals.breaches {
+        let writes = discarded.entry(breach.key()).or_default();
+        if let Breach::Resurrected { removed_by, .. } = breach {
+            writes.insert(*removed_by);
+        }
+    }
+    let mut losses = Vec::new();
+    for state in &finals.keys {
+        let Some((gone, log)) = discarded.get(&state.key).zip(polls.get(&state.key)) else {
+            continue;
+        };
+        let loss = |write, cause| Loss { key: state.key.clone(), write, cause };
+        let losers = log.writes.iter().filter(|write| gone.contains(&write.index));
+        match data_type {
+            // The replicas of a diverged counter may have all updates between them.
+            DataType::Counter if state.status != KeyStatus::Agreed => {}
+            DataType::Counter => losses.push(loss(None, counters::cause(log, state, events))),
+            DataType::Set => {
+                let set = SetLog::new(log, state, gone);
+                losses.extend(losers.map(|it| loss(Some(it.index), set.cause(it, events))));
+            }
+            DataType::Register | DataType::Siblings => {
+                let held = final_values(state);
+                let mut winners = log.writes.clone();
+                winners.retain(|write| held.contains(written(write)));
+                let cause = |loser| of_register(log, &winners, loser, events);
+                losses.extend(losers.map(|it| loss(Some(it.index), cause(it))));
+            }
+        }
+    }
+    losses
+}
+
+/// Replication may order two writes at different nodes either way, unless the later one's node had returned
+/// the earlier one.
+fn of_register(
+    log: &KeyLog<'_>,
+    winners: &[&Operation],
+    loser: &Operation,
+    events: &Events<'_>,
+) -> Cause {
+    for winner in winners {
+        // Nil is also the initial value, so a read of it need not have seen a delete.
+        let was_returned = *written(winner) != Value::Nil
+            && log.all_reads().any(|read| {
+                read.node == loser.node
+                    && read.output == *written(winner)
+                    && read.complete < Some(loser.invoke)
+            });
+        if winner.node != loser.node && !was_returned || events.may_reorder(winner, loser) {
+            return Cause::Conflict;
+        }
+    }
+    if events.may_roll_back(loser) {
+        return Cause::Rollback;
+    }
+    if loser.is_delete() { Cause::Resurrection } else { Cause::Unexplained }
+}
+
+fn replicas(state: &KeyState) -> impl Iterator<Item = Option<&Name>> {
+    state.cells.iter().map(|cell| Some(&cell.node))
+}

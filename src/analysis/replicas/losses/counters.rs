@@ -1,0 +1,54 @@
+//! The cause of a counter's missing increments. A store that replaces whole objects loses concurrent ones.
+
+use std::collections::BTreeMap;
+
+use splitbrain_checkers::convergence::KeyState;
+use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
+
+use super::{Cause, Events, KeyLog, replicas};
+
+/// Compares the missing amount with the most that each cause can discard.
+pub fn cause(log: &KeyLog<'_>, state: &KeyState, events: &Events<'_>) -> Cause {
+    let acknowledged = || log.writes.iter().filter(|write| write.outcome == Outcome::Ok);
+    let held = state.last_reads().next().map_or(0, |(_, last)| amount(&last.value));
+    let missing = acknowledged().map(|write| amount(&write.input)).sum::<i64>().abs_diff(held);
+    let open = &log.writes[replicated(log, state)..];
+    let is_contested = open.iter().any(|write| write.node != open[0].node);
+    let (mut by_conflict, mut by_any) = (0, 0);
+    for write in acknowledged() {
+        let is_concurrent = is_contested && write.index >= open[0].index;
+        // Some write wins a conflict, so the counter cannot be empty.
+        let may_conflict = held != 0 && (is_concurrent || events.may_reorder(log.writes[0], write));
+        let size = amount(&write.input).unsigned_abs();
+        if may_conflict {
+            by_conflict += size;
+        }
+        if may_conflict || events.may_roll_back(write) {
+            by_any += size;
+        }
+    }
+    if missing <= by_conflict {
+        return Cause::Conflict;
+    }
+    if missing <= by_any { Cause::Rollback } else { Cause::Unexplained }
+}
+
+/// How many of the first increments every replica has returned. A read proves that only if it has all that
+/// began before it ended.
+fn replicated(log: &KeyLog<'_>, state: &KeyState) -> usize {
+    let mut sums = vec![0];
+    for write in &log.writes {
+        sums.push(sums[sums.len() - 1] + amount(&write.input).abs());
+    }
+    let begun = |read: &Operation| log.writes_before(read.complete.unwrap_or(Time::MAX)).len();
+    let mut returned = BTreeMap::new();
+    for read in log.all_reads().filter(|read| amount(&read.output) == sums[begun(read)]) {
+        let most = returned.entry(read.node.as_ref()).or_insert(0);
+        *most = begun(read).max(*most);
+    }
+    replicas(state).map(|node| returned.get(&node).copied().unwrap_or(0)).min().unwrap_or(0)
+}
+
+fn amount(value: &Value) -> i64 {
+    if let Value::Int(amount) = value { *amount } else { 0 }
+}
