@@ -54,6 +54,7 @@ fn of_replicas(data: &RunData) -> Vec<String> {
     if let Some(gap) = blind_spot.as_ref().filter(|_| holds) {
         warnings.push(format!("{gap}. Put `settle` directly after that fault."));
     }
+    warnings.extend(unjudged_heals(data, &answers.unjudged).filter(|_| holds));
     if !answers.inspected && (holds || has_diverged) {
         let caveat = if holds { "" } else { " A node may have returned another node's data." };
         warnings.push(format!(
@@ -67,6 +68,19 @@ fn of_replicas(data: &RunData) -> Vec<String> {
         ));
     }
     warnings
+}
+
+fn unjudged_heals(data: &RunData, faults: &[usize]) -> Option<String> {
+    let (first, others) = faults.split_first()?;
+    let others = match others.len() {
+        0 => String::new(),
+        count => format!(" and {}", text::count(count, "later one", "later ones")),
+    };
+    Some(format!(
+        "agreement was not judged after fault {first} (`{}`){others}, so the next fault may have \
+         repaired a divergence.",
+        data.partitions.get(first - 1)?.name
+    ))
 }
 
 fn undecided_loss(data: &RunData) -> Option<String> {

@@ -1,5 +1,6 @@
 //! Plays the phases of a workload on a session.
 
+mod agreement;
 mod command;
 mod ending;
 mod episodes;
@@ -71,6 +72,8 @@ pub struct Timeline<'a> {
     /// What the start-up has left of the plan's time limit.
     time_limit: Option<Duration>,
     settle_extension: Duration,
+    /// See [`RunSpec::agreement_wait`].
+    agreement_wait: Option<Duration>,
     /// For how long replicas may differ between two episodes, if they are compared.
     comparison_limit: Option<Duration>,
     /// How many keys had retired at the last comparison.
@@ -145,6 +148,7 @@ impl<'a> Timeline<'a> {
             for_hunt: plan.for_hunt,
             time_limit: plan.decisions.time_limit,
             settle_extension: plan.settle_extension(),
+            agreement_wait: plan.agreement_wait(),
             comparison_limit: hunt::comparison_limit(plan),
             compared_keys: 0,
             suspicion: RefCell::default(),

@@ -28,6 +28,9 @@ pub(crate) struct Decisions {
     /// The run continues until it has the evidence for each claim. False in the plans up to 37b4dee.
     #[serde(skip_serializing_if = "Not::not")]
     pub awaits_evidence: bool,
+    /// The next fault does not wait for the replicas to agree.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub fixed_times: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub adaptations: Vec<Adaptation>,
     /// A hunt's generated run omits the episodes that would end later than this after its start. It then

@@ -10,7 +10,7 @@ use splitbrain_checkers::history::Function;
 use splitbrain_checkers::verdict::Kind;
 
 use super::expect::{self, Quantity};
-use super::{Check, PhaseSpec, RunSpec, WorkloadSpec, word};
+use super::{Check, PhaseSpec, RunSpec, WorkloadSpec, hunt, word};
 use crate::faults::{self, KINDS};
 use crate::support::names::instead_of;
 use crate::workload::final_reads::Patience;
@@ -219,6 +219,22 @@ impl RunSpec {
     pub fn settle_limit(&self) -> Option<Duration> {
         let settle = self.workload.phases.iter().find(|phase| phase.is_settle())?;
         Some(settle.length() + self.settle_extension())
+    }
+
+    /// How long replicas may differ after any heal: as long as after the last one, until the end of `settle`.
+    pub fn agreement_deadline(&self) -> Option<Duration> {
+        let last = self.workload.phases.iter().rev().take_while(|phase| !phase.is_fault());
+        let healthy: Duration = last.filter(|it| !it.is_settle()).map(PhaseSpec::length).sum();
+        Some(healthy + self.settle_limit()?)
+    }
+
+    /// How long a healthy phase between two faults may be extended until the replicas agree.
+    pub fn agreement_wait(&self) -> Option<Duration> {
+        let waits = self.has_canaries()
+            && !self.decisions.fixed_times
+            && !self.may_diverge(self.workload.weak_verdict().is_some())
+            && hunt::comparison_limit(self).is_none();
+        self.agreement_deadline().filter(|_| waits)
     }
 
     /// Whether the run writes [canary keys](crate::workload::canaries) during its faults.

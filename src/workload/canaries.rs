@@ -3,13 +3,15 @@
 //! | key | written | read |
 //! | --- | --- | --- |
 //! | unread, per node | once | only in the `settle` phase, because reads can repair |
-//! | own, per node | until the heal | at every replica from the heal on |
+//! | early, per node | before the fault, and once at its start | at every replica from the heal on |
+//! | own, per node | until the heal | likewise |
 //! | shared | until the heal, by all nodes | likewise |
-//! | deleted, per node | before the fault, and deleted in it, if the workload deletes | in the `settle` phase |
+//! | deleted, per node | before the fault, and deleted in it, if the workload deletes | before the next fault |
 //!
 //! A canary write follows an acknowledged write of the workload, so a node that is unavailable gets none.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -29,16 +31,18 @@ pub const WATCH_MARK: &str = "watch-replicas";
 const MOST_KEYS: usize = 500;
 /// The most keys that are watched at a time. The newest are kept.
 const MOST_WATCHED: usize = 32;
+/// The most other keys that are compared before the next fault.
+const MOST_COMPARED: usize = 500;
 /// Attempts to write a node's unread key. Each takes a new key, which may belong to another shard.
 const ATTEMPTS: usize = 8;
 const ATTEMPT_PAUSE: Duration = Duration::from_millis(50);
 const WRITE_PAUSE: Duration = Duration::from_millis(250);
 /// The pause between two reads at a node is a hundredth of the time since the heal, within these bounds.
-const READ_PAUSE: (Duration, Duration) = (Duration::from_millis(25), Duration::from_millis(250));
+const READ_PAUSE: (Duration, Duration) = (Duration::from_millis(15), Duration::from_millis(250));
 
 /// How many keys to create in advance, for a type whose keys must exist before their first write.
 pub fn keys_for(faults: usize, nodes: usize) -> usize {
-    (faults * (4 * nodes + 1)).min(MOST_KEYS)
+    (faults * (5 * nodes + 1) + nodes).min(MOST_KEYS)
 }
 
 pub struct Canaries {
@@ -47,6 +51,10 @@ pub struct Canaries {
     delete: Option<Function>,
     /// By node: the key to delete in the next fault, and whether its write was acknowledged.
     to_delete: BTreeMap<Name, (Keys, bool)>,
+    /// By node: the early key of the next fault.
+    to_overwrite: BTreeMap<Name, Keys>,
+    /// The workload's and the deleted keys that were last written in a fault, until they are compared.
+    untouched: BTreeSet<Name>,
     nodes: usize,
     keys_left: usize,
     random: ChaCha8Rng,
@@ -79,6 +87,7 @@ struct Writer {
     /// The candidates for the unread key.
     attempts: Vec<Name>,
     has_unread: bool,
+    early: Option<Keys>,
     own: Option<Keys>,
     /// Of the own and the shared key.
     writes: usize,
@@ -98,6 +107,8 @@ impl Canaries {
             write,
             delete,
             to_delete: BTreeMap::new(),
+            to_overwrite: BTreeMap::new(),
+            untouched: BTreeSet::new(),
             nodes,
             keys_left: MOST_KEYS,
             random,
@@ -116,14 +127,20 @@ impl Canaries {
     /// every node needs a new unread key.
     pub fn faults_changed(&mut self) {
         for writer in self.fault.get_or_insert_default().writers.values_mut() {
-            *writer = Writer { own: writer.own.take(), ..Writer::default() };
+            *writer =
+                Writer { early: writer.early.take(), own: writer.own.take(), ..Writer::default() };
         }
     }
 
     /// Call before the last fault heals. Returns the keys that are watched from now on.
     pub fn heal(&mut self) -> Vec<Name> {
         let Some(FaultKeys { shared, writers }) = self.fault.take() else { return Vec::new() };
-        let new = writers.into_values().filter_map(|it| it.own).chain(shared).map(|it| it.name(0));
+        let new = writers
+            .into_values()
+            .flat_map(|it| [it.early, it.own])
+            .chain([shared])
+            .flatten()
+            .map(|it| it.name(0));
         let old = self.watched.drain(..).filter(|it| !it.has_agreement(self.nodes));
         let mut keys: Vec<Name> = old.map(|it| it.key).chain(new).collect();
         keys.drain(..keys.len().saturating_sub(MOST_WATCHED));
@@ -148,6 +165,9 @@ impl Canaries {
             Some(Keys::fixed(vec![new_key()?]))
         };
         let Some(FaultKeys { shared, writers }) = &mut self.fault else {
+            if let Entry::Vacant(entry) = self.to_overwrite.entry(node.clone()) {
+                return Some(request(&self.write, entry.insert(new_keys()?)));
+            }
             self.delete.as_ref().filter(|_| !self.to_delete.contains_key(node))?;
             let (keys, _) = self.to_delete.entry(node.clone()).or_insert((new_keys()?, false));
             return Some(request(&self.write, keys));
@@ -158,7 +178,12 @@ impl Canaries {
         }
         let is_attempt = !writer.has_unread && writer.attempts.len() < ATTEMPTS;
         if !is_attempt && let Some((mut keys, true)) = self.to_delete.remove(node) {
+            self.untouched.insert(keys.name(0));
             return Some(request(self.delete.as_ref()?, &mut keys));
+        }
+        if !is_attempt && writer.early.is_none() {
+            let keys = self.to_overwrite.remove(node).or_else(new_keys)?;
+            return Some(request(&self.write, writer.early.insert(keys)));
         }
         let keys = match writer.writes % 2 {
             _ if is_attempt => &mut None,
@@ -184,6 +209,32 @@ impl Canaries {
         if let Some(writer) = self.fault.as_mut().and_then(|it| it.writers.get_mut(node)) {
             writer.has_unread |= writer.attempts.contains(key);
         }
+    }
+
+    /// Call before each write of the workload.
+    pub fn writing(&mut self, key: &Name) {
+        if self.fault.is_some() {
+            self.untouched.insert(key.clone());
+        } else {
+            self.untouched.remove(key);
+        }
+    }
+
+    /// Whether the key was last written in a fault.
+    pub fn is_untouched(&self, key: &Name) -> bool {
+        self.untouched.contains(key) || self.watched.iter().any(|it| it.key == *key)
+    }
+
+    /// The keys that must agree before the next fault: the watched ones, which are few enough to poll during a
+    /// repair, and then the others.
+    pub fn keys_to_compare(&self) -> [Vec<Name>; 2] {
+        let step = self.untouched.len().div_ceil(MOST_COMPARED).max(1);
+        let watched = self.watched.iter().map(|it| it.key.clone());
+        [watched.collect(), self.untouched.iter().step_by(step).cloned().collect()]
+    }
+
+    pub fn compared(&mut self) {
+        self.untouched.clear();
     }
 
     /// The read that has been due longest at this node. Replicas can agree on a state that is not the last,
@@ -255,13 +306,13 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_key_from_before_the_fault_is_deleted_in_it() {
+    async fn keys_from_before_the_fault_are_deleted_and_overwritten_in_it() {
         let (node, mut keys) = (Name::from("n1"), Keys::new("k", 0, None, None));
         let functions = (Function::Write, Some(Function::from_name("delete")));
         let mut canaries = Canaries::new(&REGISTER_TYPE, functions, 2, 1);
         let mut sent = Vec::new();
-        for step in 0..5 {
-            if step == 2 {
+        for step in 0..7 {
+            if step == 3 {
                 canaries.faults_changed();
             }
             if let Some(Request { f, key, .. }) = canaries.next_write(&node, || keys.extra()) {
@@ -270,24 +321,31 @@ mod tests {
             }
             tokio::time::advance(WRITE_PAUSE).await;
         }
-        assert_eq!(sent, ["write k1", "write k2", "delete k1", "write k3"]);
+        assert_eq!(sent, ["write k1", "write k2", "write k3", "delete k2", "write k1", "write k4"]);
+
+        for key in ["kept", "rewritten"] {
+            canaries.writing(&key.into());
+        }
+        canaries.heal();
+        canaries.writing(&"rewritten".into());
+        let expected = [["k1", "k4"], ["k2", "kept"]].map(|keys| keys.map(Name::from).to_vec());
+        assert_eq!(canaries.keys_to_compare(), expected, "k3 stays unread");
     }
 
     #[tokio::test(start_paused = true)]
     async fn keys_are_written_in_a_fault_and_watched_after_it() {
         let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 2, 1);
-        assert!(fault(&mut canaries).await.concat().is_empty());
         canaries.faults_changed();
         let [first, second] = fault(&mut canaries).await;
-        assert_eq!(first.len(), 10, "three writes at the start, then four a second");
+        assert_eq!(first.len(), 11, "four writes at the start, then four a second");
         let watched = canaries.heal();
         let unread = |keys: &[Name]| keys.iter().filter(|key| !watched.contains(key)).count();
-        assert_eq!((watched.len(), unread(&first), unread(&second)), (3, 1, ATTEMPTS));
-        assert!(fault(&mut canaries).await.concat().is_empty());
+        assert_eq!((watched.len(), unread(&first), unread(&second)), (5, 1, ATTEMPTS));
+        assert_eq!(fault(&mut canaries).await.concat().len(), 2, "the next early keys");
 
         tokio::time::advance(Duration::from_secs(1)).await;
         for (node, value, is_due) in [("n1", 1, true), ("n2", 2, true), ("n2", 1, false)] {
-            for _ in 0..3 {
+            for _ in 0..5 {
                 tokio::time::advance(READ_PAUSE.0).await;
                 let key = canaries.next_read(&node.into()).unwrap().key;
                 canaries.observe(&node.into(), &key, Copy::Holds(value.into()));

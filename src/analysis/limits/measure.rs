@@ -306,7 +306,8 @@ fn agreed(run: &RunData, delays: &Delays) -> Answer {
             let least = run.replicas.as_ref().and_then(|it| it.answers.time()).map(|it| it.0);
             let resolution =
                 least.map(|it| format!(", resolution {}", text::duration(*after - it)));
-            let keys = text::count(held.keys.len(), "key", "keys");
+            let sample = run.replicas.as_ref().and_then(|it| it.answers.sample());
+            let keys = sample.unwrap_or_else(|| text::count(held.keys.len(), "key", "keys"));
             let place = format!("on {keys}{}", resolution.unwrap_or_default());
             Ok(Measured { amount: amount(*after), place, open })
         }

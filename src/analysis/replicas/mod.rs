@@ -4,6 +4,7 @@
 mod conflicts;
 mod coverage;
 mod divergence;
+mod earlier_heals;
 mod losses;
 mod polls;
 mod read_repair;
@@ -45,9 +46,18 @@ pub struct Answers {
     pub invented: usize,
     /// Acknowledged writes that the final values do not reflect. A lower bound.
     pub discarded: usize,
-    /// The nodes that differ at the end, the worst first.
+    /// The nodes that differ at the deadline, the worst first.
     pub differences: Vec<Difference>,
+    /// The fault window, from 1, after which they differed, if they no longer do at the end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub diverged_after: Option<usize>,
+    /// The fault windows after which agreement was not judged, because the next one began too soon.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unjudged: Vec<usize>,
     pub heals: Vec<Heal>,
+    /// How many keys the times of `heals` were measured on, unless on all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sampled_keys: Option<usize>,
     pub conflicts: Vec<Conflicts>,
     /// Keys on which the replicas agreed only after they were read.
     pub repaired_by_reads: usize,
@@ -75,12 +85,16 @@ pub fn compare(plan: &RunSpec, history: &History) -> Option<(Convergence, Findin
     let limit = limit.or_else(|| plan.settle_limit());
     let data_type = plan.workload.data_type;
     let settings = convergence::Settings { limit, data: data_type.copies?, ..Default::default() };
-    let check = if data_type.features().is_ordered {
-        convergence::check_sequences
-    } else {
-        convergence::check
-    };
-    Some(check(&with_final_polls(history), &plan.target.nodes.replicas(), &settings))
+    Some(checker(plan)(&with_final_polls(history), &plan.target.nodes.replicas(), &settings))
+}
+
+type Checker = fn(&History, &[Name], &convergence::Settings) -> (Convergence, Finding);
+
+fn checker(plan: &RunSpec) -> Checker {
+    match plan.workload.data_type.features().is_ordered {
+        true => convergence::check_sequences,
+        false => convergence::check,
+    }
 }
 
 /// Leaves out the replica reads that the checker would mistake for final ones.
@@ -125,15 +139,24 @@ impl Replicas {
         let heals = timing::heals(&polls, history, windows, finals);
         let (impossible, invention) = invented(plan, history, finals);
         let invented = finals.phantoms.len() + impossible.len();
-        let diverged: Vec<Name> = divergence::keys(finals).map(|it| it.key.clone()).collect();
         let mut losses = losses::of(data_type.copies.unwrap_or_default(), &polls, finals, events);
         losses.retain(|loss| !impossible.contains(&loss.key));
         let replicated = if plan.target.nodes.replicas().len() > 1 { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
+        let earlier = earlier_heals::judge(plan, history, &polls, replicated, finals);
+        let (diverged_after, repaired) =
+            earlier.diverged.filter(|_| divergence::keys(finals).next().is_none()).unzip();
+        let at_deadline = repaired.as_ref().unwrap_or(finals);
+        let diverged: Vec<Name> = divergence::keys(at_deadline).map(|it| it.key.clone()).collect();
+        let differences = divergence::by_node(at_deadline, data_type);
+        let witness =
+            invention.clone().or_else(|| divergence::witness(&polls, at_deadline, &differences));
+        let watched = timing::watched(history, Time(0)..Time::MAX).len();
         let answers = Answers {
             inspected: plan.inspects_replicas()
                 || plan.target.nodes.replicas().len() == 1 && !plan.target.nodes.has_storage(),
             agree: match finals.agreement {
+                _ if diverged_after.is_some() => Some(false),
                 Agreement::Agreed { .. } if coverage.is_blind() && plan.has_canaries() => None,
                 Agreement::Agreed { .. } => Some(true),
                 Agreement::Refuted { .. } => Some(false),
@@ -141,7 +164,10 @@ impl Replicas {
             },
             invented,
             discarded: losses.len(),
-            differences: divergence::by_node(finals, data_type),
+            differences,
+            diverged_after,
+            unjudged: earlier.unjudged,
+            sampled_keys: (watched > 0).then_some(watched),
             conflicts: conflicts::of(&polls, windows, finals, data_type),
             repaired_by_reads: read_repair::keys(&polls, history, finals),
             heals,
@@ -155,13 +181,20 @@ impl Replicas {
             Agreement::Unknown { reason } => Some(reason.clone()),
             _ => coverage.gap.clone().filter(|_| answers.agree.is_none()),
         };
-        let witness =
-            invention.clone().or_else(|| divergence::witness(&polls, finals, &answers.differences));
         let validity = match (witness, undecided) {
             (Some(witness), _) => Validity::Invalid { witness: Box::new(witness) },
             (None, Some(reason)) => Validity::Unknown { reason },
             (None, None) => Validity::Valid,
         };
+        if diverged_after.is_some() {
+            convergent.violations += diverged.len();
+            convergent.keys.retain(|key| !diverged.contains(key));
+            convergent.keys.extend_from_slice(&diverged);
+            if !convergent.validity.is_invalid() {
+                (convergent.validity, convergent.summary) =
+                    (validity.clone(), answers.summary(finals));
+            }
+        }
         let is_violated = |key: &&Name| {
             impossible.contains(key)
                 || diverged.contains(key)
@@ -215,18 +248,32 @@ impl Answers {
 
     /// `n3 differs on 19 keys`.
     pub fn differing_nodes(&self) -> String {
-        divergence::in_words(&self.differences)
+        let nodes = divergence::in_words(&self.differences);
+        match self.diverged_after {
+            Some(fault) => format!("{nodes} after fault {fault}, until at least the next fault"),
+            None => nodes,
+        }
+    }
+
+    /// `a sample of 7 keys`, if the time to agreement is from one.
+    pub fn sample(&self) -> Option<String> {
+        Some(format!("a sample of {}", text::count(self.sampled_keys?, "key", "keys")))
     }
 
     /// The answer to the first question, unless it is undecided.
     pub fn agreement(&self, finals: &Convergence) -> Option<String> {
         let keys = text::count(finals.keys.len(), "key", "keys");
+        if self.diverged_after.is_some() {
+            return Some(format!("nodes disagreed at the deadline: {}", self.differing_nodes()));
+        }
         if !self.agree? {
             let diverged = text::thousands(divergence::keys(finals).count() as u64);
             let nodes = self.differing_nodes();
             return Some(format!("nodes disagree on {diverged} of {keys}: {nodes}"));
         }
-        let time = self.time().map(|(least, most)| format!(" {}", timing::in_words(least, most)));
+        let sample = self.sampled_keys.map(|it| format!(", a sample of {it}")).unwrap_or_default();
+        let time =
+            self.time().map(|(least, most)| format!("{sample} {}", timing::in_words(least, most)));
         let claim =
             if self.inspected { "all nodes agreed" } else { "clients of all nodes read the same" };
         Some(format!("{claim} on {keys}{}", time.unwrap_or_default()))

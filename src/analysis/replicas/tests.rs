@@ -17,6 +17,7 @@ use crate::workload::canaries::WATCH_MARK;
 /// In the tests' histories, n3 is isolated from 100 until `HEAL`.
 const HEAL: u64 = 200;
 const SETTLE: u64 = 1000;
+const DEADLINE: u64 = 30;
 /// The result of a replica read at a node that does not hold the key.
 const ELSEWHERE: i64 = -1;
 
@@ -42,13 +43,14 @@ fn compared_with(
     let (mut plan, window) = BASE.clone();
     plan.decisions.watches_replicas = true;
     plan.workload.data_type = crate::workload::find(data_type).unwrap();
-    plan.workload.phases.retain(|phase| !phase.is_settle());
+    plan.workload.phases = vec![PhaseSpec::Settle { limit: Duration::from_nanos(DEADLINE) }];
     let components = vec![vec!["n1".into(), "n2".into()], vec!["n3".into()]];
     let window = Partition {
         components,
         commanded: Time(100),
         began: Time(100),
         heal_commanded: Time(HEAL),
+        healed: Some(Time(HEAL)),
         ..window
     };
     let mut history = History::default();
@@ -69,7 +71,8 @@ fn compared_with(
         ..synthetic::mark(WATCH_MARK, Time(HEAL))
     });
     let mut finals = compare(&plan, &history).unwrap();
-    let windows = [window];
+    let later = faults.iter().filter(|it| it.commanded > Time(HEAL)).map(|it| it.stretch(&[]));
+    let windows = Vec::from_iter([window].into_iter().chain(later));
     let events = Events::new(&windows, faults, leaders);
     (Replicas::of(&plan, &history, &events, &Exits::default(), &mut finals), finals)
 }
@@ -328,4 +331,35 @@ fn a_key_that_no_node_holds_is_not_excused() {
     };
     assert_eq!(undecidable([1, ELSEWHERE, ELSEWHERE]), Some("each key is on one node"));
     assert_eq!(undecidable([ELSEWHERE; 3]), None);
+}
+
+#[test]
+fn a_later_fault_hides_no_divergence_and_an_unjudged_heal_is_named() {
+    let [commanded, began, heal_commanded, healed] = [500, 500, 600, 600].map(Time);
+    let next = [FaultRecord {
+        commanded,
+        began,
+        heal_commanded,
+        healed,
+        ..analysis::cost::tests::slow(0, 0)
+    }];
+    let stale = |from: u64, to: u64| [from, to].map(|time| poll("w", time, [2, 2, 1])).concat();
+    for (what, reads, has_diverged, is_judged) in [
+        ("agreed", stale(201, 210) + &poll("w", 220, [2; 3]), false, true),
+        ("agreed before the next fault", stale(201, 400) + &poll("w", 410, [2; 3]), false, true),
+        ("stuck", stale(201, 400), true, true),
+        ("before the deadline", stale(201, 210), false, false),
+        ("just restarted", stale(480, 490), false, false),
+        ("unread", String::new(), false, false),
+    ] {
+        let lines =
+            format!("1 write@w 1 10..11\n1 write@w 2 110..111\n{reads}{}", finals("w", [2; 3]));
+        let Replicas { answers, eventual, .. } = compared_with("register", &lines, &next, &[]).0;
+        assert_eq!(eventual.validity.is_invalid(), has_diverged, "{what}");
+        assert_eq!(answers.agree, Some(!has_diverged), "{what}");
+        assert_eq!(answers.unjudged.is_empty(), is_judged, "{what}");
+        let words =
+            if has_diverged { "n3 differs on 1 key after fault 1" } else { "a sample of 1" };
+        assert!(eventual.summary.contains(words), "{what}: {}", eventual.summary);
+    }
 }

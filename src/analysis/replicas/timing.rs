@@ -56,12 +56,14 @@ pub fn heals(
     let end = read_repair_start(history);
     if windows.is_empty() {
         let period = settle_start(history)..end;
-        return Vec::from_iter(heal(polls, finals, period, &BTreeSet::new()));
+        return Vec::from_iter(heal(polls, finals, period, None));
     }
     let of_window = |(position, window): (usize, &Partition)| {
         let end = windows.get(position + 1).map_or(end, |next| next.commanded);
-        let heal =
-            heal(polls, finals, window.heal_commanded..end, &watched(history, window.began..end))?;
+        let watched = watched(history, window.began..end);
+        let has_only_final_reads = watched.is_empty() && position + 1 == windows.len();
+        let sample = (!has_only_final_reads).then_some(&watched);
+        let heal = heal(polls, finals, window.heal_commanded..end, sample)?;
         Some(Heal { fault: Some(position + 1), ..heal })
     };
     windows.iter().enumerate().filter_map(of_window).collect()
@@ -77,21 +79,21 @@ pub fn watched(history: &History, period: Range<Time>) -> BTreeSet<&Name> {
     keys.filter_map(|key| if let Value::Text(key) = key { Some(key) } else { None }).collect()
 }
 
-/// A key that agreed at its first, late read gives only a loose upper bound, so it counts only if no key was
-/// watched.
+/// A key that agreed at its first, late read gives only a loose upper bound, so it counts only without a
+/// `sample` of watched keys.
 fn heal(
     polls: &Polls<'_>,
     finals: &Convergence,
     period: Range<Time>,
-    watched: &BTreeSet<&Name>,
+    sample: Option<&BTreeSet<&Name>>,
 ) -> Option<Heal> {
     let keys = finals.keys.iter().filter_map(|state| {
         let log = polls.get(&state.key)?;
         // A later write needs time of its own to spread.
         let quiet = log.quiet_since(period.end).max(period.start);
         let (differed, agreed) = bounds(log, state.cells.len(), quiet..period.end)?;
-        let origin = if watched.is_empty() { period.start } else { quiet };
-        let counts = watched.is_empty() || watched.contains(&state.key) || differed.is_some();
+        let origin = if sample.is_none() { period.start } else { quiet };
+        let counts = sample.is_none_or(|it| it.contains(&state.key)) || differed.is_some();
         let at_least = differed.unwrap_or(quiet).since(quiet);
         counts.then(|| Heal { fault: None, at_least, at_most: agreed.map(|it| it.since(origin)) })
     });

@@ -52,7 +52,7 @@ impl Pattern {
             }
             Pattern::Rollback => "A replaced leader's last writes were lost",
             Pattern::UnsyncedData => "The write vanished in a power cut that discarded data",
-            Pattern::Divergence => "Recovered replicas still differed at the end",
+            Pattern::Divergence => "Recovered replicas still differed at the deadline",
             Pattern::NoFaultNeeded => "The check was violated before any fault",
         }
     }

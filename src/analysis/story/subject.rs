@@ -68,6 +68,11 @@ impl<'a> Subject<'a> {
             Symptom::Lost { write } => {
                 witness.operations.iter().map(end).max().filter(|it| *it > end(write))
             }
+            Symptom::Diverged
+                if run.replicas.as_ref().is_some_and(|it| it.answers.diverged_after.is_some()) =>
+            {
+                witness.operations.iter().map(end).max()
+            }
             // The last round of reads includes the nodes that the counterexample leaves out.
             Symptom::Diverged => {
                 record.reads_like(witness.operations.first()?).into_iter().map(end).max()

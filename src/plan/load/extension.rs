@@ -15,8 +15,8 @@ pub fn set_maximum(context: &Context, draft: &mut Draft, cluster: &Cluster) {
     let (arguments, flag) = (&context.arguments, flag(context));
     let Some(allowance) = cluster.failover_allowance else { return };
     let is_own_schedule = !draft.adapts() || !arguments.fault.is_empty();
-    let is_finding = draft.adapts() && draft.own_targets.has_target();
-    let is_bounded = arguments.time.is_some() || is_finding || cluster.attached && is_own_schedule;
+    let is_bounded =
+        arguments.time.is_some() || draft.is_finding() || cluster.attached && is_own_schedule;
     let may_outgrow = draft.adapts();
     let workload = &mut draft.workload;
     // `--time` is shared among the turns of an unknown leader, but each needs as much evidence.

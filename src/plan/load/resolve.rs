@@ -19,6 +19,7 @@ pub fn resolve(
     let rotates = workload.as_ref().is_some_and(|read| read.value.unrotated.is_some());
     let may_await_recovery =
         workload.as_ref().is_some_and(|read| read.value.entry("await-recovery").is_none());
+    let is_finding = workload.as_ref().is_some_and(|read| read.value.is_finding());
     let workload = workload.map(|read| read.finish(&mut mistakes).workload);
     let recipe = recipe.map(|read| read.finish(&mut mistakes).1);
     mistakes.extend(line.into_mistakes());
@@ -53,6 +54,8 @@ pub fn resolve(
     plan.decisions = decisions::decide(&plan, features.as_deref(), built_in);
     plan.decisions.watches_replicas = true;
     plan.decisions.awaits_evidence = true;
+    let is_timed = is_finding || plan.request.time.is_some() || !may_await_recovery;
+    plan.decisions.fixed_times = is_timed && !plan.workload.await_recovery && plan.has_canaries();
     plan.decisions.rotates_leader |= rotates;
     if rotates && !plan.decisions.adaptations.contains(&Adaptation::NoLeader) {
         plan.decisions.adaptations.push(Adaptation::NoLeader);

@@ -234,3 +234,20 @@ fn the_command_line_takes_timing_and_bare_partitions() {
         assert_eq!(workload.checks.contains(&Check::Available), is_judged);
     }
 }
+
+#[test]
+fn the_next_fault_waits_for_agreement_unless_the_times_are_fixed() {
+    let phases = "type: register\nphases: [healthy: 2s, { kill: n1, for: 2s }, healthy: 1s, \
+                  { kill: n2, for: 2s }, healthy: 3s, settle: 5s]";
+    let target = format!("{}repair-time: 20s", super::TARGET);
+    for (field, time, seconds) in [
+        ("", None, Some(28)),
+        ("", Some("20s"), None),
+        ("await-recovery: false", None, None),
+        ("diverges: true", None, None),
+        ("check: [linearizable]", None, None),
+    ] {
+        let plan = super::good(&format!("{phases}\n{field}"), &target, &[], time);
+        assert_eq!(plan.agreement_wait().map(|it| it.as_secs()), seconds, "{field} {time:?}");
+    }
+}

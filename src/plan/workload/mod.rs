@@ -145,6 +145,11 @@ pub struct Draft {
 }
 
 impl Draft {
+    /// Whether it reproduces a known bug, which depends on its timing.
+    pub(crate) fn is_finding(&self) -> bool {
+        self.adapts() && self.own_targets.has_target()
+    }
+
     pub fn new(name: &str, seed: u64) -> Draft {
         Draft {
             workload: WorkloadSpec {

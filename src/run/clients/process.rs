@@ -74,6 +74,10 @@ impl Beside {
         Task { request, due, mode }: Task,
     ) -> Kind {
         let recorded = mode == Mode::Recorded;
+        let is_write = recorded && Class::of(&request.f) == Some(Class::Write);
+        if is_write && let Some(mut canaries) = self.shared.objects.canaries() {
+            canaries.writing(&request.key);
+        }
         let own = self.arrive(&mut process);
         let Ended { kind, has_failed, mut next } =
             self.carry_out(&mut process, &request, due, mode).await;
@@ -82,7 +86,7 @@ impl Beside {
             self.hold(if recorded { pause } else { pause.min(WARM_UP_HOLD) }).await;
             next = self.carry_out(&mut process, &request, None, mode).await.next;
         }
-        if recorded && kind == Kind::Ok && Class::of(&request.f) == Some(Class::Write) {
+        if is_write && kind == Kind::Ok {
             self.write_canary(&mut process).await;
         }
         if let Some(own) = own {
@@ -295,10 +299,18 @@ impl Beside {
     }
 
     async fn ask_one(&self, request: Request) -> Operation {
+        // The workload may be using the connections.
+        let limit = self.shared.cluster.connection_limit().map_or(usize::MAX, |it| {
+            it.operations_per_node.saturating_sub(self.background.len()).max(1)
+        });
+        while self.in_flight.get() >= limit {
+            self.ended.notified().await;
+        }
+        self.in_flight.set(self.in_flight.get() + 1);
         let mut process = self.idle_or_fresh();
         let operation = self.ask_recorded(&mut process, request).await;
         let is_lost = operation.outcome == Outcome::Info;
-        self.idle.borrow_mut().push(if is_lost { self.fresh() } else { process });
+        self.give_back(if is_lost { self.fresh() } else { process });
         operation
     }
 

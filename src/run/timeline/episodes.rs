@@ -90,6 +90,7 @@ impl Timeline<'_> {
             self.suspicion.take();
         }
         self.test_recovery(progress, stop).await?;
+        self.await_agreement(progress, stop).await?;
         // A schedule that does not wait for recovery means its next fault to hit it.
         if !has_recovered || !self.phases.get(self.phase + 1).is_some_and(PhaseSpec::is_fault) {
             return Ok(None);
@@ -106,10 +107,6 @@ impl Timeline<'_> {
     ) -> Option<Compared> {
         let (limit, session) = (self.comparison_limit?, self.session);
         session.clients.iter().for_each(NodeClients::pause);
-        if self.target.is_attached() {
-            // The reads need the connections of the operations in flight.
-            session.pause_clients().await;
-        }
         let objects = &session.shared.objects;
         let all = objects.keys();
         let keys = sample(&all, self.compared_keys);

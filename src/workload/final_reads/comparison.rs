@@ -1,7 +1,6 @@
-//! Compares the replicas while the clients are paused, as a hunt does between two episodes.
+//! Compares the replicas between two faults: in a hunt while the clients are paused, and otherwise under load.
 //!
-//! It only decides how long to wait. The reads are recorded, and a disagreement that lasts is followed by
-//! the final reads, which the checks judge.
+//! It only decides how long to wait. The reads are recorded, and the checks judge them.
 
 use std::time::Duration;
 
@@ -9,7 +8,7 @@ use splitbrain_checkers::history::Name;
 use tokio::time::{Instant, sleep};
 
 use super::SettleClient;
-use super::replicas::{Copy, Replicas};
+use super::replicas::{Copy, Replicas, agreed};
 use crate::workload::WorkloadType;
 
 /// The pause between two polls doubles from the first to the longest.
@@ -21,6 +20,7 @@ const DRAIN_AFTER: Duration = Duration::from_millis(300);
 const FINAL_POLLS: Duration = Duration::from_secs(3);
 /// Keys in one request. A node that responds for none of them is not asked again in that poll.
 const BATCH: usize = 16;
+const BATCH_UNDER_LOAD: usize = 4;
 /// How many of the keys that an earlier comparison has read are read again.
 const OLD_KEYS: usize = 32;
 
@@ -53,8 +53,9 @@ impl Comparison<'_> {
         let reserve = FINAL_POLLS.min(self.limit / 2);
         let (began, mut pause) = (Instant::now(), FIRST_PAUSE);
         let (mut drain, mut drained) = (Some(drain), None);
+        let replicas = Replicas { nodes: self.nodes, data_type: self.data_type };
         loop {
-            keys = self.differing(&keys).await;
+            keys = differing(&replicas, &keys, BATCH).await;
             if !keys.is_empty()
                 && let Some(drain) = drain.take_if(|_| began.elapsed() >= DRAIN_AFTER)
             {
@@ -72,24 +73,45 @@ impl Comparison<'_> {
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
     }
+}
 
-    /// The keys for which two nodes return different values.
-    async fn differing(&self, keys: &[Name]) -> Vec<Name> {
-        let (mut nodes, mut differing) = (self.nodes.to_vec(), Vec::new());
-        for batch in keys.chunks(BATCH) {
-            let rows = Replicas { nodes: &nodes, data_type: self.data_type }.poll(batch).await;
-            let differs = |copies: &[Copy]| {
-                let mut values = copies.iter().filter(|copy| matches!(copy, Copy::Holds(_)));
-                values.next().is_some_and(|first| values.any(|other| other != first))
-            };
-            differing
-                .extend(batch.iter().zip(&rows).filter(|it| differs(it.1)).map(|it| it.0.clone()));
-            let mut responded =
-                (0..).map(|node: usize| rows.iter().any(|row| row[node] != Copy::NoAnswer));
-            nodes.retain(|_| responded.next() == Some(true));
+/// Polls the keys that differ until none does. One that a client writes again no longer counts.
+pub async fn agree_under_load(
+    replicas: &Replicas<'_>,
+    mut keys: Vec<Name>,
+    is_untouched: &dyn Fn(&Name) -> bool,
+) {
+    keys = differing(replicas, &keys, BATCH_UNDER_LOAD).await;
+    let mut pause = FIRST_PAUSE;
+    while !keys.is_empty() {
+        sleep(pause).await;
+        pause = (pause * 2).min(LONGEST_PAUSE);
+        keys.retain(is_untouched);
+        // Only agreement clears a key that has differed. A failed read does not.
+        let mut open = Vec::new();
+        for batch in keys.chunks(BATCH_UNDER_LOAD) {
+            let rows = batch.iter().zip(replicas.poll(batch).await);
+            open.extend(rows.filter(|(_, row)| agreed(row).is_none()).map(|it| it.0.clone()));
         }
-        differing
+        keys = open;
     }
+}
+
+/// The keys for which two nodes return different values.
+async fn differing(replicas: &Replicas<'_>, keys: &[Name], batch: usize) -> Vec<Name> {
+    let (mut nodes, mut differing) = (replicas.nodes.to_vec(), Vec::new());
+    for batch in keys.chunks(batch) {
+        let rows = Replicas { nodes: &nodes, ..*replicas }.poll(batch).await;
+        let differs = |copies: &[Copy]| {
+            let mut values = copies.iter().filter(|copy| matches!(copy, Copy::Holds(_)));
+            values.next().is_some_and(|first| values.any(|other| other != first))
+        };
+        differing.extend(batch.iter().zip(&rows).filter(|it| differs(it.1)).map(|it| it.0.clone()));
+        let mut responded =
+            (0..).map(|node: usize| rows.iter().any(|row| row[node] != Copy::NoAnswer));
+        nodes.retain(|_| responded.next() == Some(true));
+    }
+    differing
 }
 
 #[cfg(test)]
