@@ -1,5 +1,7 @@
 TARGET='driver: cassandra
 nodes: { n1: "127.0.0.1:9042" }'
+# Without `write=serial` there is no compare-and-set.
+MAY_FAIL=stock
 
 serve() {
     cat > cassandra.yaml <<END
