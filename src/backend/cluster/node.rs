@@ -319,11 +319,6 @@ impl RunningNode {
         of_check.or(self.port.get().map(|_| listening::WITHIN))
     }
 
-    /// Whether it has a ready check that passes now.
-    pub async fn is_ready(&self) -> bool {
-        self.ready_within().is_some() && self.probe_ready().await.is_ok()
-    }
-
     /// Runs its ready check once, if it has one. The error says why it failed.
     pub(crate) async fn probe_ready(&self) -> Result<(), String> {
         let Some(ready) = self.recipe().ready else {
