@@ -43,7 +43,8 @@ fn compared_with(
     let (mut plan, window) = BASE.clone();
     plan.decisions.watches_replicas = true;
     plan.workload.data_type = crate::workload::find(data_type).unwrap();
-    plan.workload.phases = vec![PhaseSpec::Settle { limit: Duration::from_nanos(DEADLINE) }];
+    plan.workload.phases.retain(PhaseSpec::is_fault);
+    plan.workload.phases.push(PhaseSpec::Settle { limit: Duration::from_nanos(DEADLINE) });
     let components = vec![vec!["n1".into(), "n2".into()], vec!["n3".into()]];
     let window = Partition {
         components,
