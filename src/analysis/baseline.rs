@@ -192,7 +192,7 @@ mod tests {
             _ => None,
         });
         let expected = "840 of 1,200 operations got no usable response before any fault (most \
-                        common error: too many clients)";
+                        common error: unavailable: too many clients)";
         assert_eq!(why.as_deref(), Some(expected));
         assert_eq!(unusable(|_, _, step| (step % 10 < 4).then_some("timed out")), None);
     }

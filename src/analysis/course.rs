@@ -117,7 +117,6 @@ mod tests {
         let data = synthetic::stale_reads();
         let course = course(&data);
         assert_eq!(course.cuts.len(), data.partitions.len());
-        let rule = ServiceRule::new(&data.history.operations, &data.partitions);
         let lane = |class| course.lanes.iter().find(|lane| lane.class == class).expect("a lane");
         let during = |Shares(values): &Shares| {
             let (from, to) = course.cuts[0];

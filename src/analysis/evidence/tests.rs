@@ -74,7 +74,7 @@ fn no_expected_verdict_excuses_a_store_without_writes() {
         data.plan.workload.expect = vec![expected.parse().unwrap()];
         let outcome = synthetic::decided(data).outcome;
         assert_eq!(outcome.status, Status::Unknown, "{expected}");
-        assert!(outcome.headline.starts_with("no write was acknowledged"), "{outcome:?}");
+        assert!(outcome.headline.contains("writes got no usable response"), "{outcome:?}");
     }
 }
 

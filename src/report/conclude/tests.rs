@@ -275,7 +275,7 @@ fn a_violation_leads_the_headline_whatever_the_faults() {
 #[test]
 fn mostly_errors_before_any_fault_prevent_a_pass() {
     let (said, _) = Recording { error: Some("too many clients"), ..with("pause") }.is(Unknown);
-    assert!(said.contains("most common error: too many clients"), "{said}");
+    assert!(said.contains("most common error: unavailable: too many clients"), "{said}");
     Recording { error: Some("mismatch"), ..with("pause") }.is(Pass);
 }
 
