@@ -91,7 +91,6 @@ mod tests {
     use std::sync::Arc;
 
     use splitbrain_checkers::history::{self, Function, Value};
-    use splitbrain_checkers::response::FROM_READ;
 
     use super::*;
 
