@@ -10,7 +10,9 @@ pub(super) fn sources(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let is_for_tests = |path: &PathBuf| {
         path.file_stem().is_some_and(|name| name == "tests" || name == "synthetic")
-            || ["support/layering.rs", "support/structure.rs"].iter().any(|it| path.ends_with(it))
+            || ["run/sabotage", "support/layering.rs", "support/structure.rs"]
+                .iter()
+                .any(|it| path.ends_with(it))
     };
     let ours = entries.filter(|path| !is_for_tests(path));
     let all = ours.flat_map(|path| if path.is_dir() { sources(&path) } else { vec![path] });

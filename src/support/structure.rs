@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use super::layering::sources;
 
-/// The directories that no rule applies to. Only tests use the second.
-const EXEMPT: [&str; 2] = ["compat", "run/sabotage"];
+/// The directory that no rule applies to.
+const EXEMPT: &str = "compat";
 
 /// A line of production code, or a whole `use` declaration.
 struct Line {
@@ -45,7 +45,7 @@ fn forbid(advice: &str, is_forbidden: impl Fn(&Line) -> bool) {
     let (root, mut found, mut files) = (root(), String::new(), 0);
     for path in sources(&root) {
         let file = path.strip_prefix(&root).unwrap();
-        if EXEMPT.iter().any(|exempt| file.starts_with(exempt)) {
+        if file.starts_with(EXEMPT) {
             continue;
         }
         files += 1;
