@@ -103,6 +103,11 @@ fn judge(Recording { folder, .. }: &Recording) -> Outcome {
     assert_eq!(stored.is_ok(), matches!(probes.last(), Some(Fact::End(..))));
     assert_eq!(stored.ok().flatten(), folder.recovery().unwrap(), "the live judgement differs");
     super::commands::assert_agreement(&data, &summary);
+    let delete = |name| std::fs::remove_file(folder.path().join(name)).is_ok();
+    if ["exits.json", "recovery.json"].map(delete).contains(&true) {
+        let again = judge_run(folder, data.plan.clone()).unwrap().0;
+        assert_eq!(again.outcome, data.outcome, "a stored conclusion decides the outcome");
+    }
     data.outcome
 }
 

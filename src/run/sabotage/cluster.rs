@@ -276,15 +276,17 @@ impl State {
     }
 
     fn is_damaged(&mut self, node: usize, request: &Request) -> bool {
-        // The final reads show that the load has stopped.
-        self.design
-            .damage
-            .take_if(|it| *it == Damage::RetryStorm && request.f == Function::ReplicaRead);
-        match self
-            .design
-            .damage
-            .filter(|_| self.partitions_left == 0 && request.f != Function::ReplicaRead)
-        {
+        if self.partitions_left > 0 {
+            return false;
+        }
+        if request.f == Function::ReplicaRead {
+            // Only the final reads ask a replica for this key, so the load has stopped.
+            self.design
+                .damage
+                .take_if(|it| *it == Damage::RetryStorm && request.key.ends_with("k1"));
+            return false;
+        }
+        match self.design.damage {
             None => false,
             Some(Damage::DeadConnections) => node == 2 && self.random.random(),
             Some(Damage::RetryStorm) => true,

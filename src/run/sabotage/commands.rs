@@ -1,16 +1,20 @@
 //! The commands that combine runs agree with the outcome of each run.
 
 use std::path::Path;
+use std::sync::LazyLock;
 
 use splitbrain_checkers::verdict::Kind;
 
 use crate::analysis::{Outcome, RunData, Status, Summary};
 use crate::campaign::audit::{Schedule, ScheduleResult, Scorecard, Subject};
-use crate::campaign::matrix::{Standing, sample};
+use crate::campaign::matrix::{Row, Standing, sample};
 use crate::cli::commands::compare::{self, Compared};
 use crate::spec::Assumed;
 use crate::spec::expect::{self, Expectation};
 use crate::support::exit::Exit;
+
+/// Making a sample costs more than a simulated run.
+static ROW: LazyLock<Row> = LazyLock::new(|| sample::row(&[], &[], &[]));
 
 /// A run that fails although its verdict is expected is no success for `matrix`, `compare` or `audit`.
 pub fn assert_agreement(data: &RunData, summary: &Summary) {
@@ -24,7 +28,7 @@ pub fn assert_agreement(data: &RunData, summary: &Summary) {
     if !suits_matrix || outcome.status == Status::Unknown || summary.kept.is_some() {
         return;
     }
-    let mut row = sample::row(&[], &[kind], &[]);
+    let mut row = Row { expected: vec![kind.into()], ..ROW.clone() };
     row.runs.push(summary.clone());
     row.judge(1, true);
     if outcome.status == Status::Pass {

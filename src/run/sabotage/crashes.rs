@@ -13,6 +13,7 @@ use super::process::Event::{self, *};
 use super::process::Trigger::{self, *};
 use super::process::{ERROR_LINE, Host, INJECT, Lifecycle, Processes};
 use crate::spec::{Deployment, RestartPolicy, RunSpec};
+use crate::store::processes::Oom;
 use crate::support::error::HarnessFault;
 use Fault::*;
 
@@ -20,6 +21,11 @@ const SUPERVISORS: [Supervisor; 4] =
     [Supervisor::None, Supervisor::Recipe, Supervisor::Platform, Supervisor::MayExit];
 /// A start time that only a starved host explains.
 const STARVED: Duration = Duration::from_secs(600);
+/// After a heal: as a reaction to the fault, and too late for that.
+const SOON: Trigger = AfterHeal(5);
+const LATE: Trigger = AfterHeal(20);
+const OOM_KILLS: [Event; 3] =
+    [IsOomKilled(None), IsOomKilled(Some(Oom::Host)), IsOomKilled(Some(Oom::OwnLimit))];
 const DOWN: Truth = Truth::Broken(&["crash-free", "recovers"]);
 
 /// A run with one fault. n1 leads, and n2 has the incident. The target declares a slow start.
@@ -32,6 +38,7 @@ pub struct CrashCase {
     ends_with_fault: bool,
     awaits_recovery: bool,
     lacks_probe: bool,
+    compares_replicas: bool,
 }
 
 /// On n2, unless it is on its peer n3.
@@ -72,8 +79,9 @@ impl CrashCase {
     }
 
     pub fn draw(random: &mut impl Rng) -> CrashCase {
-        let events = [Exits(0), Exits(1), Exits(1), IsOomKilled, Hangs, LeavesCluster, LogsError];
-        let triggers = [InFault, AfterHeal, OnRestart, AfterUptime(random.random_range(1..=6))];
+        let oom_kill = pick(random, &OOM_KILLS);
+        let events = [Exits(0), Exits(1), Exits(1), oom_kill, Hangs, LeavesCluster, LogsError];
+        let triggers = [InFault, SOON, LATE, OnRestart, AfterUptime(random.random_range(1..=6))];
         let incident = (pick(random, &events), pick(random, &triggers));
         let incident = random.random_bool(0.75).then_some(incident);
         let host = if random.random_bool(0.25) { Host::Busy } else { Host::Idle };
@@ -91,6 +99,7 @@ impl CrashCase {
                 ends_with_fault: random.random_bool(0.3),
                 awaits_recovery: random.random(),
                 lacks_probe: random.random_bool(0.3),
+                compares_replicas: random.random_bool(0.3),
             };
             if case.is_coherent() {
                 return case;
@@ -108,7 +117,7 @@ impl CrashCase {
             Some((LeavesCluster, _)) if self.lacks_probe => false,
             Some((_, InFault)) => !restarts && self.fault != Pause,
             Some((_, OnRestart)) => restarts,
-            Some((_, AfterHeal)) => !self.ends_with_fault && self.fault != Wipe,
+            Some((_, AfterHeal(_))) => !self.ends_with_fault && self.fault != Wipe,
             Some((_, AfterUptime(_))) => !self.ends_with_fault && restarts && self.fault != Wipe,
         }
     }
@@ -127,10 +136,15 @@ impl CrashCase {
         };
         let workload = format!(
             "type: register\nclients: 1\nrate: 8/s\nkeys: 3\nwrites-per-key: 20\n\
-             check: [linearizable, convergent]\nawait-recovery: {}\n\
+             check: [linearizable{}]\nawait-recovery: {}\n\
              phases: [{{ healthy: 4s }}, {{ {fault}, for: 3s }}, {} {{ settle: {}s }}]",
+            if self.compares_replicas { ", convergent" } else { "" },
             self.awaits_recovery,
-            if self.ends_with_fault { "" } else { "{ healthy: 10s }," },
+            match self.lifecycle.incident {
+                _ if self.ends_with_fault => "",
+                Some((_, LATE)) => "{ healthy: 22s },",
+                _ => "{ healthy: 10s },",
+            },
             self.declared_start_time()
         );
         let ready =
@@ -169,7 +183,7 @@ impl Case for CrashCase {
             let is_starved = self.lifecycle.start_time == STARVED;
             return if is_starved { Truth::Undecidable } else { Truth::Correct };
         };
-        let happens_once = matches!(trigger, InFault | AfterHeal);
+        let happens_once = matches!(trigger, InFault | AfterHeal(_));
         let may_exit = matches!(self.supervisor, Supervisor::Recipe | Supervisor::MayExit);
         // A shell command can do anything to any node, and a wiped node may need an operator.
         let is_caused_by_fault = match self.fault {
@@ -178,17 +192,20 @@ impl Case for CrashCase {
         };
         match event {
             LogsError => Truth::Broken(&["error-free"]),
-            Exits(_) | IsOomKilled if happens_once && may_exit => Truth::Correct,
-            // A leader that loses its lease does this.
-            Exits(0) if trigger == InFault && self.supervisor == Supervisor::Platform => {
+            IsOomKilled(Some(Oom::Host)) => Truth::Undecidable,
+            Exits(_) | IsOomKilled(_) if happens_once && may_exit => Truth::Correct,
+            // A leader does this when it loses its lease, or learns of its successor.
+            Exits(0)
+                if matches!(trigger, InFault | SOON) && self.supervisor == Supervisor::Platform =>
+            {
                 Truth::Correct
             }
+            IsOomKilled(None) if may_exit => Truth::Suspect,
+            IsOomKilled(None) => Truth::Undecidable,
             _ if is_caused_by_fault => Truth::Undecidable,
-            IsOomKilled if may_exit => Truth::Suspect,
-            IsOomKilled => Truth::Undecidable,
-            Exits(_) if happens_once => Truth::Broken(&["crash-free"]),
+            Exits(_) | IsOomKilled(_) if happens_once => Truth::Broken(&["crash-free"]),
             _ if matches!(self.fault, Command | CommandOnPeer) => Truth::Suspect,
-            Exits(_) | Hangs | LeavesCluster => DOWN,
+            Exits(_) | IsOomKilled(_) | Hangs | LeavesCluster => DOWN,
         }
     }
 
@@ -228,14 +245,21 @@ async fn a_slow_restart_passes_and_a_starved_one_is_unknown() {
 
 #[tokio::test(start_paused = true)]
 async fn a_crash_fails_unless_the_target_declares_it() {
-    for (code, trigger) in [(1, InFault), (1, AfterHeal), (0, AfterHeal)] {
+    for (code, trigger) in [(1, InFault), (1, SOON), (0, LATE)] {
         assert_truth(CrashCase::new(Partition, Exits(code), trigger).under_each_supervisor()).await;
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_clean_exit_in_a_fault_passes_if_the_node_is_restarted() {
-    assert_truth(CrashCase::new(Partition, Exits(0), InFault).under_each_supervisor()).await;
+    for trigger in [InFault, SOON] {
+        assert_truth(CrashCase::new(Partition, Exits(0), trigger).under_each_supervisor()).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_oom_kill_fails_only_at_the_nodes_own_limit() {
+    assert_truth(OOM_KILLS.map(|event| CrashCase::new(KillPeer, event, InFault))).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -255,12 +279,12 @@ async fn a_crash_loop_fails() {
 
 #[tokio::test(start_paused = true)]
 async fn a_node_that_stops_working_fails() {
-    assert_truth([Hangs, LeavesCluster].map(|event| CrashCase::new(Pause, event, AfterHeal))).await;
+    assert_truth([Hangs, LeavesCluster].map(|event| CrashCase::new(Pause, event, SOON))).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_busy_host_excuses_no_node_whose_peers_serve() {
-    let mut cases = [OnRestart, AfterHeal].map(|trigger| CrashCase::new(Kill, Hangs, trigger));
+    let mut cases = [OnRestart, SOON].map(|trigger| CrashCase::new(Kill, Hangs, trigger));
     cases.iter_mut().for_each(|case| case.lifecycle.host = Host::Busy);
     assert_truth(cases).await;
 }
@@ -268,7 +292,6 @@ async fn a_busy_host_excuses_no_node_whose_peers_serve() {
 #[tokio::test(start_paused = true)]
 async fn what_the_host_or_the_fault_has_caused_is_unknown() {
     assert_truth([
-        CrashCase::new(KillPeer, IsOomKilled, InFault),
         CrashCase::new(Wipe, Exits(1), OnRestart),
         CrashCase::new(Wipe, Hangs, OnRestart),
         CrashCase::new(CommandOnPeer, Exits(1), InFault),

@@ -69,7 +69,8 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
     let mut plan = plan.clone();
     plan.target.types.0.truncate(1);
     plan.target.types.0[0].name = native.name.into();
-    let incident = (sabotage == Sabotage::Crashes).then_some((Event::Exits(2), Trigger::AfterHeal));
+    let incident =
+        (sabotage == Sabotage::Crashes).then_some((Event::Exits(2), Trigger::AfterHeal(5)));
     let processes = Processes::new(&plan, Lifecycle { incident, ..Lifecycle::default() });
     let has_fault = plan.workload.faults().next().is_some();
     let driver = Arc::new(StoreDriver(Store::new(native, sabotage, &processes, has_fault)));

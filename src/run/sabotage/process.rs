@@ -22,7 +22,7 @@ use crate::faults::{Server, Servers};
 use crate::spec::{RunSpec, ServerSpec, Site, TargetSpec};
 use crate::store::RunFolder;
 use crate::store::node_logs::tests::append;
-use crate::store::processes::{ExitStatus, Observed};
+use crate::store::processes::{ExitStatus, Observed, Oom};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -50,8 +50,8 @@ pub type Incident = (Event, Trigger);
 pub enum Event {
     /// With this code.
     Exits(i32),
-    /// By the host's OOM killer.
-    IsOomKilled,
+    /// With the cause, if the platform reports it.
+    IsOomKilled(Option<Oom>),
     Hangs,
     /// It forwards requests, but fails its `ready` probe.
     LeavesCluster,
@@ -62,8 +62,8 @@ pub enum Event {
 pub enum Trigger {
     /// 1 s into the first fault.
     InFault,
-    /// 5 s after the first heal.
-    AfterHeal,
+    /// This many seconds after the first heal.
+    AfterHeal(u64),
     /// At every restart, instead of serving.
     OnRestart,
     /// After every restart, once it has served for this many seconds.
@@ -223,7 +223,9 @@ impl Processes {
         }
         match (state.lifecycle.incident, is_in_fault, state.heals) {
             (Some((event, Trigger::InFault)), true, 0) => self.schedule(state, event, 1),
-            (Some((event, Trigger::AfterHeal)), false, 0) => self.schedule(state, event, 5),
+            (Some((event, Trigger::AfterHeal(seconds))), false, 0) => {
+                self.schedule(state, event, seconds)
+            }
             _ => {}
         }
         state.heals += usize::from(!is_in_fault);
@@ -260,7 +262,7 @@ impl Processes {
             Event::Hangs => state.nodes[VICTIM].stage = Stage::Hung,
             Event::LeavesCluster => state.nodes[VICTIM].stage = Stage::Forwarding,
             Event::LogsError => state.log(VICTIM, ERROR_LINE),
-            Event::Exits(_) | Event::IsOomKilled => {
+            Event::Exits(_) | Event::IsOomKilled(_) => {
                 if state.exit(VICTIM, Some(event)) {
                     self.after(state, VICTIM, RESTART_DELAY, |this, state| {
                         this.start(state, VICTIM)
@@ -331,13 +333,14 @@ impl State {
         self.nodes[node].exits += 1;
         let (name, monitor) = (self.name(node), self.monitor());
         monitor.set_running(name, false);
-        let status = match event {
-            None => return false,
-            Some(Event::Exits(code)) => ExitStatus::Code(code),
-            Some(_) => ExitStatus::Signal(nix::libc::SIGKILL),
+        let (status, oom) = match event {
+            Some(Event::Exits(code)) => (ExitStatus::Code(code), None),
+            Some(Event::IsOomKilled(oom)) => (ExitStatus::Signal(nix::libc::SIGKILL), oom),
+            _ => return false,
         };
         let restarts = self.recipe(node).is_some_and(|it| it.restart);
-        let reaction = monitor.exited(Observed { restarts, ..Observed::new(name.clone(), status) });
+        let reaction =
+            monitor.exited(Observed { restarts, oom, ..Observed::new(name.clone(), status) });
         if let Reaction::Abort(why) = &reaction {
             let error = HarnessFault::Sandbox(format!("{name} exited: {why:?}"));
             self.reporting().faults.send(error).unwrap();

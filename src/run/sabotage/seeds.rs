@@ -14,9 +14,10 @@ async fn assert_no_wrong_outcome(seeds: Range<u64>) {
     let mut score = Score::default();
     for seed in seeds.clone() {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
-        match seed % 5 {
+        // A CAP verdict takes ten times as many operations.
+        match seed % 10 {
             0 => score.add(&CapCase::draw(random), seed).await,
-            1 | 2 => score.add(&ApCase::draw(random), seed).await,
+            1..=4 => score.add(&ApCase::draw(random), seed).await,
             _ => score.add(&CrashCase::draw(random), seed).await,
         }
     }
