@@ -60,7 +60,7 @@ impl Tracker {
             && self.stalls.iter().all(|it| snapshot.time.since(it.since) >= snapshot.deadline);
         match goal {
             Goal::Service if !outages.iter().any(|it| it.service.is_of_clients()) => Standing::Back,
-            Goal::Rate { .. } if self.degraded(snapshot).is_empty() => Standing::Back,
+            Goal::Rate { .. } if self.degraded(snapshot, false).is_empty() => Standing::Back,
             Goal::Probes if outages.is_empty() && self.stalls.is_empty() => Standing::Back,
             Goal::Probes if have_failed => Standing::Failed,
             _ => Standing::Pending,
@@ -77,10 +77,8 @@ impl Tracker {
             [self.outages(snapshot), snapshot.unexcused(ended.collect())].map(overdue);
         let new_client_was_served = lasting.is_empty() && !late.is_empty();
         let outages = if new_client_was_served { late } else { lasting };
-        let (mut stalls, mut degraded) = (self.stalls.clone(), self.degraded(snapshot));
+        let (mut stalls, degraded) = (self.stalls.clone(), self.degraded(snapshot, true));
         stalls.retain(|it| snapshot.time.since(it.since) >= snapshot.deadline);
-        // Chance may explain the others.
-        degraded.retain(|it| it.served.interval().1 < rates::required(it.healthy));
         if outages.is_empty() && stalls.is_empty() && degraded.is_empty() {
             return None;
         }
@@ -121,10 +119,9 @@ impl Tracker {
         })
     }
 
-    fn degraded(&self, snapshot: &Snapshot) -> Vec<Degraded> {
-        let classes = [(Service::Reads, Class::Read), (Service::Writes, Class::Write)].into_iter();
-        let all = classes.flat_map(|(service, class)| rates::degraded(self, service, class));
-        all.filter(|it| !snapshot.may_stay_down(&it.node)).collect()
+    fn degraded(&self, snapshot: &Snapshot, is_final: bool) -> Vec<Degraded> {
+        let all = [Class::Read, Class::Write].map(|class| rates::degraded(self, class, is_final));
+        all.into_iter().flatten().filter(|it| !snapshot.may_stay_down(&it.node)).collect()
     }
 }
 

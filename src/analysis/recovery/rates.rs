@@ -54,14 +54,21 @@ impl Rates {
 }
 
 /// The share of its requests that a node must serve.
-pub(super) fn required(healthy: Answered) -> f64 {
+fn required(healthy: Answered) -> f64 {
     1.0 - TOLERANCE - 2.0 * (1.0 - healthy.share().unwrap_or(0.0))
 }
 
-/// The nodes that are below that share in the last quarter of the rated load.
-pub(super) fn degraded(tracker: &Tracker, service: Service, class: Class) -> Vec<Degraded> {
+/// The nodes that are below that share in the last quarter of the rated load. The final judgement leaves out
+/// the failures before a node's first response, which came in time, and any shortfall that chance may explain.
+pub(super) fn degraded(tracker: &Tracker, class: Class, is_final: bool) -> Vec<Degraded> {
     let Some(rated) = &tracker.rated else { return Vec::new() };
-    let latest = |load| Rates::of(load, rated.clone(), rated.end.since(rated.start) / 4);
+    let service = if class == Class::Write { Service::Writes } else { Service::Reads };
+    let latest = |load: &VecDeque<Sample>| {
+        let mut served = load.iter().filter(|it| is_final && !it.response.is_failure());
+        let first = served.find(|it| rated.contains(&it.during.start));
+        let start = first.map_or(rated.start, |it| it.during.start);
+        Rates::of(load, start..rated.end, rated.end.since(rated.start) / 4)
+    };
     let cells = Vec::from_iter(tracker.of(service).map(|(node, it)| (node, it, latest(&it.load))));
     let baselines = cells.iter().map(|(_, cell, _)| cell.healthy.served);
     let pooled: Answered = baselines.filter(|it| required(*it) > 0.0).sum();
@@ -85,6 +92,7 @@ pub(super) fn degraded(tracker: &Tracker, service: Service, class: Class) -> Vec
             degraded.push(Degraded { node: Name::clone(node), class, healthy, served, error });
         }
     }
+    let counts = |it: &Degraded| !is_final || it.served.interval().1 < required(it.healthy);
     // Any node may take the place of a former leader.
-    degraded.into_iter().skip(successors).collect()
+    degraded.into_iter().skip(successors).filter(counts).collect()
 }

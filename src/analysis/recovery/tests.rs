@@ -299,3 +299,15 @@ fn a_node_that_newly_refuses_what_others_acknowledge_is_degraded() {
     assert!(degraded(MISMATCH, [0, 0, 100], [0, 0, 100]).is_empty());
     assert!(degraded(MISMATCH, [0; 3], [100; 3]).is_empty());
 }
+
+#[test]
+fn a_node_that_returns_just_before_the_deadline_is_rated_from_then_on() {
+    for (relapse, is_degraded) in [(40, false), (36, true)] {
+        let mut tracker = healed(|_, _| None);
+        load(&mut tracker, 10..35, |_, _| TIMEOUT);
+        load(&mut tracker, 35..relapse, |_, _| None);
+        load(&mut tracker, relapse..40, |_, _| TIMEOUT);
+        tracker.apply(Fact::Rated(at(10)..at(40)));
+        assert_eq!(tracker.judge(&snapshot(), BUSY).is_some(), is_degraded);
+    }
+}
