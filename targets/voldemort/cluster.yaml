@@ -10,8 +10,6 @@ nodes:
   n3: 192.0.2.3:8080
 operations: [read, write]
 primary: false
-settings:
-  store: [splitbrain, registers]
 failover-allowance: 2s
 claim: { verdict: AP, says: "AP: the application resolves conflicts" }
 matrix:
@@ -21,11 +19,11 @@ external:
   # Standard input carries the requests, so Python reads its program from descriptor 3.
   command: |
     exec python3 /dev/fd/3 3<<'PYTHON'
-    import base64, concurrent.futures, email, http.client, json, sys, threading, time
+    import base64, concurrent.futures, email, http.client, json, os, sys, threading, time
 
     start = json.loads(sys.stdin.readline())
     COORDINATOR = start["node"]["port"] or 8080
-    STORE = start["settings"].get("store", "splitbrain")
+    STORE = os.environ.get("VOLDEMORT_STORE", "splitbrain")
     SERVER = 8085  # serves only its local replica
     own = threading.local()  # per-thread connections
 
