@@ -39,6 +39,8 @@ pub struct CrashCase {
     awaits_recovery: bool,
     lacks_probe: bool,
     compares_replicas: bool,
+    /// A node without data and clients.
+    arbiter: Option<&'static str>,
 }
 
 /// On n2, unless it is on its peer n3.
@@ -100,6 +102,7 @@ impl CrashCase {
                 awaits_recovery: random.random(),
                 lacks_probe: random.random_bool(0.3),
                 compares_replicas: random.random_bool(0.3),
+                arbiter: None,
             };
             if case.is_coherent() {
                 return case;
@@ -118,7 +121,11 @@ impl CrashCase {
             Some((_, InFault)) => !restarts && self.fault != Pause,
             Some((_, OnRestart)) => restarts,
             Some((_, AfterHeal(_))) => !self.ends_with_fault && self.fault != Wipe,
-            Some((_, AfterUptime(_))) => !self.ends_with_fault && restarts && self.fault != Wipe,
+            Some((_, AfterUptime(_))) => {
+                restarts
+                    && self.fault != Wipe
+                    && (!self.ends_with_fault || self.arbiter == Some("n2"))
+            }
         }
     }
 
@@ -151,8 +158,9 @@ impl CrashCase {
             format!("ready: {{ command: 'true', within: {}s }}", self.declared_start_time());
         let target = format!(
             "driver: memory\nnodes: 3\nstart: exec true {{data}}\nfailover-allowance: 1s\n\
-             errors: [{ERROR_LINE}]\nrestart: {}\n{}",
+             errors: [{ERROR_LINE}]\nrestart: {}\n{}\n{}",
             self.supervisor != Supervisor::None,
+            self.arbiter.map(|it| format!("roles: {{ {it}: [votes] }}")).unwrap_or_default(),
             if self.lacks_probe { "" } else { &ready }
         );
         let mut plan = backend::load(&workload, &target, true, seed);
@@ -280,6 +288,19 @@ async fn a_crash_loop_fails() {
 #[tokio::test(start_paused = true)]
 async fn a_node_that_stops_working_fails() {
     assert_truth([Hangs, LeavesCluster].map(|event| CrashCase::new(Pause, event, SOON))).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restarted_node_without_clients_is_watched_for_a_while() {
+    let case = CrashCase::new(Kill, Exits(1), AfterUptime(6));
+    assert_truth([CrashCase { arbiter: Some("n2"), ends_with_fault: true, ..case }]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_hangs_while_the_run_waits_for_another_fails() {
+    let mut case = CrashCase::new(KillPeer, Hangs, AfterHeal(15));
+    (case.arbiter, case.lifecycle.start_time) = (Some("n3"), Duration::from_secs(25));
+    assert_truth([case]).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -18,18 +18,20 @@ use crate::spec::expect::Expectation;
 use crate::support::error::HarnessFault;
 use crate::workload::REGISTER;
 
+const SANDBOX: &str = "driver: memory\nnodes: 3\nstart: exec true";
+const ATTACHED: &str = "driver: memory\naccess: local\n\
+    nodes: { n1: '127.0.0.1:1', n2: '127.0.0.1:2', n3: '127.0.0.1:3' }";
 const NO_FAILOVER: &str = "failover: false";
 
 /// The built-in `register`. The target's `rate` saves CPU time, and `more` has further lines of its file.
 fn plan(design: Design, seed: u64, more: &str) -> RunSpec {
-    let target = format!("driver: memory\nnodes: 3\nrate: 120/s\nstart: exec true\n{more}");
+    let target = format!("{SANDBOX}\nrate: 120/s\n{more}");
     backend::load(REGISTER.workload, &target, !design.hides_leader, seed)
 }
 
 /// As [`plan`], for an existing cluster.
 fn attached_plan(design: Design, seed: u64, more: &str) -> RunSpec {
-    let nodes = "{ n1: '127.0.0.1:1', n2: '127.0.0.1:2', n3: '127.0.0.1:3' }";
-    let target = format!("driver: memory\naccess: local\nnodes: {nodes}\nrate: 120/s\n{more}");
+    let target = format!("{ATTACHED}\nrate: 120/s\n{more}");
     backend::load(REGISTER.workload, &target, !design.hides_leader, seed)
 }
 
@@ -159,6 +161,21 @@ async fn an_existing_cluster_recovers_before_the_next_partition() {
     let data = run_on(&attached_plan(design, 1, ""), design, Some(Existing::default())).await;
     let pause = data.partitions[1].commanded.since(data.partitions[0].heal_commanded);
     assert_eq!((data.verdict.kind, pause.as_secs()), (Kind::CP, catch_up.as_secs()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_an_existing_cluster_gets_time_for_tcp_backoff() {
+    let design = Design { catch_up: Duration::from_secs(50), ..Design::default() };
+    let workload = "type: register\nclients: 1\nrate: 8/s\ncheck: [linearizable]\n\
+        phases: [{ healthy: 4s }, { partition: { isolate: n2 }, for: 3s }, { healthy: 1s }]";
+    for (nodes, status) in [(ATTACHED, Status::Pass), (SANDBOX, Status::Fail)] {
+        let plan = backend::load(workload, &format!("{nodes}\nfailover-allowance: 1s"), true, 1);
+        let outcome =
+            run_on(&plan, design, Some(Existing::default()).filter(|_| nodes == ATTACHED))
+                .await
+                .outcome;
+        assert_eq!(outcome.status, status, "{outcome:?}");
+    }
 }
 
 /// The leader serves alone, so each of these runs would wait 90 s for a failover.
