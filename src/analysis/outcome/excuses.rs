@@ -80,7 +80,7 @@ impl<'d> Excuses<'d> {
             Some(Cause::Resurrection) => Err(reason),
             Some(Cause::Conflict) if self.is_ap => Ok(weak),
             Some(Cause::Unexplained) if self.is_ap => {
-                reason.message += ", which conflicts do not explain";
+                reason.message += ", more than conflicts explain";
                 Err(reason)
             }
             _ if tests_crashes => Err(reason),
