@@ -227,6 +227,9 @@ fn damage_explains_later_exits() {
          member remove, join, joined, heal, 10, exit 2: crash
          kill wipe, heal, 10, exit 2, exit 2 agent: unknown
          kill wipe, heal, exit 2 n2: crash
+         kill wipe, heal, 1, respond, exit 2: unknown
+         disk errors, exit 2, 1, respond, 1, heal, 20, exit 2: unknown
+         member remove, join, joined, heal, 1, exit 2: crash
          kill wipe, heal, 1, respond, 9, exit 2: crash
          kill wipe, heal, 1, respond, kill, heal, exit 2: crash",
     );
@@ -261,6 +264,7 @@ fn an_exit_that_another_party_requested_is_no_crash() {
          exit replaced manager: ignored
          kill, heal, exit replaced: ignored
          kill, heal, exit gone: crash
+         exit 2 restarts, exit replaced: reported
          kill, exit gone: ignored",
     );
 }

@@ -311,3 +311,29 @@ fn a_node_that_returns_just_before_the_deadline_is_rated_from_then_on() {
         assert_eq!(tracker.judge(&snapshot(), BUSY).is_some(), is_degraded);
     }
 }
+
+#[test]
+fn a_failing_ready_probe_is_an_outage_unless_the_state_of_the_nodes_explains_it() {
+    let mut tracker = Tracker::default();
+    probe(&mut tracker, ("n1", Ready), 0..1, None);
+    probe(&mut tracker, ("n1", Ready), 1..2, TIMEOUT);
+    let with_probe = |is_stable| NodeSnapshot {
+        is_stable,
+        has_ready_command: Some(true),
+        ..NodeSnapshot::default()
+    };
+    for (node, state, outages) in [
+        ("n1", with_probe(false), 1),
+        ("n1", with_probe(true), 0),
+        ("n1", NodeSnapshot { has_finished: true, ..NodeSnapshot::default() }, 0),
+        ("n2", NodeSnapshot { is_lost: true, ..NodeSnapshot::default() }, 0),
+    ] {
+        let snapshot = Snapshot { nodes: [(node.into(), state)].into(), ..snapshot() };
+        assert_eq!(tracker.outages(&snapshot).len(), outages, "{:?}", snapshot.nodes);
+    }
+}
+
+#[test]
+fn a_shortfall_that_chance_explains_is_no_degradation() {
+    assert!(degraded("503", [0; 3], [0, 6, 0]).is_empty());
+}

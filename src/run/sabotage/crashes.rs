@@ -12,6 +12,7 @@ use super::cluster::{Design, SimulatedCluster};
 use super::process::Event::{self, *};
 use super::process::Trigger::{self, *};
 use super::process::{ERROR_LINE, Host, INJECT, Lifecycle, Processes};
+use crate::analysis::{Source, Status, judge_run};
 use crate::spec::{Deployment, RestartPolicy, RunSpec};
 use crate::store::processes::Oom;
 use crate::support::error::HarnessFault;
@@ -96,7 +97,7 @@ impl CrashCase {
             };
             let case = CrashCase {
                 fault: pick(random, &faults),
-                lifecycle: Lifecycle { start_time, incident, host },
+                lifecycle: Lifecycle { start_time, incident, host, is_corrupted: false },
                 supervisor: pick(random, &SUPERVISORS),
                 ends_with_fault: random.random_bool(0.3),
                 awaits_recovery: random.random(),
@@ -112,7 +113,7 @@ impl CrashCase {
 
     /// Whether the incident happens while the run lasts, and can be observed.
     fn is_coherent(&self) -> bool {
-        let Lifecycle { start_time, incident, host } = self.lifecycle;
+        let Lifecycle { start_time, incident, host, .. } = self.lifecycle;
         let restarts = matches!(self.fault, Kill | KillAll | Wipe);
         match incident {
             None if start_time == STARVED => host == Host::Busy && self.fault == KillAll,
@@ -199,7 +200,9 @@ impl Case for CrashCase {
             fault => fault == Wipe,
         };
         match event {
-            LogsError => Truth::Broken(&["error-free"]),
+            Panics if is_caused_by_fault && happens_once && may_exit => Truth::Correct,
+            Panics if is_caused_by_fault => Truth::Undecidable,
+            LogsError | Panics => Truth::Broken(&["error-free"]),
             IsOomKilled(Some(Oom::Host)) => Truth::Undecidable,
             Exits(_) | IsOomKilled(_) if happens_once && may_exit => Truth::Correct,
             // A leader does this when it loses its lease, or learns of its successor.
@@ -238,7 +241,7 @@ impl Case for CrashCase {
 async fn a_slow_restart_passes_and_a_starved_one_is_unknown() {
     let case = |(fault, seconds, host, ends_with_fault)| {
         let lifecycle =
-            Lifecycle { start_time: Duration::from_secs(seconds), incident: None, host };
+            Lifecycle { start_time: Duration::from_secs(seconds), host, ..Lifecycle::default() };
         CrashCase { fault, lifecycle, ends_with_fault, ..CrashCase::default() }
     };
     let cases = [
@@ -325,4 +328,45 @@ async fn what_the_host_or_the_fault_has_caused_is_unknown() {
 async fn a_logged_error_fails_under_any_fault() {
     let faults = [Partition, Command, CommandOnPeer];
     assert_truth(faults.map(|fault| CrashCase::new(fault, LogsError, InFault))).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_panic_is_excused_only_if_the_fault_explains_it() {
+    let restarted = |fault| CrashCase {
+        supervisor: Supervisor::Recipe,
+        ..CrashCase::new(fault, Panics, InFault)
+    };
+    assert_truth([
+        restarted(Command),
+        restarted(Partition),
+        CrashCase::new(Wipe, Panics, OnRestart),
+    ])
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_corrupted_node_may_stay_down_while_another_serves() {
+    let lifecycle = Lifecycle { is_corrupted: true, ..Lifecycle::default() };
+    for (fault, status) in [(Kill, Status::Pass), (KillAll, Status::Unknown)] {
+        let case = CrashCase { fault, lifecycle, ..CrashCase::default() };
+        let run = case.play(1).await.unwrap();
+        let outcome = judge_run(&run.folder, case.plan(1)).unwrap().0.outcome;
+        let is_reported = outcome.reason(Source::Check, "crash-free").is_some();
+        assert_eq!((outcome.status, is_reported), (status, fault == KillAll), "{outcome:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_without_all_of_its_process_facts_is_unknown() {
+    let case = CrashCase::default();
+    let run = case.play(1).await.unwrap();
+    let file = run.folder.path().join("processes.jsonl");
+    let facts = std::fs::read_to_string(&file).unwrap();
+    let tail = facts.split_once('\n').unwrap().1;
+    for (kept, status) in
+        [(facts.as_str(), Status::Pass), (tail, Status::Unknown), ("", Status::Unknown)]
+    {
+        std::fs::write(&file, kept).unwrap();
+        assert_eq!(judge_run(&run.folder, case.plan(1)).unwrap().0.outcome.status, status);
+    }
 }

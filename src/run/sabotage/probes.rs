@@ -8,7 +8,8 @@ use super::harness::{plan, record};
 use crate::analysis::{Status, judge_run};
 use crate::report::conclude::conclude;
 use crate::store::PROBES;
-use crate::workload::REGISTER;
+use crate::store::probes::Fact;
+use crate::workload::{DataType, REGISTER};
 
 #[tokio::test(start_paused = true)]
 async fn report_rebuilds_a_deleted_conclusion() {
@@ -40,5 +41,27 @@ async fn a_run_without_all_of_its_probes_is_unknown() {
         }
         fs::remove_file(&file).unwrap();
         assert_eq!(status(), Status::Unknown);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_record_that_ends_before_the_deadline_is_unknown() {
+    let plan = plan(&REGISTER, Fault::Pause, "");
+    let run = record(&plan, &REGISTER, ConflictsForEver).await;
+    let mut facts = run.folder.probes().unwrap();
+    let Some(Fact::End(_, snapshot, _)) = facts.last_mut() else { panic!("no end") };
+    snapshot.deadline *= 10;
+    snapshot.nodes.clear();
+    let lines = facts.iter().map(|fact| serde_json::to_string(fact).unwrap() + "\n");
+    fs::write(run.folder.path().join(PROBES), String::from_iter(lines)).unwrap();
+    assert_eq!(judge_run(&run.folder, plan).unwrap().0.outcome.status, Status::Unknown);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_deadline_of_a_lock_includes_its_lease() {
+    for (name, seconds) in [("register", 32), ("lock", 42)] {
+        let data_type = DataType::find(name).unwrap();
+        let run = record(&plan(data_type, Fault::Pause, ""), data_type, ConflictsForEver).await;
+        assert_eq!(run.folder.recovery().unwrap().unwrap().deadline.unwrap().as_secs(), seconds);
     }
 }

@@ -18,11 +18,11 @@ use crate::backend::cluster::monitor::{Monitor, Reaction};
 use crate::faults::partition::Confinement;
 use crate::faults::partition::partitioner::{Partitioner, Switch};
 use crate::faults::partition::ruleset::Ruleset;
-use crate::faults::{Server, Servers};
+use crate::faults::{Options, Server, Servers};
 use crate::spec::{RunSpec, ServerSpec, Site, TargetSpec};
 use crate::store::RunFolder;
 use crate::store::node_logs::tests::append;
-use crate::store::processes::{ExitStatus, Observed, Oom};
+use crate::store::processes::{self, ExitStatus, Observed, Oom};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -42,6 +42,8 @@ pub struct Lifecycle {
     pub start_time: Duration,
     pub incident: Option<Incident>,
     pub host: Host,
+    /// Whether each kill comes with a `disk` fault that corrupts the files, so that the node never serves again.
+    pub is_corrupted: bool,
 }
 
 pub type Incident = (Event, Trigger);
@@ -56,6 +58,8 @@ pub enum Event {
     /// It forwards requests, but fails its `ready` probe.
     LeavesCluster,
     LogsError,
+    /// It logs an error and exits with 2.
+    Panics,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -238,7 +242,7 @@ impl Processes {
         state.nodes[node].stage = Stage::Starting;
         state.report_start(node);
         self.after(state, node, state.lifecycle.start_time, move |this, state| {
-            if state.nodes[node].stage == Stage::Starting {
+            if state.nodes[node].stage == Stage::Starting && !state.lifecycle.is_corrupted {
                 state.nodes[node].stage = Stage::Serving;
             }
             match state.lifecycle.incident.filter(|_| node == VICTIM) {
@@ -262,6 +266,10 @@ impl Processes {
             Event::Hangs => state.nodes[VICTIM].stage = Stage::Hung,
             Event::LeavesCluster => state.nodes[VICTIM].stage = Stage::Forwarding,
             Event::LogsError => state.log(VICTIM, ERROR_LINE),
+            Event::Panics => {
+                state.log(VICTIM, ERROR_LINE);
+                self.apply(state, Event::Exits(2));
+            }
             Event::Exits(_) | Event::IsOomKilled(_) => {
                 if state.exit(VICTIM, Some(event)) {
                     self.after(state, VICTIM, RESTART_DELAY, |this, state| {
@@ -325,6 +333,14 @@ impl State {
         self.monitor().set_running(self.name(node), true);
     }
 
+    /// The real fault needs a FUSE mount.
+    fn report_corruption(&self, node: usize) {
+        let (mut options, nodes) = (Options::default(), [self.name(node).clone()]);
+        options.set("flip", serde_json::Value::Bool(true));
+        let fault = self.monitor().injecting("disk", &options, &nodes, &nodes);
+        self.monitor().record(processes::Event::Healed(fault));
+    }
+
     /// Ends the process by this event, or else by a fault. Returns whether its supervisor restarts it.
     fn exit(&mut self, node: usize, event: Option<Event>) -> bool {
         if std::mem::replace(&mut self.nodes[node].stage, Stage::Down) == Stage::Down {
@@ -382,6 +398,9 @@ impl Server for Handle {
         self.0.change_faults(|state| {
             state.nodes[self.1].is_held_down = true;
             state.exit(self.1, None);
+            if state.lifecycle.is_corrupted {
+                state.report_corruption(self.1);
+            }
         });
         Ok(())
     }
