@@ -10,7 +10,6 @@ use crate::support::splitbrain;
 
 const PHASES: [&str; 3] = ["healthy: 1s", "{ partition: { isolate: n3 }, for: 20s }", "settle: 2s"];
 const SERVE: &str = "exec {self} reference-node";
-const LAST_ARGUMENT: &str = "--log {log}";
 
 /// Runs the reference cluster with a recipe that was changed so. It has to end as a harness
 /// fault, with nothing left and no verdict. Returns what it said, from the first to the last.
