@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::Served;
 use super::storage::Split;
 use crate::availability::standard::Cell;
-use crate::availability::{Class, Level, Standard, baseline};
+use crate::availability::{Class, Level, Standard, baseline, rules_out_overload};
 use crate::history::{Name, Operation, Time};
 use crate::partition::Partition;
 use crate::words::list;
@@ -105,6 +105,11 @@ impl Cells {
             return false;
         }
         cell.whole.answered.share().is_some_and(|served| 1.0 - served < self.busy_share)
+    }
+
+    /// Whether a node served in the final state, so that the host does not explain a halt.
+    pub fn rule_out_overload(&self) -> bool {
+        self.iter().any(|cell| rules_out_overload(cell.last.answered))
     }
 
     pub fn has_available_peer(&self, cell: &Cell) -> bool {

@@ -195,7 +195,11 @@ fn starved(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
     let partition = &inputs.partitions[index];
     // A minority of the storage nodes is expected to halt, and the majority is rated separately.
     let is_minority = cells.is_one_sided() && !cells.awaits_failover();
-    if cells.served() != Served::Nobody || is_minority || !partition.pulse?.is_weak() {
+    if cells.served() != Served::Nobody
+        || is_minority
+        || cells.rule_out_overload()
+        || !partition.pulse?.is_weak()
+    {
         return None;
     }
     let busy = was_busy(index, inputs.history, inputs.partitions, inputs.availability)?;

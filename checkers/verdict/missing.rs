@@ -7,7 +7,7 @@ use super::Served;
 use super::cells::Cells;
 use super::exercise::cap_silent;
 use super::probes::Sides;
-use crate::availability::{Class, Level, Standard, rules_out_overload};
+use crate::availability::{Class, Level, Standard};
 use crate::history::Operation;
 use crate::partition::Partition;
 
@@ -121,8 +121,7 @@ impl Outlook {
     fn is_neither(&self, cells: &Cells) -> bool {
         self.is_refuted
             && (self.had_unavailable_reads || has_unavailable_reads(cells))
-            && (cells.served() != Served::Nobody
-                || cells.iter().any(|it| rules_out_overload(it.whole.answered)))
+            && (cells.served() != Served::Nobody || cells.rule_out_overload())
     }
 }
 

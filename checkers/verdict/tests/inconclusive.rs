@@ -142,6 +142,11 @@ fn a_node_that_serves_its_reads_shows_that_the_machine_had_time() {
         run
     };
     assert_eq!(run(600).verdict().kind, Kind::CHalts);
+    let mut slow_failover = run(2);
+    for node in NODES {
+        slow_failover.history.load(node, Function::Read, (5000, 6500), [10, 2], Ends::Fail);
+    }
+    assert_eq!(slow_failover.verdict().kind, Kind::CHalts);
     inconclusive(run(1001), "no side was available, possibly because the host was short of CPU");
 }
 
