@@ -59,7 +59,7 @@ pub fn of(
             let is_intact_counter = data_type.copies == Some(convergence::DataType::Counter)
                 && finals.breaches.iter().all(|it| *it.key() != state.key);
             for write in log.acknowledged(window.began..window.heal_commanded) {
-                let Some(side) = side(window, write) else { continue };
+                let Some(side) = write.class().and(side(window, write)) else { continue };
                 found.sides[side].acknowledged += 1;
                 found.sides[side].lost += usize::from(lost.contains(&write.index));
                 wrote.insert(side);
