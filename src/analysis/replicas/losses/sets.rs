@@ -20,7 +20,8 @@ pub struct SetLog<'h> {
     reads: Vec<&'h Operation>,
     /// The writes that may have won a conflict: all but the lost adds.
     winners: Vec<&'h Operation>,
-    has_lost_adds: bool,
+    /// Whether elements vanish without a remove, for good or from a node's reads.
+    drops_elements: bool,
     /// When a node first returned an element.
     returned: HashMap<(Node<'h>, &'h Value), Time>,
     /// By node and index of a write: when the node first returned that add, or a later one of the same writer.
@@ -56,15 +57,15 @@ impl<'h> SetLog<'h> {
         }
         let mut winners = log.writes.clone();
         winners.retain(|write| is_remove(write) || !discarded.contains(&write.index));
-        let has_lost_adds = winners.len() < log.writes.len();
-        SetLog { state, reads, winners, has_lost_adds, returned, seen }
+        let drops_elements = winners.len() < log.writes.len() || has_shrinking_read(log, &reads);
+        SetLog { state, reads, winners, drops_elements, returned, seen }
     }
 
     pub fn cause(&self, loser: &'h Operation, events: &Events<'_>) -> Cause {
         let may_roll_back = events.may_roll_back(loser);
-        // A node may forward its clients' reads to a leader, and one that replaces whole sets can lack an
+        // A node may forward its clients' reads, and one that replaces whole sets can lack an
         // element without having applied its remove.
-        let trusts_clients = !may_roll_back && !self.has_lost_adds;
+        let trusts_clients = !may_roll_back && !self.drops_elements;
         if is_remove(loser) && self.is_applied_everywhere(loser, trusts_clients) {
             return Cause::Resurrection;
         }
@@ -95,14 +96,21 @@ impl<'h> SetLog<'h> {
         returned.is_some_and(|time| *time < operation.invoke)
     }
 
-    /// Whether at some time every replica had returned the element, and lacked it in its latest read.
+    /// Whether at some time every replica had seen the add, and lacked the element in its latest read.
     fn is_applied_everywhere(&self, remove: &'h Operation, trusts_clients: bool) -> bool {
         let (element, mut applied) = (written(remove), BTreeSet::new());
-        for read in self.reads.iter().filter(|read| end(read) > remove.invoke) {
+        let add = self.winners.iter().find(|it| !is_remove(it) && written(it) == element);
+        let Some(add) = add else { return false };
+        let follows_add = |read: &'h Operation| {
+            let seen = self.seen.get(&(read.node.as_ref(), add.index));
+            // A concurrent read may have seen more than this one.
+            seen.is_some_and(|time| *time < read.invoke || *time == end(read))
+        };
+        for read in self.reads.iter().copied().filter(|read| end(read) > remove.invoke) {
             if members(&read.output).contains(element) {
                 applied.remove(&read.node.as_ref());
             } else if (trusts_clients || read.f == Function::ReplicaRead)
-                && self.had_returned(read, element)
+                && follows_add(read)
                 && applied.insert(read.node.as_ref())
                 && replicas(self.state).all(|node| applied.contains(&node))
             {
@@ -111,6 +119,26 @@ impl<'h> SetLog<'h> {
         }
         false
     }
+}
+
+/// Whether a node returned fewer of the elements that were never removed than in an earlier read.
+fn has_shrinking_read(log: &KeyLog<'_>, reads: &[&Operation]) -> bool {
+    let removes = log.writes.iter().filter(|write| is_remove(write));
+    let removed: HashSet<&Value> = removes.map(|remove| &remove.input).collect();
+    let mut previous = BTreeMap::new();
+    for read in reads {
+        let size = members(&read.output)
+            .iter()
+            .filter(|it| **it != Value::Nil && !removed.contains(*it))
+            .count();
+        if let Some((earlier, time)) = previous.insert(&read.node, (size, end(read)))
+            && size < earlier
+            && time < read.invoke
+        {
+            return true;
+        }
+    }
+    false
 }
 
 fn is_remove(write: &Operation) -> bool {

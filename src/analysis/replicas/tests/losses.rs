@@ -97,6 +97,19 @@ fn an_update_of_a_set_or_counter_is_lost_only_to_a_concurrent_one() {
 }
 
 #[test]
+fn a_later_add_shows_that_a_replica_has_applied_the_remove_unless_reads_are_balanced() {
+    let writes = "1 add@k 1 10..11\n2 remove@k 1 20..21\n1 add@k 2 30..31";
+    for (state, more, expected) in [
+        ("[2]", "", Resurrection),
+        ("[]", "", Conflict),
+        ("[2]", "3 read@k -> [] 50..51", Conflict),
+    ] {
+        let lines = format!("{writes}{}{more}", everywhere("read", state, 40));
+        assert_eq!(cause("set", &lines, "[1 2]"), Some(expected), "{state} {more}");
+    }
+}
+
+#[test]
 fn each_verdict_excuses_its_own_losses_and_the_headline_counts_them() {
     use Status::{Fail, Pass};
     let removed = format!("1 add@k 1 10..11{}1 remove@k 1 30..31\n", everywhere("read", "[1]", 20));
