@@ -412,7 +412,7 @@ impl Run<'_> {
         clock: Clock,
     ) -> Result<Ending, HarnessFault> {
         let unwritten = HarnessFault::unwritten;
-        let ending = match (self.monitor.first_crash(), played) {
+        Ok(match (self.monitor.first_crash(), played) {
             (None, played)
             | (_, played @ (Ok(Ending::Complete) | Err(HarnessFault::History(_)))) => played?,
             (Some(crash), played) => {
@@ -428,8 +428,7 @@ impl Run<'_> {
                 let verb = if crash.cause == Cause::Crash { "crashed" } else { "was killed" };
                 Ending::Fault { message: format!("{} {verb}", crash.subject()), log: None }
             }
-        };
-        Ok(ending)
+        })
     }
 
     /// Leaves no key in a cluster that others use, or says what stays. `healed`: no link is cut.

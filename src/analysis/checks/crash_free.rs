@@ -10,7 +10,7 @@ use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role
 use crate::analysis::context::Processes;
 use crate::analysis::diagnosis::Quoted;
 use crate::spec::TargetSpec;
-use crate::store::exits::{Cause, Exit, Exits};
+use crate::store::exits::{Exit, Exits};
 use crate::store::node_logs::{LogFile, Logs, Quote};
 use crate::support::text;
 
@@ -51,8 +51,7 @@ fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<(Finding, Op
             (format!("{first}{more}{hint}"), Validity::Invalid { witness: Box::new(witness) })
         }
         None => {
-            let unclear =
-                exits.exits.iter().find(|exit| matches!(exit.cause, Cause::Unclear(_)))?;
+            let unclear = exits.first_final()?;
             (unclear.to_string(), Validity::Unknown { reason: unclear.to_string() })
         }
     };
@@ -87,7 +86,7 @@ mod tests {
 
     use super::*;
     use crate::analysis::synthetic;
-    use crate::store::exits::Reason;
+    use crate::store::exits::{Cause, Reason};
     use crate::store::node_logs::tests::{append, open};
 
     fn checked(exits: Vec<Exit>) -> Option<Finding> {

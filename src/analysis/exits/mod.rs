@@ -37,8 +37,6 @@ pub fn is_complete(facts: &[Fact]) -> bool {
 #[derive(Default)]
 pub struct Ledger {
     pub record: Exits,
-    /// The first exit that ends the run.
-    pub fatal: Option<Exit>,
     pub is_ready: bool,
     pub last_heal: Time,
     pub responses: Responses,

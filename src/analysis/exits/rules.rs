@@ -53,9 +53,6 @@ impl Ledger {
         let described = self.describe(exit);
         let (cause, reaction) = self.rule(exit);
         self.record.exits.extend(cause.map(|cause| Exit { cause, ..described }));
-        if reaction == Reaction::EndRun && self.fatal.is_none() {
-            self.fatal = self.record.exits.last().cloned();
-        }
         reaction
     }
 

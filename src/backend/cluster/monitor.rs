@@ -24,7 +24,7 @@ use crate::support::clock::Clock;
 #[derive(Default)]
 pub struct Monitor {
     state: Mutex<State>,
-    crashed: watch::Sender<bool>,
+    crashed: watch::Sender<Option<Exit>>,
 }
 
 #[derive(Default)]
@@ -74,8 +74,9 @@ impl Monitor {
         policy::advise(state.ledger.node(&exit.node).policy, &exit, reaction);
         if reaction == Reaction::Restart {
             state.note_allowed_exit(&exit);
+        } else if reaction == Reaction::EndRun && self.first_crash().is_none() {
+            self.crashed.send_replace(state.ledger.record.exits.last().cloned());
         }
-        self.crashed.send_replace(state.ledger.fatal.is_some());
         reaction
     }
 
@@ -99,17 +100,12 @@ impl Monitor {
     /// Returns at the [first crash](Self::first_crash).
     pub async fn crashed(&self) {
         // The sender lives as long as `self`.
-        let _ = self.crashed.subscribe().wait_for(|&crashed| crashed).await;
+        let _ = self.crashed.subscribe().wait_for(Option::is_some).await;
     }
 
     /// The exit that ends the run: a crash, or a kill from outside.
     pub fn first_crash(&self) -> Option<Exit> {
-        self.state().ledger.fatal.clone()
-    }
-
-    /// Whether a fault that made the node exit still lasts.
-    pub fn is_impaired(&self, node: &Name) -> bool {
-        self.state().ledger.record.reasons(node, Time::MAX).next().is_some()
+        self.crashed.borrow().clone()
     }
 
     pub fn unconfirmed_restart(&self, node: &Name) -> Option<Restart> {

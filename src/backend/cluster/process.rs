@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
+use splitbrain_checkers::history::Time;
 use tokio::process::Child;
 use tokio::sync::{Mutex, Notify, mpsc};
 use tokio::task::JoinHandle;
@@ -330,9 +331,9 @@ impl Watched {
 
     /// Starts it again as soon as no fault keeps it down. `None` if the run ends first.
     async fn restart(&self, monitor: &Monitor) -> io::Result<Option<Child>> {
-        let mut has_paused = false;
+        let (node, mut has_paused) = (&self.launch.log.node, false);
         loop {
-            let is_healed = has_paused && !monitor.is_impaired(&self.launch.log.node);
+            let is_healed = has_paused && monitor.exits().reasons(node, Time::MAX).count() == 0;
             {
                 // Locked, so that nobody kills the old group while there is a new one.
                 let mut state = self.state();

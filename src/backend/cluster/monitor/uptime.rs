@@ -77,8 +77,7 @@ impl Monitor {
     /// If the node's [probation](Self::probation) has not passed since the last heal.
     pub fn check_stable(&self, node: &Name) -> Result<(), String> {
         let mut state = self.state();
-        let since_heal = state.since_heal();
-        let uptime = &*state.uptime(node);
+        let (since_heal, uptime) = (state.since_heal(), &*state.uptime(node));
         let Some(Failure { time, status, is_repeated, probation }) = &uptime.failure else {
             return Ok(());
         };
