@@ -109,15 +109,16 @@ impl Monitor {
 impl State {
     pub(super) fn note_allowed_exit(&mut self, exit: &Observed) {
         let (is_ready, is_before_faults) = (self.ledger.is_ready, self.ledger.faults.is_empty());
-        let node = self.ledger.node(&exit.node);
-        let is_watched =
-            is_ready && (node.is_service() || node.policy.role.is_none() && exit.process.is_none());
+        let role = self.ledger.node(&exit.node).policy.role;
+        if role == Some(NodeRole::Job) || role.is_none() && exit.process.is_some() {
+            return;
+        }
         // A worker may recycle itself at any time, but a database server has to stay up.
-        let is_worker = node.policy.role == Some(NodeRole::Supporting) || exit.process.is_some();
+        let is_worker = role == Some(NodeRole::Supporting) || exit.process.is_some();
         let uptime = self.uptime(&exit.node);
         uptime.is_periodic |= is_clean(exit) && is_before_faults;
         uptime.was_clean = is_clean(exit) && (is_worker || uptime.is_periodic);
-        if !uptime.was_clean && is_watched {
+        if !uptime.was_clean && is_ready {
             uptime.failure = Some(Failure {
                 time: Instant::now(),
                 status: exit.status.describe(),
@@ -157,6 +158,11 @@ mod tests {
                 "heal" => {
                     let fault = monitor.injecting("pause", &Options::default(), &[], &[]);
                     monitor.record(Event::Healed(fault));
+                }
+                "agent" => {
+                    let exit = Observed::new(node.clone(), ExitStatus::Code(0));
+                    let process = Some(event.to_string());
+                    monitor.exited(Observed { process, restarts: true, ..exit });
                 }
                 "fail" | "finish" => {
                     monitor.set_running(&node, false);
@@ -200,5 +206,6 @@ mod tests {
             }
             assert!(has_recovered(role, "finish start heal finish start 1").await);
         }
+        assert!(!has_recovered(None, "agent heal finish start 9").await);
     }
 }
