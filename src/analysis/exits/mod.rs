@@ -9,8 +9,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Name, Time};
 
 use crate::faults::{self, NodeState, process, wipe};
-use crate::spec::NodeRole;
-use crate::store::exits::{Cause, Excuse, Exit, Exits, Reason};
+use crate::store::exits::{Cause, Excuse, Exits, Reason};
 use crate::store::processes::{Event, Fact, Fault, Policy, Responses};
 pub use rules::{Reaction, SHORTEST_UPTIME, is_clean};
 
@@ -61,13 +60,6 @@ pub struct Node {
     /// An earlier fault that may have damaged its files.
     damage: Option<Reason>,
     disk_healed: Option<Time>,
-}
-
-impl Node {
-    /// Whether it is a service that has to run at the end.
-    pub fn is_service(&self) -> bool {
-        self.policy.role.is_some_and(|role| role != NodeRole::Job) && !self.has_finished
-    }
 }
 
 /// The last restart of a node after a fault.

@@ -3,7 +3,7 @@ use splitbrain_checkers::partition::Pulse;
 
 use super::*;
 use crate::faults::Options;
-use crate::spec::RestartPolicy;
+use crate::spec::{NodeRole, RestartPolicy};
 use crate::store::processes::{ExitStatus, Observed, Oom, Requester};
 
 /// Plays a script on n1 and n2, and returns the record and the last reaction.

@@ -52,7 +52,8 @@ impl Monitor {
 
     /// Whether the node is a service that has to run at the end.
     pub fn is_service(&self, node: &Name) -> bool {
-        self.state().ledger.node(node).is_service()
+        let role = self.state().ledger.node(node).policy.role;
+        role.is_some_and(|role| role != NodeRole::Job) && !self.has_finished(node)
     }
 
     /// Whether the node is a setup job that has exited with 0.

@@ -67,8 +67,8 @@ impl Monitor {
     /// # Errors
     /// If the node is a service that is down or has only just started.
     pub fn check_running(&self, node: &Name) -> Result<(), String> {
-        let mut state = self.state();
-        let (is_service, uptime) = (state.ledger.node(node).is_service(), state.uptime(node));
+        let (is_service, mut state) = (self.is_service(node), self.state());
+        let uptime = state.uptime(node);
         let is_up = uptime.current() >= SHORTEST_UPTIME || uptime.is_periodic && uptime.was_clean;
         if is_up || !is_service { Ok(()) } else { Err("it does not stay up".into()) }
     }
