@@ -4,7 +4,6 @@ use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
@@ -18,8 +17,6 @@ use super::*;
 const PROGRAM: &str = "/usr/sbin/sshd";
 /// An sshd of root needs this folder, which Debian makes when its service starts.
 const ROOTS_FOLDER: &str = "/run/sshd";
-/// Who made that folder has to be the last to use it.
-static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 /// An sshd with throwaway keys. It ends with this value.
 struct Sshd {
@@ -27,13 +24,15 @@ struct Sshd {
     folder: TempDir,
     port: u16,
     made_roots_folder: bool,
-    _turn: MutexGuard<'static, ()>,
+    /// A lock across test processes, because the test that created that directory removes it.
+    _turn: fs::File,
 }
 
 impl Sshd {
     async fn start() -> Sshd {
         assert!(Path::new(PROGRAM).exists(), "no {PROGRAM}: apt-get install openssh-server");
-        let turn = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+        let turn = fs::File::open(PROGRAM).unwrap();
+        turn.lock().unwrap();
         let made_roots_folder = geteuid().is_root() && fs::create_dir(ROOTS_FOLDER).is_ok();
         let folder = tempfile::tempdir().unwrap();
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
