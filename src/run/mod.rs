@@ -299,13 +299,14 @@ impl Run<'_> {
             let socket = of_command.map(|_| ControlSocket::on_command_host(command_entry.as_ref()));
             let socket = socket.transpose()?;
             let launcher = Launcher::new(self, &session, command_entry, socket.as_ref());
-            let mut timeline = Timeline::new(self.current_plan(), &session, controller);
+            let mut timeline =
+                Timeline::new(self.current_plan(), &session, controller, self.progress, &self.stop);
             timeline.deduct_startup(self.started.elapsed());
             timeline.start_command(launcher.as_ref()).await?;
             // Discards the calls of the startup, which no trigger can reach.
             session.take_crash_points().await?;
             let faults = async {
-                let schedule = timeline.play(self.progress, self.stop.clone());
+                let schedule = timeline.play();
                 match (self.console, socket.as_ref().zip(launcher.as_ref())) {
                     (None, _) => schedule.await,
                     (Some(console), None) => console.play(self, &session).await,

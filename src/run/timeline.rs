@@ -50,6 +50,8 @@ pub struct Timeline<'a> {
     target: &'a TargetSpec,
     session: &'a Session,
     prober: recovery::Prober<'a>,
+    progress: &'a Progress,
+    stop: &'a watch::Receiver<bool>,
     began: Instant,
     /// How much longer a healthy phase after a fault may wait for the cluster to recover.
     recovery: Duration,
@@ -123,6 +125,8 @@ impl<'a> Timeline<'a> {
         plan: &'a RunSpec,
         session: &'a Session,
         controller: Controller<'a>,
+        progress: &'a Progress,
+        stop: &'a watch::Receiver<bool>,
     ) -> Timeline<'a> {
         Timeline {
             phases: plan.workload.phases.clone(),
@@ -131,6 +135,8 @@ impl<'a> Timeline<'a> {
             target: &plan.target,
             session,
             prober: recovery::Prober { target: &plan.target, session },
+            progress,
+            stop,
             began: Instant::now(),
             recovery: match plan.workload.await_recovery || plan.tests_after_recovery() {
                 true => recovery::allowance(&plan.target),
@@ -156,20 +162,19 @@ impl<'a> Timeline<'a> {
     }
 
     /// For a session whose clients have already run.
-    pub fn ending(plan: &'a RunSpec, session: &'a Session) -> Timeline<'a> {
-        Timeline {
-            whole: None,
-            ..Timeline::new(plan, session, Controller::with_fixed_rate(plan, session))
-        }
+    pub fn ending(
+        plan: &'a RunSpec,
+        session: &'a Session,
+        progress: &'a Progress,
+        stop: &'a watch::Receiver<bool>,
+    ) -> Timeline<'a> {
+        let controller = Controller::with_fixed_rate(plan, session);
+        Timeline { whole: None, ..Timeline::new(plan, session, controller, progress, stop) }
     }
 
     /// Plays every phase. When `stop` turns true the faults are healed and the rest is left out.
-    pub async fn play(
-        &mut self,
-        progress: &Progress,
-        stop: watch::Receiver<bool>,
-    ) -> Result<Ending, HarnessFault> {
-        let status = self.whole.and_then(|plan| Status::start(plan, self.session, progress));
+    pub async fn play(&mut self) -> Result<Ending, HarnessFault> {
+        let status = self.whole.and_then(|plan| Status::start(plan, self.session, self.progress));
         self.status = status.map(RefCell::new);
         self.began = Instant::now();
         self.controller.start()?;
@@ -187,62 +192,60 @@ impl<'a> Timeline<'a> {
                     if !is_after_fault {
                         let is_last = first_cut == Some(number + 1);
                         let more = if is_last { WELL_WITHIN } else { Duration::ZERO };
-                        self.baseline((*length, more), progress, &stop).await?;
-                    } else if let Some(cut) = self.end_episode(*length, progress, &stop).await? {
-                        return self.cut_short(cut, progress, &stop).await;
+                        self.baseline(*length, more).await?;
+                    } else if let Some(cut) = self.end_episode(*length).await? {
+                        return self.cut_short(cut).await;
                     }
                 }
                 PhaseSpec::Faults { .. } => {
                     self.resume();
-                    match self.faults((number, phase), progress, &stop).await {
+                    match self.faults((number, phase)).await {
                         Err(error) if is_missing_leader(&error) && is_after_fault => {
-                            return self.end_without_leader(error, progress, &stop).await;
+                            return self.end_without_leader(error).await;
                         }
                         played => played?,
                     }
                 }
                 PhaseSpec::Settle { .. } => {}
             }
-            if *stop.borrow() {
+            if *self.stop.borrow() {
                 break;
             }
         }
         self.phase = self.phases.len();
-        self.test_last_recovery(progress, &stop).await?;
-        self.finish_command(progress, &stop).await?;
+        self.test_last_recovery().await?;
+        self.finish_command().await?;
         if !self.ends_with_fault() && (first_cut.is_some() || self.session.has_had_requests()) {
-            self.rate_load(self.session.monitor.last_heal(), progress, &stop).await?;
+            self.rate_load(self.session.monitor.last_heal()).await?;
         }
-        if let Some(&PhaseSpec::Settle { limit }) = self.phases.last().filter(|_| !*stop.borrow()) {
+        if let Some(&PhaseSpec::Settle { limit }) =
+            self.phases.last().filter(|_| !*self.stop.borrow())
+        {
             // It waits for a disagreement with fewer reads than the final ones.
-            let compared = self.compare_replicas(progress, &stop).await;
+            let compared = self.compare_replicas().await;
             let limit = compared.map_or(limit + self.settle_extension, |it| it.left);
-            self.settle(limit, progress, &stop).await?;
+            self.settle(limit).await?;
         }
         self.end().await?;
-        let is_complete = self.verify_recovery(progress, &stop).await?.is_some();
+        let is_complete = self.verify_recovery().await?.is_some();
         Ok(if is_complete { Ending::Complete } else { Ending::Interrupted })
     }
 
     /// The wait of `await-recovery` for the nodes that have no clients to show their recovery. False if it
     /// expires.
-    async fn await_readiness(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<bool, HarnessFault> {
+    async fn await_readiness(&mut self) -> Result<bool, HarnessFault> {
         self.end_spike()?;
         let topology = self.target.nodes.topology();
         let (mut nodes, began) = (topology.long_running().to_vec(), Instant::now());
         nodes.retain(|it| self.session.shared.workload.clients == 0 || !topology.roles(it).clients);
-        self.report(RECOVERY, progress);
+        self.report(RECOVERY);
         let hopeless = async {
             while self.prober.given_up().is_none() {
                 tokio::time::sleep(INTERVAL).await;
             }
         };
         let is_ready = tokio::select! {
-            is_ready = self.session.await_ready(&nodes, ReadySign::Serves, self.recovery, stop) => is_ready,
+            is_ready = self.session.await_ready(&nodes, ReadySign::Serves, self.recovery, self.stop) => is_ready,
             () = hopeless => false,
         };
         self.total += began.elapsed();
@@ -277,15 +280,10 @@ impl<'a> Timeline<'a> {
 
     /// Ends a run whose next fault needs a leader. That is a finding if the cluster has not recovered
     /// from the earlier faults, and otherwise an error.
-    async fn end_without_leader(
-        &mut self,
-        error: HarnessFault,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<Ending, HarnessFault> {
+    async fn end_without_leader(&mut self, error: HarnessFault) -> Result<Ending, HarnessFault> {
         self.terminate_command().await?;
         self.end().await?;
-        match self.verify_recovery(progress, stop).await? {
+        match self.verify_recovery().await? {
             Some(true) => {
                 let message = "the next fault needs a leader, but the cluster had none".into();
                 Ok(Ending::Fault { message, log: None })
@@ -300,14 +298,9 @@ impl<'a> Timeline<'a> {
     }
 
     /// Plays a fault phase. One with only partitions goes on while evidence is missing.
-    async fn faults(
-        &mut self,
-        (number, phase): (usize, &PhaseSpec),
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
+    async fn faults(&mut self, (number, phase): (usize, &PhaseSpec)) -> Result<(), HarnessFault> {
         let session = self.session;
-        let schedule = Schedule::new(session, (number, phase), self.recovery, stop);
+        let schedule = Schedule::new(session, (number, phase), self.recovery, self.stop);
         let most = phase.length() + extension(phase);
         let may_be_extended = most > phase.length();
         self.controller.faults_begin(may_be_extended);
@@ -323,11 +316,11 @@ impl<'a> Timeline<'a> {
             schedule.opened().await;
             let limit = Instant::now() + stretch.least;
             tokio::select! {
-                waited = self.wait(stretch, awaited, progress, stop) => waited?,
+                waited = self.wait(stretch, awaited) => waited?,
                 () = schedule.finished_early() => {}
             }
             self.total = self.total.saturating_sub(limit.saturating_duration_since(Instant::now()));
-            if self.for_hunt && *stop.borrow() {
+            if self.for_hunt && *self.stop.borrow() {
                 // The operations in flight end during the heal, which can take seconds.
                 session.clients.iter().for_each(NodeClients::pause);
             }
@@ -342,15 +335,10 @@ impl<'a> Timeline<'a> {
     }
 
     /// Ends early when `stop` turns true: what was read until then refutes no agreement.
-    async fn settle(
-        &self,
-        limit: Duration,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
+    async fn settle(&self, limit: Duration) -> Result<(), HarnessFault> {
         self.session.pause_clients().await;
         self.session.mark("settle", Value::Nil)?;
-        self.report("settling", progress);
+        self.report("settling");
         let Session { clients, shared, folder, .. } = self.session;
         if shared.workload.clients == 0 {
             return Ok(());
@@ -358,7 +346,7 @@ impl<'a> Timeline<'a> {
         let history = folder.history();
         tokio::select! {
             read = final_reads(clients, shared, &history, limit) => read,
-            () = stopped(stop) => Ok(()),
+            () = stopped(self.stop) => Ok(()),
         }
     }
 
@@ -367,13 +355,11 @@ impl<'a> Timeline<'a> {
         &mut self,
         Stretch { purpose, least, most }: Stretch,
         awaited: impl Fn(&mut Controller) -> Option<&'static str>,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
     ) -> Result<(), HarnessFault> {
         let (began, planned) = (Instant::now(), self.total);
         let mut until = began + least;
         self.controller.update()?;
-        while !*stop.borrow() {
+        while !*self.stop.borrow() {
             if Instant::now() >= until {
                 self.awaited =
                     (until < began + most).then(|| awaited(&mut self.controller)).flatten();
@@ -393,10 +379,10 @@ impl<'a> Timeline<'a> {
             }
             let labels = self.session.labels().join(", ");
             self.follow_command_faults(purpose, !labels.is_empty())?;
-            self.report(if labels.is_empty() { purpose.label() } else { &labels }, progress);
+            self.report(if labels.is_empty() { purpose.label() } else { &labels });
             tokio::select! {
                 () = sleep_until(until.min(Instant::now() + self.controller.interval())) => {}
-                () = stopped(stop) => {}
+                () = stopped(self.stop) => {}
             }
             self.controller.update()?;
         }
@@ -413,7 +399,7 @@ impl<'a> Timeline<'a> {
             .sum()
     }
 
-    fn report(&self, phase: &str, progress: &Progress) {
+    fn report(&self, phase: &str) {
         let tally = &self.session.shared.tally;
         let update = Update {
             phase: phase.to_string(),
@@ -428,7 +414,7 @@ impl<'a> Timeline<'a> {
             Some(status) => {
                 status.borrow_mut().show(&update, self.reserve(), self.awaited, self.session)
             }
-            None => progress.show(&update),
+            None => self.progress.show(&update),
         }
     }
 }

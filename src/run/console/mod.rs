@@ -157,7 +157,7 @@ impl Console {
         // Ctrl-C is the normal end here. Only a crash cuts the final reads short.
         let has_crashed = run.monitor.first_crash().is_some();
         let crash = or_crash(watch::channel(has_crashed).1, Arc::clone(&run.monitor));
-        Timeline::ending(&ending, session).play(run.progress, crash).await
+        Timeline::ending(&ending, session, run.progress, &crash).play().await
     }
 }
 

@@ -4,14 +4,12 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
-use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::{Purpose, Stretch, Timeline};
 use crate::run::clients::settle_clients;
 use crate::run::controller::Controller;
 use crate::support::error::HarnessFault;
-use crate::support::progress::Progress;
 use crate::workload::final_reads::comparison::agree_under_load;
 use crate::workload::final_reads::replicas::Replicas;
 
@@ -21,11 +19,7 @@ const SILENT: Duration = Duration::from_secs(1);
 impl Timeline<'_> {
     /// Call at the end of a healthy phase that follows a fault. A hunt's run pauses its clients and compares all
     /// keys instead.
-    pub(super) async fn await_agreement(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
+    pub(super) async fn await_agreement(&mut self) -> Result<(), HarnessFault> {
         let precedes_fault = self.phases.get(self.phase + 1).is_some_and(|it| it.is_fault());
         let Some(most) = self.agreement_wait.filter(|_| precedes_fault) else { return Ok(()) };
         let session = self.session;
@@ -44,7 +38,7 @@ impl Timeline<'_> {
         let awaited = |_: &mut Controller| Some("waiting for the replicas to agree");
         tokio::select! {
             () = agreement => {}
-            expired = self.wait(stretch, awaited, progress, stop) => {
+            expired = self.wait(stretch, awaited) => {
                 expired?;
                 // One missed deadline fails the run, so the later faults need not wait.
                 self.agreement_wait = None;

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
-use tokio::sync::watch;
 
 use super::{AWAITING_COMMAND, Purpose, Stretch, Timeline};
 use crate::run::command::{Launcher, RunningCommand};
@@ -12,7 +11,6 @@ use crate::run::session::ReadySign;
 use crate::run::{console, stopped};
 use crate::support::duration;
 use crate::support::error::HarnessFault;
-use crate::support::progress::Progress;
 
 /// The least time from the nodes' readiness to a test of their recovery. No health check shows that the
 /// services have reconnected to each other.
@@ -32,71 +30,59 @@ impl<'a> Timeline<'a> {
     }
 
     /// The launcher of a command with `--after-recovery`, unless the run is stopped.
-    fn recovery_test(&self, stop: &watch::Receiver<bool>) -> Option<&'a Launcher<'a>> {
-        self.launcher.filter(|it| it.command.after_recovery && !*stop.borrow())
+    fn recovery_test(&self) -> Option<&'a Launcher<'a>> {
+        self.launcher.filter(|it| it.command.after_recovery && !*self.stop.borrow())
     }
 
     /// Executes the command of `--after-recovery`. Call at the end of a healthy phase.
-    pub(super) async fn test_recovery(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
-        if let Some((_, recovered)) = self.recovery_test(stop).zip(self.recovered.take()) {
+    pub(super) async fn test_recovery(&mut self) -> Result<(), HarnessFault> {
+        if let Some((_, recovered)) = self.recovery_test().zip(self.recovered.take()) {
             let rest = RECONNECT.saturating_sub(recovered.elapsed());
-            self.prolong(rest, progress, stop).await?;
+            self.prolong(rest).await?;
             // A follower is ready during an election. If none ends, the command shows whether that matters.
             if self.session.shared.recorder.feed().last_leader().is_some() {
                 tokio::select! {
                     _ = self.session.primary() => {}
-                    () = stopped(stop) => {}
+                    () = stopped(self.stop) => {}
                 }
             }
         }
-        let Some(launcher) = self.recovery_test(stop) else { return Ok(()) };
+        let Some(launcher) = self.recovery_test() else { return Ok(()) };
         let Some(command) = launcher.start().await? else { return Ok(()) };
-        self.await_exit(&command, progress, stop).await?;
+        self.await_exit(&command).await?;
         command.finish().await
     }
 
     /// The same for a schedule that ends with a fault.
-    pub(super) async fn test_last_recovery(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
-        if self.recovery_test(stop).is_none() || !self.ends_with_fault() {
+    pub(super) async fn test_last_recovery(&mut self) -> Result<(), HarnessFault> {
+        if self.recovery_test().is_none() || !self.ends_with_fault() {
             return Ok(());
         }
         self.continue_without_clients().await?;
         tokio::select! {
             // A node that is never ready is judged at the end of the run.
             _ = self.session.until_ready(self.session.topology.long_running(), ReadySign::Serves, self.recovery) => {}
-            () = stopped(stop) => {}
+            () = stopped(self.stop) => {}
         }
         self.recovered = Some(tokio::time::Instant::now());
-        self.test_recovery(progress, stop).await
+        self.test_recovery().await
     }
 
     /// Prolongs the schedule until the command has ended. If `stop` turns true, terminates it.
-    pub(super) async fn finish_command(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
+    pub(super) async fn finish_command(&mut self) -> Result<(), HarnessFault> {
         let Some(command) = self.command.take() else { return Ok(()) };
-        if !*stop.borrow() {
+        if !*self.stop.borrow() {
             command.end_schedule()?;
             if self.ends_with_fault() {
                 self.continue_without_clients().await?;
             }
-            self.await_exit(&command, progress, stop).await?;
+            self.await_exit(&command).await?;
         }
         self.command = Some(command);
         self.terminate_command().await?;
         if self.session.has_had_requests() {
             self.session.mark("healthy", Value::Nil)?;
-            self.prolong(console::RECOVERY, progress, stop).await?;
+            self.prolong(console::RECOVERY).await?;
         }
         Ok(())
     }
@@ -132,26 +118,16 @@ impl<'a> Timeline<'a> {
         self.session.mark("healthy", Value::Nil)
     }
 
-    pub(super) async fn prolong(
-        &mut self,
-        length: Duration,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
+    pub(super) async fn prolong(&mut self, length: Duration) -> Result<(), HarnessFault> {
         self.total += length;
         let stretch = Stretch { purpose: Purpose::Recovery, least: length, most: length };
-        self.wait(stretch, |_| None, progress, stop).await
+        self.wait(stretch, |_| None).await
     }
 
-    async fn await_exit(
-        &mut self,
-        command: &RunningCommand,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<(), HarnessFault> {
+    async fn await_exit(&mut self, command: &RunningCommand) -> Result<(), HarnessFault> {
         // The command's time limit comes first.
         let (least, most) = (Duration::ZERO, 2 * duration::LONGEST);
         let awaited = |_: &mut Controller| (!command.has_ended()).then_some(AWAITING_COMMAND);
-        self.wait(Stretch { purpose: Purpose::Command, least, most }, awaited, progress, stop).await
+        self.wait(Stretch { purpose: Purpose::Command, least, most }, awaited).await
     }
 }

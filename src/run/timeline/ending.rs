@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Time;
-use tokio::sync::watch;
 
 use super::{HUNT_INTERVAL, RECOVERY, Timeline};
 use crate::analysis::recovery::{Goal, Standing};
@@ -14,7 +13,7 @@ use crate::run::stopped;
 use crate::spec::PhaseSpec;
 use crate::store::probes::Fact;
 use crate::support::error::HarnessFault;
-use crate::support::progress::{INTERVAL, Progress};
+use crate::support::progress::INTERVAL;
 
 /// The least time under load after the final reads.
 const LEAST_LOAD: Duration = Duration::from_millis(500);
@@ -28,11 +27,9 @@ impl Timeline<'_> {
         &mut self,
         goal: Goal,
         limit: Duration,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
     ) -> Result<Standing, HarnessFault> {
         let (prober, began, mut is_announced) = (self.prober, self.prober.now(), false);
-        while !*stop.borrow() && prober.given_up().is_none() {
+        while !*self.stop.borrow() && prober.given_up().is_none() {
             let (mut until, waited) = (prober.now(), prober.now().since(began));
             if let Goal::Rate { since } = goal {
                 // Successes are known sooner than timeouts, so the rate ends at the oldest request in flight.
@@ -53,7 +50,7 @@ impl Timeline<'_> {
                 _ if until < began => HUNT_INTERVAL,
                 (standing, _) => return Ok(standing),
             };
-            self.prolong(pause.min(limit - waited), progress, stop).await?;
+            self.prolong(pause.min(limit - waited)).await?;
         }
         Ok(Standing::Pending)
     }
@@ -64,43 +61,34 @@ impl Timeline<'_> {
     }
 
     /// Prolongs the load, which has run `since` then. Stopping it could end an outage that it sustains.
-    pub(super) async fn rate_load(
-        &mut self,
-        since: Time,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<Standing, HarnessFault> {
+    pub(super) async fn rate_load(&mut self, since: Time) -> Result<Standing, HarnessFault> {
         // Even after a long healthy phase, a brief stall at its end gets the time to pass.
         let deadline = self.prober.snapshot().deadline;
         let limit = deadline.saturating_sub(self.prober.now().since(since)).max(deadline / 2);
-        self.await_recovery(Goal::Rate { since }, limit, progress, stop).await
+        self.await_recovery(Goal::Rate { since }, limit).await
     }
 
     /// Whether something did not recover. `None` if the run is stopped first. Call after the history has ended.
-    pub(super) async fn verify_recovery(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<Option<bool>, HarnessFault> {
-        if *stop.borrow() {
+    pub(super) async fn verify_recovery(&mut self) -> Result<Option<bool>, HarnessFault> {
+        if *self.stop.borrow() {
             return Ok(None);
         }
-        self.report(RECOVERY, progress);
-        let (session, prober) = (self.session, self.prober);
+        self.report(RECOVERY);
+        let (session, prober, stop) = (self.session, self.prober, self.stop);
         let needs_load = self.phase == self.phases.len()
             && self.ends_with_fault()
             && session.shared.workload.clients > 0;
         let verify = async {
             prober.probe_restarts().await;
-            if self.probe(progress, stop).await? && needs_load {
+            if self.probe().await? && needs_load {
                 let since = prober.now();
                 session.clients.iter().for_each(NodeClients::resume_unrecorded);
-                self.prolong(LEAST_LOAD, progress, stop).await?;
-                self.rate_load(since, progress, stop).await?;
+                self.prolong(LEAST_LOAD).await?;
+                self.rate_load(since).await?;
                 session.pause_clients().await;
-                self.probe(progress, stop).await?;
+                self.probe().await?;
             }
-            let has_failure = (!*stop.borrow()).then(|| prober.finish());
+            let has_failure = (!*self.stop.borrow()).then(|| prober.finish());
             has_failure.transpose().map_err(HarnessFault::unwritten)
         };
         tokio::select! {
@@ -113,11 +101,7 @@ impl Timeline<'_> {
     }
 
     /// Probes every service, and then the suspects. Returns whether all were back in time.
-    async fn probe(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<bool, HarnessFault> {
+    async fn probe(&mut self) -> Result<bool, HarnessFault> {
         let (prober, began) = (self.prober, self.prober.now());
         for pass in 0..3 {
             match pass {
@@ -126,7 +110,7 @@ impl Timeline<'_> {
                 0 | 1 => prober.journal().record(Fact::Epoch(prober.now())),
                 _ => prober.probe_suspects().await,
             }
-            let standing = self.await_recovery(Goal::Probes, Duration::MAX, progress, stop).await?;
+            let standing = self.await_recovery(Goal::Probes, Duration::MAX).await?;
             if standing == Standing::Failed {
                 prober.probe_separately().await;
             }

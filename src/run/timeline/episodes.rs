@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
-use tokio::sync::watch;
 
 use super::{Purpose, Stretch, Timeline};
 use crate::analysis::recovery::{Goal, Standing};
@@ -14,7 +13,6 @@ use crate::spec::PhaseSpec;
 use crate::spec::hunt::LIGHT_LOAD_MARK;
 use crate::store::Ending;
 use crate::support::error::HarnessFault;
-use crate::support::progress::Progress;
 use crate::support::text;
 use crate::workload::final_reads::comparison::{Compared, Comparison, sample};
 
@@ -57,25 +55,22 @@ impl Timeline<'_> {
     pub(super) async fn end_episode(
         &mut self,
         length: Duration,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
     ) -> Result<Option<Shortcut>, HarnessFault> {
-        let is_ready = self.recovery.is_zero() || self.await_readiness(progress, stop).await?;
+        let is_ready = self.recovery.is_zero() || self.await_readiness().await?;
         let stretch = Stretch { purpose: Purpose::Healthy, least: length, most: length };
-        self.wait(stretch, |_| None, progress, stop).await?;
+        self.wait(stretch, |_| None).await?;
         // A hunt spends half of the time under light load, so that an overload does not count as an outage.
         let light = if self.for_hunt { self.recovery / 2 } else { Duration::ZERO };
         let mut has_recovered = is_ready
-            && self.await_recovery(Goal::Service, self.recovery - light, progress, stop).await?
-                == Standing::Back;
-        if !has_recovered && !light.is_zero() && !*stop.borrow() {
+            && self.await_recovery(Goal::Service, self.recovery - light).await? == Standing::Back;
+        if !has_recovered && !light.is_zero() && !*self.stop.borrow() {
             if is_ready && self.prober.given_up().is_none() {
                 let half = text::duration(light);
                 self.suspicion.replace(Some(format!(
                     "the cluster has not recovered after {half}. It gets {half} more under light load"
                 )));
                 self.set_light_load(true);
-                let standing = self.await_recovery(Goal::Service, light, progress, stop).await?;
+                let standing = self.await_recovery(Goal::Service, light).await?;
                 has_recovered = standing == Standing::Back;
             }
             if !has_recovered {
@@ -89,22 +84,18 @@ impl Timeline<'_> {
             self.set_light_load(false);
             self.suspicion.take();
         }
-        self.test_recovery(progress, stop).await?;
-        self.await_agreement(progress, stop).await?;
+        self.test_recovery().await?;
+        self.await_agreement().await?;
         // A schedule that does not wait for recovery means its next fault to hit it.
         if !has_recovered || !self.phases.get(self.phase + 1).is_some_and(PhaseSpec::is_fault) {
             return Ok(None);
         }
-        let compared = self.compare_replicas(progress, stop).await;
+        let compared = self.compare_replicas().await;
         Ok(compared.filter(|it| !it.agree).map(|it| Shortcut::Disagreement(it.left)))
     }
 
     /// Pauses the clients and compares the replicas. `None` if this run compares none, or is stopped first.
-    pub(super) async fn compare_replicas(
-        &mut self,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Option<Compared> {
+    pub(super) async fn compare_replicas(&mut self) -> Option<Compared> {
         let (limit, session) = (self.comparison_limit?, self.session);
         session.clients.iter().for_each(NodeClients::pause);
         let objects = &session.shared.objects;
@@ -119,14 +110,14 @@ impl Timeline<'_> {
                     "the replicas disagree on {keys}. The run fails if that lasts for {limit}"
                 )));
             }
-            self.report("comparing replicas", progress);
+            self.report("comparing replicas");
         };
         let nodes = settle_clients(&session.clients, |it| it.reads_replica);
         let data_type = session.shared.workload.data_type;
         let comparison = Comparison { nodes: &nodes, data_type, limit, report: &report };
         let compared = tokio::select! {
             compared = comparison.run(keys, session.pause_clients()) => compared,
-            () = stopped(stop) => return None,
+            () = stopped(self.stop) => return None,
         };
         if compared.agree {
             self.suspicion.take();
@@ -135,25 +126,24 @@ impl Timeline<'_> {
     }
 
     /// Records what the checks need to judge the cause, and ends the run.
-    pub(super) async fn cut_short(
-        &mut self,
-        shortcut: Shortcut,
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
-    ) -> Result<Ending, HarnessFault> {
-        self.finish_command(progress, stop).await?;
+    pub(super) async fn cut_short(&mut self, shortcut: Shortcut) -> Result<Ending, HarnessFault> {
+        self.finish_command().await?;
         let message = match shortcut {
             Shortcut::Outage(message) => {
                 self.end().await?;
-                self.verify_recovery(progress, stop).await?;
+                self.verify_recovery().await?;
                 message
             }
             Shortcut::Disagreement(left) => {
-                self.settle(left, progress, stop).await?;
+                self.settle(left).await?;
                 self.end().await?;
                 "the replicas kept disagreeing after an episode".into()
             }
         };
-        Ok(if *stop.borrow() { Ending::Interrupted } else { Ending::Fault { message, log: None } })
+        Ok(if *self.stop.borrow() {
+            Ending::Interrupted
+        } else {
+            Ending::Fault { message, log: None }
+        })
     }
 }

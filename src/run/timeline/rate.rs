@@ -3,13 +3,11 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
-use tokio::sync::watch;
 
 use super::{Purpose, Stretch, Timeline};
 use crate::run::controller::Controller;
 use crate::spec::{RATE_MARK, RunSpec};
 use crate::support::error::HarnessFault;
-use crate::support::progress::Progress;
 
 /// The most operations per second per node while a hunt confirms a stall.
 const LIGHT_LOAD: f64 = 10.0;
@@ -30,9 +28,8 @@ impl Timeline<'_> {
     /// Plays a healthy phase before the first fault. It lasts up to `more` longer, until the cluster is well.
     pub(super) async fn baseline(
         &mut self,
-        (length, more): (Duration, Duration),
-        progress: &Progress,
-        stop: &watch::Receiver<bool>,
+        length: Duration,
+        more: Duration,
     ) -> Result<(), HarnessFault> {
         // A hunt's first phase is shorter than the latency bound.
         let awaits_service = !self.recovery.is_zero() && self.session.shared.workload.clients > 0;
@@ -41,12 +38,12 @@ impl Timeline<'_> {
             (!is_well).then_some("waiting for all nodes to serve")
         };
         let stretch = |least, most| Stretch { purpose: Purpose::Healthy, least, most };
-        self.wait(stretch(length, length), awaited, progress, stop).await?;
-        if !more.is_zero() && !*stop.borrow() && awaited(&mut self.controller).is_some() {
+        self.wait(stretch(length, length), awaited).await?;
+        if !more.is_zero() && !*self.stop.borrow() && awaited(&mut self.controller).is_some() {
             self.end_spike()?;
-            self.wait(stretch(Duration::ZERO, more), awaited, progress, stop).await?;
+            self.wait(stretch(Duration::ZERO, more), awaited).await?;
         }
-        self.test_recovery(progress, stop).await
+        self.test_recovery().await
     }
 
     fn change_rate(&mut self, plan: &RunSpec, rate: Option<f64>) -> Result<(), HarnessFault> {

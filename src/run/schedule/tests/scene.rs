@@ -129,8 +129,9 @@ impl Scene {
 
     /// Plays the timeline, and `script` meanwhile.
     pub async fn try_play(&self, script: impl Future) -> Result<Ending, HarnessFault> {
-        let mut timeline =
-            Timeline::new(&self.plan, &self.session, Controller::new(&self.plan, &self.session));
+        let (progress, stop) = (Progress::Quiet, self.stop.subscribe());
+        let controller = Controller::new(&self.plan, &self.session);
+        let mut timeline = Timeline::new(&self.plan, &self.session, controller, &progress, &stop);
         let script = async {
             script.await;
             pending().await
@@ -138,7 +139,7 @@ impl Scene {
         tokio::select! {
             biased;
             ending = script => ending,
-            ending = timeline.play(&Progress::Quiet, self.stop.subscribe()) => ending,
+            ending = timeline.play() => ending,
             () = sleep(Duration::from_secs(3600)) => panic!("it hangs: {:?}", self.backend.calls()),
         }
     }
