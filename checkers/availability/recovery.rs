@@ -131,7 +131,7 @@ mod tests {
                 let ends = if at < 2_000 || second.contains(&at) { Ends::Fail } else { Ends::Ok };
                 run.load("n2", Function::Write, (at, at + 50), [50, 2], ends);
             }
-            let partitions = [partition(&[&["n2", "n3"], &["n1"]], 0, 40_000)];
+            let partitions = [partition(&[&["n2", "n3"], &["n1"]], 2, 40_000)];
             let (found, _) = crate::availability::check(
                 &run.finish(),
                 &partitions,
