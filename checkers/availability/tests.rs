@@ -222,6 +222,7 @@ fn strips_tell_answers_errors_and_silence_apart() {
     history.cas("n1", "k", (1, 2), (130, 140), Ends::Mismatch);
     history.write("n1", "k", 3, (220, 0), Ends::Never);
     history.replica_read("n1", "k", Value::Nil, (230, 240), Ends::Ok);
+    history.write("n1", "k", 4, (500, 510), Ends::Ok);
     let strips = bins::strips(&history.finish(), &names(&["n1", "n2"]), millis(100), millis(1000));
     assert_eq!((strips.len(), strips[0].bins.len()), (2, 14));
     let counts = |bin: &bins::Bin| (bin.answered, bin.failed, bin.indeterminate);
