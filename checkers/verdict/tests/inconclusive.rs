@@ -179,7 +179,7 @@ fn where_a_node_answered_in_part_the_machine_must_have_had_time_to_spare() {
         run
     };
     assert_eq!(run(10, &NODES, 10).verdict().kind, Kind::Neither);
-    inconclusive(run(9, &NODES, 10), "(600 of 1200 writes served); the host was busy too");
+    inconclusive(run(9, &NODES, 10), "(601 of 1201 writes served); the host was busy too");
     assert_eq!(run(9, &["n3"], 10).verdict().kind, Kind::Neither, "its peers served");
     let nearly = inconclusive(run(9, &["n3"], 250), "n3 was partly available");
     assert!(!nearly.sentence.contains("host"), "{}", nearly.sentence);
