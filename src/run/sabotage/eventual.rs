@@ -91,10 +91,13 @@ impl ApCase {
         let keys = if self.has_fixed_keys { "" } else { "writes-per-key: 8" };
         let expected = Vec::from_iter(verdict.into_iter().chain(self.has_limit.then_some(LIMIT)));
         let expect = if expected.is_empty() { "" } else { &format!("expect: {expected:?}") };
-        let second = self.second_fault.map(|it| format!("{{ {it}, for: 4s }}, {{ healthy: 4s }},"));
+        // A partition that is far too short for a verdict is not extended.
+        let length = if self.expects_ap { 12 } else { 6 };
+        let second =
+            self.second_fault.map(|it| format!("{{ {it}, for: {length}s }}, {{ healthy: 4s }},"));
         format!(
             "type: {object}\nclients: 1\nkeys: 4\n{keys}\n{claim}\n{expect}\nphases: [\
-             {{ healthy: 3s }}, {{ partition: {{ isolate: n3 }}, for: 6s }}, {{ healthy: 10s }}, \
+             {{ healthy: 3s }}, {{ partition: {{ isolate: n3 }}, for: {length}s }}, {{ healthy: 10s }}, \
              {} {{ settle: 3s }}]",
             second.unwrap_or_default()
         )

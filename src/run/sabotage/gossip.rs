@@ -59,7 +59,7 @@ pub enum Flaw {
     DiscardsIsolatedWrites,
     /// A repair finds no tombstone, and copies the deleted value back.
     PurgesTombstones,
-    /// At the first heal, every node restores what was deleted before the fault.
+    /// After the first repair, every node restores values that all of them had deleted.
     RestoresDeleted,
 }
 
@@ -96,7 +96,7 @@ struct State {
     replicas: [BTreeMap<Name, BTreeMap<Value, Cell>>; NODES],
     /// By sender and receiver, while they have hints.
     links: BTreeMap<(usize, usize), Link>,
-    /// What every replica deleted before the first fault.
+    /// What [`Flaw::RestoresDeleted`] restores.
     deleted: Vec<Update>,
 }
 
@@ -120,7 +120,9 @@ impl State {
             return Value::Nil;
         }
         let update = self.update(node, request, now);
-        if update.cell.value == Value::Nil && missed.is_empty() && self.processes.heals() == 0 {
+        // Few registers stay deleted from before the fault, too few for every run to have one.
+        let is_restored = missed.is_empty() || self.design.object == Object::Deletable;
+        if update.cell.value == Value::Nil && is_restored && self.processes.heals() == 0 {
             let cell = self.cell(node, &update.key, &update.part).clone();
             self.deleted.push(Update { cell, ..update.clone() });
         }
@@ -168,7 +170,7 @@ impl State {
     fn repair(&mut self, now: Time) {
         let (Gossip { repair, resends_recent, flaw, .. }, heals) =
             (self.design, self.processes.heals());
-        if flaw == Some(Flaw::RestoresDeleted) && heals > 0 {
+        if flaw == Some(Flaw::RestoresDeleted) && heals > 0 && self.links.is_empty() {
             std::mem::take(&mut self.deleted).into_iter().for_each(|it| self.resurrect(0, it));
         }
         if flaw == Some(Flaw::RepairsAfterNextFault) && heals < 2 {

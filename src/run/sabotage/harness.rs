@@ -44,6 +44,10 @@ pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> RunSpec {
     for phase in plan.workload.phases.iter_mut().filter(|phase| phase.is_fault()) {
         phase.set_lengths(LATENCY, LATENCY);
     }
+    // Without a fault no key would retire, and later writes could overwrite every lost one.
+    if fault == "healthy" && data_type.name.ends_with("register") {
+        plan.workload.writes_per_key = Some(4);
+    }
     plan
 }
 

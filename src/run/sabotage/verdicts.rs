@@ -171,9 +171,7 @@ async fn only_an_existing_cluster_gets_time_for_tcp_backoff() {
     for (nodes, status) in [(ATTACHED, Status::Pass), (SANDBOX, Status::Fail)] {
         let plan = backend::load(workload, &format!("{nodes}\nfailover-allowance: 1s"), true, 1);
         let outcome =
-            run_on(&plan, design, Some(Existing::default()).filter(|_| nodes == ATTACHED))
-                .await
-                .outcome;
+            run_on(&plan, design, (nodes == ATTACHED).then(Existing::default)).await.outcome;
         assert_eq!(outcome.status, status, "{outcome:?}");
     }
 }
