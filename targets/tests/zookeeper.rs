@@ -9,6 +9,8 @@ use splitbrain_targets::driver::Reply;
 #[tokio::test]
 async fn a_register() {
     let running = start("zookeeper", &[("read", "sync")]).await;
+    // The first session of a cold JVM can take longer than the driver waits for a connection.
+    settle(&running, "x", |replies| replies.iter().all(|it| matches!(it, Reply::Ok(_)))).await;
     check_register(&running).await;
     check_concurrent_cas(&running).await;
     let replies = settle(&running, "x", |replies| {
