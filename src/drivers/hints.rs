@@ -4,7 +4,7 @@
 use serde_json::Value as Json;
 
 /// Parts of messages in lower case, and the fix. The first match wins.
-const CAUSES: [(&[&str], &str); 16] = [
+const CAUSES: [(&[&str], &str); 17] = [
     (
         &["commonname of client sending a request against gateway"],
         "with authentication enabled, etcd's HTTP gateway rejects a client certificate that has a common \
@@ -90,6 +90,10 @@ const CAUSES: [(&[&str], &str); 16] = [
     (
         &["fatal: database \"", "unknown database"],
         "create the database, or set `database` in the driver's section of the target file",
+    ),
+    (
+        &["no such master with that name", "does not monitor `"],
+        "correct or remove `group` in the section `redis-sentinel`. `SENTINEL MASTERS` lists the groups",
     ),
     (
         &["no sentinel responded"],

@@ -17,9 +17,9 @@ pub(crate) struct Survey {
     /// The first error of a node that did not report the members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
-    /// Those of several nodes that share no cluster with another one.
+    /// The groups of nodes that do not know of each other. Empty unless there are several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub standalone: Vec<Name>,
+    pub clusters: Vec<Vec<Name>>,
 }
 
 /// A member of the cluster that is not a node, so that no fault applies to it.
@@ -109,10 +109,10 @@ impl Survey {
 
     /// Why the nodes may not be one whole cluster, as a clause.
     pub fn doubt(&self) -> Option<String> {
-        if !self.standalone.is_empty() {
-            let nodes = text::list(&self.standalone);
+        if !self.clusters.is_empty() {
+            let groups = Vec::from_iter(self.clusters.iter().map(|it| it.join(" "))).join(" | ");
             return Some(format!(
-                "the nodes may not form one cluster: {nodes} reported no other member"
+                "the nodes may be unrelated: they report separate clusters ({groups})"
             ));
         }
         let error = self.refusal.as_ref()?;

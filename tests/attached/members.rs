@@ -77,9 +77,16 @@ fn an_unrelated_server_is_named_and_never_stands_in_for_a_node() {
 
     let flags = "-t redis-sentinel --supporting 127.0.0.1:5000 --attach";
     let doctor = |nodes: &str| shell.succeed(&format!("splitbrain doctor --json {flags} {nodes}"));
-    assert!(!doctor("127.0.0.1:6379,127.0.0.1:6380").contains("no other member"));
+    assert!(!doctor("127.0.0.1:6379,127.0.0.1:6380").contains("separate clusters"));
     let checks = doctor("127.0.0.1:6379,127.0.0.1:6380,127.0.0.1:6390");
-    assert!(checks.contains("n3 reported no other member"), "{checks}");
+    assert!(checks.contains("separate clusters (n1 n2 | n3)"), "{checks}");
+
+    shell.write(
+        "seed.yaml",
+        "{ driver: redis-sentinel, access: local, nodes: { n1: '127.0.0.1:5000' } }",
+    );
+    let file = shell.succeed("splitbrain doctor -t seed.yaml --discover");
+    assert!(file.contains(":6379") && file.contains(":6380") && !file.contains(":6390"), "{file}");
 
     shell.succeed("redis-cli config resetstat");
     let run = shell.run(&light(&["healthy: 1s"]), &format!("{flags} 127.0.0.1:6390"));

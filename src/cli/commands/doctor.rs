@@ -9,7 +9,7 @@ use crate::backend::attach::{self, discovery};
 use crate::backend::doctor::{Check, Status, examine, healthy, render};
 use crate::cli::{Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::doctor;
-use crate::spec::{TargetRef, TargetSpec};
+use crate::spec::{TargetRef, TargetSource, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
@@ -60,7 +60,14 @@ fn discovered(flags: &TargetArgs) -> Result<(Vec<Check>, String), Exit> {
         ));
     };
     let members = discover::members(&listed)?;
-    let named_all = discover::with_members(&named, &listed, &members);
+    let mut seed = named.clone();
+    // A file with one local node is only a starting point, so the checks cover the members, as with `--attach`.
+    if let ([node], [_, _, ..]) = (listed.nodes.all(), &members[..])
+        && listed.is_local()
+    {
+        seed.source = TargetSource::Attach { addresses: node.address(), supporting: Vec::new() };
+    }
+    let named_all = discover::with_members(&seed, &listed, &members);
     let mut checks = of_a_cluster(&named_all, loading::target(&named_all, &set)?)?;
     if let Some(found) = discover::not_found(&members) {
         checks.retain(|check| check.name != MEMBERS);

@@ -5,6 +5,8 @@ use std::net::IpAddr;
 
 use splitbrain_targets::members::{Member, Roles};
 
+use crate::backend::attach::bypasses::groups;
+
 /// How a node can be recognised.
 #[derive(Debug, Default)]
 pub struct Identity {
@@ -126,10 +128,19 @@ pub fn missing<'a>(nodes: &[Identity], reports: &'a [Reported]) -> Vec<&'a Repor
     unmatched
 }
 
-/// Whether a node knows of no other member, and no other database node knows of it. `reported` is the number of
-/// its own reports.
-pub fn is_standalone(node: &Identity, reported: usize, reports: &[Reported]) -> bool {
-    node.own.is_some() && reported == 0 && !reports.iter().any(|report| node.includes(report))
+/// The indexes of the database nodes, grouped by who knows of whom. `reports` has those of each. Empty unless all
+/// have responded and reported only each other, because an unknown address could connect two groups.
+pub fn clusters(nodes: &[Identity], reports: &[Vec<Reported>]) -> Vec<Vec<usize>> {
+    let nodes = &nodes[..reports.len()];
+    // A sentinel can monitor unrelated groups.
+    let servers = |index: usize| reports[index].iter().filter(|it| !it.member.is_supporting);
+    let is_node = |report: &Reported| nodes.iter().any(|node| node.includes(report));
+    let indexes = Vec::from_iter(0..nodes.len());
+    if !indexes.iter().all(|index| nodes[*index].own.is_some() && servers(*index).all(is_node)) {
+        return Vec::new();
+    }
+    let knows = |one: &usize, other: &usize| servers(*one).any(|it| nodes[*other].includes(it));
+    groups(&indexes, knows).into_iter().map(|group| group.into_iter().copied().collect()).collect()
 }
 
 #[cfg(test)]
@@ -166,6 +177,16 @@ mod tests {
         let nodes = [host("192.0.2.1", Some("a:1=a")), host("192.0.2.2", Some("b:1=b"))];
         assert_eq!(found(&nodes, "198.51.100.1:1=a x:1=b"), "");
         assert_eq!(found(&nodes, "a:1=a b:1=b 192.0.2.2:2=c c:2=c"), "192.0.2.2:2");
+    }
+
+    #[test]
+    fn nodes_form_a_cluster_through_their_servers_and_not_through_a_sentinel() {
+        let nodes = ["a:1=a", "b:1=b", "c:1=c", "d:1=d"].map(|it| host("192.0.2.1", Some(it)));
+        let count =
+            |reports: [&str; 4]| clusters(&nodes, &reports.map(|it| vec![report(it)])).len();
+        assert_eq!(count(["b:1=b", "c:1=c", "d:1=d", "c:1=c"]), 1);
+        assert_eq!(count(["b:1=b", "192.0.2.1:26379=s", "d:1=d", "c:1=c"]), 2);
+        assert_eq!(count(["b:1=b", "e:1=e", "d:1=d", "e:1=e"]), 0);
     }
 
     #[test]

@@ -25,8 +25,7 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     let (inquiry, cluster) = (Inquiry::new(target).await, drivers::cluster(target));
     let responses = join_all(cluster.nodes.iter().map(|node| inquiry.ask(&cluster, node))).await;
     let mut nodes = target.nodes.all().to_vec();
-    let (mut own, mut reports, mut refusal) = (vec![None; nodes.len()], Vec::new(), None);
-    let mut counts = Vec::new();
+    let (mut own, mut by_node, mut refusal) = (vec![None; nodes.len()], Vec::new(), None);
     for ((node, own), response) in nodes.iter_mut().zip(&mut own).zip(responses) {
         let mut members = response.unwrap_or(Ok(Vec::new())).unwrap_or_else(|error| {
             refusal.get_or_insert(format!("{}: {error}", node.name));
@@ -45,9 +44,9 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
                 node.address()
             ));
         }
-        counts.push(members.len());
-        reports.extend(join_all(members.into_iter().map(|member| report(member, node))).await);
+        by_node.push(join_all(members.into_iter().map(|member| report(member, node))).await);
     }
+    let reports: Vec<Reported> = by_node.concat();
     let mut identities = Vec::from_iter(nodes.iter().zip(own).map(|it| identity(&inquiry, it)));
     let mut missing = matching::missing(&identities, &reports);
     if target.is_remote() && !missing.is_empty() {
@@ -60,15 +59,16 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     });
     let reported = reported.collect();
     let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
-    let mut standalone = Vec::new();
-    for ((node, identity), count) in nodes.iter().zip(&identities).zip(&counts) {
-        if counts.len() > 1 && matching::is_standalone(identity, *count, &reports) {
-            standalone.push(node.name.clone());
-        }
+    let mut clusters = matching::clusters(&identities, &by_node);
+    // Front ends know only their storage nodes.
+    if clusters.len() == 1 || !target.nodes.topology().storage().is_empty() {
+        clusters.clear();
     }
+    let names = |group: &Vec<usize>| group.iter().map(|index| nodes[*index].name.clone()).collect();
+    let clusters = clusters.iter().map(names).collect();
     target.nodes = nodes.into_iter().collect();
     target.nodes.add_reported_roles(&reported);
-    target.survey = Survey { missing, refusal, standalone };
+    target.survey = Survey { missing, refusal, clusters };
     Ok(())
 }
 
