@@ -171,7 +171,7 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
             "history.jsonl has events that could not be read".into()
         }
         Some(Ending::Complete) if recorded.has_facts() && !super::exits::is_complete(facts) => {
-            "processes.jsonl is incomplete".into()
+            "processes.jsonl is missing or incomplete".into()
         }
         Some(Ending::Complete) => return None,
         Some(Ending::Interrupted) if has_mark(fail_fast::MARK) && recorded.plan.for_hunt => {
