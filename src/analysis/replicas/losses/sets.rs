@@ -96,13 +96,14 @@ impl<'h> SetLog<'h> {
         returned.is_some_and(|time| *time < operation.invoke)
     }
 
-    /// Whether at some time every replica had seen the add, and lacked the element in its latest read.
+    /// Whether at some time every replica had seen the add or the remove, and lacked the element in
+    /// its latest read.
     fn is_applied_everywhere(&self, remove: &'h Operation, trusts_clients: bool) -> bool {
         let (element, mut applied) = (written(remove), BTreeSet::new());
         let add = self.winners.iter().find(|it| !is_remove(it) && written(it) == element);
         let Some(add) = add else { return false };
-        let follows_add = |read: &'h Operation| {
-            let seen = self.seen.get(&(read.node.as_ref(), add.index));
+        let follows = |read: &'h Operation, write: &Operation| {
+            let seen = self.seen.get(&(read.node.as_ref(), write.index));
             // A concurrent read may have seen more than this one.
             seen.is_some_and(|time| *time < read.invoke || *time == end(read))
         };
@@ -110,7 +111,7 @@ impl<'h> SetLog<'h> {
             if members(&read.output).contains(element) {
                 applied.remove(&read.node.as_ref());
             } else if (trusts_clients || read.f == Function::ReplicaRead)
-                && follows_add(read)
+                && (follows(read, add) || follows(read, remove))
                 && applied.insert(read.node.as_ref())
                 && replicas(self.state).all(|node| applied.contains(&node))
             {

@@ -98,14 +98,15 @@ fn an_update_of_a_set_or_counter_is_lost_only_to_a_concurrent_one() {
 
 #[test]
 fn a_later_add_shows_that_a_replica_has_applied_the_remove_unless_reads_are_balanced() {
-    let writes = "1 add@k 1 10..11\n2 remove@k 1 20..21\n1 add@k 2 30..31";
+    let writes = "1 add@k 1 10..11\n2 remove@k 1 20..21\n1 add@k 2 30..31\n2 add@k 3 32..33";
     for (state, more, expected) in [
         ("[2]", "", Resurrection),
+        ("[3]", "", Resurrection),
         ("[]", "", Conflict),
         ("[2]", "3 read@k -> [] 50..51", Conflict),
     ] {
         let lines = format!("{writes}{}{more}", everywhere("read", state, 40));
-        assert_eq!(cause("set", &lines, "[1 2]"), Some(expected), "{state} {more}");
+        assert_eq!(cause("set", &lines, "[1 2 3]"), Some(expected), "{state} {more}");
     }
 }
 
