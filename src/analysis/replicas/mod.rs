@@ -85,7 +85,16 @@ pub fn compare(plan: &RunSpec, history: &History) -> Option<(Convergence, Findin
     let limit = limit.or_else(|| plan.settle_limit());
     let data_type = plan.workload.data_type;
     let settings = convergence::Settings { limit, data: data_type.copies?, ..Default::default() };
-    Some(checker(plan)(&with_final_polls(history), &plan.target.nodes.replicas(), &settings))
+    let (mut finals, mut finding) =
+        checker(plan)(&with_final_polls(history), &plan.target.nodes.replicas(), &settings);
+    // The checker would complain about the writes after the last heal.
+    if settle_start(history) == Time::MAX {
+        let reason = String::from("the final reads are missing");
+        finals.agreement = Agreement::Unknown { reason: reason.clone() };
+        finding.validity = Validity::Unknown { reason: reason.clone() };
+        finding.summary = reason;
+    }
+    Some((finals, finding))
 }
 
 type Checker = fn(&History, &[Name], &convergence::Settings) -> (Convergence, Finding);

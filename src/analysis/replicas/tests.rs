@@ -364,3 +364,14 @@ fn a_later_fault_hides_no_divergence_and_an_unjudged_heal_is_named() {
         assert!(eventual.summary.contains(words), "{what}: {}", eventual.summary);
     }
 }
+
+#[test]
+fn a_run_that_ended_before_settle_lacks_its_final_reads() {
+    let mut history = notation::history("1 write@k 1 300..301");
+    history.nemesis.push(synthetic::mark("heal", Time(HEAL)));
+    let (finals, _) = compare(&synthetic::consistent().plan, &history).unwrap();
+    assert_eq!(
+        finals.agreement,
+        Agreement::Unknown { reason: "the final reads are missing".into() }
+    );
+}
