@@ -37,6 +37,8 @@ pub struct Diagnosis {
     pub crashes: Vec<(Name, Time)>,
     /// Every exit that was not commanded, crashes included.
     pub exits: Vec<Exit>,
+    /// When the run stopped waiting for a recovery that did not come.
+    pub(crate) last_probe: Option<Time>,
     pub severe: SevereLines,
     pub excerpts: Vec<Excerpt>,
     pub kept: Option<KeptData>,
@@ -97,6 +99,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         severe: severe.finish(),
         crashes: exits.crashes().map(|exit| (exit.node.clone(), exit.time)).collect(),
         exits: exits.exits,
+        last_probe,
         kept: folder.read_json(KEPT_DATA).ok(),
         command,
         violations: Vec::new(),

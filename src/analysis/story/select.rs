@@ -41,6 +41,7 @@ pub(super) fn of_violation(
     let earlier =
         earlier.filter(|_| record.first_disturbance().is_some_and(|it| it < subject.time));
     let violation = record.violation(subject, evidence);
+    let end = violation.time;
     let candidates = [
         operations.next(),
         injections.next(),
@@ -63,7 +64,7 @@ pub(super) fn of_violation(
         events.insert(0, record.start(events[0].time));
     }
     if events.len() < FEWEST {
-        events.push(record.end(subject.time));
+        events.push(record.end(end));
     }
     events
 }

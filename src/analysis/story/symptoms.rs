@@ -7,9 +7,9 @@ use super::patterns::Evidence;
 use super::record::{Record, abbreviated};
 use super::subject::{Subject, Symptom};
 use super::{Event, EventKind};
-use crate::analysis::Role;
 use crate::analysis::describe::{self, Description, is_read, is_write};
 use crate::analysis::violations::{Proof, Violation, ViolationKind, end};
+use crate::analysis::{Role, ServerFailure};
 use crate::support::text;
 
 /// Columns of an operation.
@@ -66,6 +66,7 @@ impl Record<'_> {
         let explained = |text| explained(text, &describe::as_sent(self.run, witness));
         let reads =
             || witness.operations.iter().filter(|it| is_read(it) && subject.start() < it.invoke);
+        let role = subject.result.map(|it| it.role());
         match subject.symptom {
             Symptom::Stale { read, missed } => {
                 let age = match missed.outcome {
@@ -94,6 +95,10 @@ impl Record<'_> {
             }
             Symptom::Contradiction { last } => {
                 event_of(last, explained(self.operation(subject, last).text))
+            }
+            Symptom::Failure if role == Some(Role::Server(ServerFailure::NoRecovery)) => {
+                let time = self.run.diagnosis.last_probe.unwrap_or(time);
+                Event::new(EventKind::Violation, time, self.labelled(&finding.summary))
             }
             Symptom::Failure => {
                 let text = match subject.result {

@@ -65,3 +65,13 @@ async fn the_deadline_of_a_lock_includes_its_lease() {
         assert_eq!(run.folder.recovery().unwrap().unwrap().deadline.unwrap().as_secs(), seconds);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_story_dates_a_missed_deadline_at_the_last_probe() {
+    let plan = plan(&REGISTER, Fault::Pause, "");
+    let run = record(&plan, &REGISTER, ConflictsForEver).await;
+    let ended = run.folder.recovery().unwrap().unwrap().ended;
+    let story = judge_run(&run.folder, plan).unwrap().0.diagnosis.story;
+    let step = story.steps.iter().find(|it| it.event.text.contains("did not recover")).unwrap();
+    assert_eq!(step.event.time, ended);
+}
