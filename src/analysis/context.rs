@@ -80,7 +80,7 @@ impl<'r> Context<'r> {
         // A weak verdict must not hide divergence, so that is a warning even without a check.
         let is_wanted = needs_replicas
             || plan.workload.weak_verdict().is_some() && plan.settle_limit().is_some();
-        let mut replicas = is_wanted.then(compare).flatten();
+        let mut replicas = (is_wanted && !reading.has_gaps()).then(compare).flatten();
         let leaders = [spans(&recorded.topology.leaders), spans(&recorded.topology.shard_leaders)];
         let events = Events::new(&windows, faults, &leaders.concat());
         let assessment = replicas

@@ -25,6 +25,7 @@ use crate::workload::{first_reads, is_read_only_transaction};
 const LEAST: usize = 20;
 /// At least one request in so many must get a response.
 const REQUESTS: usize = 20;
+const UNREADABLE: &str = "history.jsonl has events that could not be read";
 
 /// Something that a run must show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -106,6 +107,12 @@ impl Gaps {
     }
 }
 
+/// Withdraws a finding about a history with missing events.
+pub(super) fn unreadable(finding: Finding) -> Finding {
+    let validity = Validity::Unknown { reason: UNREADABLE.into() };
+    Finding { validity, summary: UNREADABLE.into(), violations: 0, keys: Vec::new(), ..finding }
+}
+
 /// A check that found no violation in part of a run is unknown for the whole run; a violation stays.
 /// The summary of an unknown check is its reason, as partial counts (`0 writes lost`) read like a result.
 fn weaken(mut finding: Finding, incomplete: Option<&str>) -> Finding {
@@ -167,9 +174,7 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
         Some(Ending::Complete) if !has_mark("end") => {
             format!("history.jsonl ends at {}, before the run did", history.end)
         }
-        Some(Ending::Complete) if recorded.reading.has_gaps() => {
-            "history.jsonl has events that could not be read".into()
-        }
+        Some(Ending::Complete) if recorded.reading.has_gaps() => UNREADABLE.into(),
         Some(Ending::Complete) if recorded.has_facts() && !super::exits::is_complete(facts) => {
             "processes.jsonl is missing or incomplete".into()
         }

@@ -206,6 +206,11 @@ pub(super) fn with_role(results: &[CheckResult], role: Role) -> Option<&CheckRes
 pub(super) fn run_all(checks: &[&'static CheckDef], context: &Context<'_>) -> Vec<CheckResult> {
     let run = |def: &&'static CheckDef| {
         let mut result = (def.run)(def, context)?;
+        // A missing operation could explain any violation in the data.
+        let is_of_data = matches!(def.role, Role::Model(_) | Role::Convergence | Role::Durability);
+        if is_of_data && context.recorded.reading.has_gaps() {
+            result = CheckResult::new(def, super::evidence::unreadable(result.finding));
+        }
         // Such a result never claims that the check holds, and its reason does not depend on the rest of
         // the run.
         if def.listing != Listing::IfNotValid {

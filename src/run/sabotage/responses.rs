@@ -58,3 +58,23 @@ async fn only_a_type_on_compare_and_set_answers_writes_from_a_read() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn unreadable_writes_do_not_make_their_values_invented() {
+    for name in ["register", "set", "counter"] {
+        let data_type = DataType::find(name).unwrap();
+        let plan = plan(data_type, Fault::Kill, "expect: [lost=0]");
+        let recording = record(&plan, data_type, Sabotage::Nothing).await;
+        let mut damaged = String::new();
+        for (number, line) in
+            fs::read_to_string(recording.folder.history()).unwrap().lines().enumerate()
+        {
+            let is_write = line.contains("\"write\"") || line.contains("\"add\"");
+            damaged += if is_write && number > 100 { "{?}" } else { line };
+            damaged.push('\n');
+        }
+        fs::write(recording.folder.history(), damaged).unwrap();
+        let outcome = judge_run(&recording.folder, plan).unwrap().0.outcome;
+        assert_eq!(outcome.status, Status::Unknown, "{name}: {outcome:?}");
+    }
+}
