@@ -39,7 +39,8 @@ fn who_acknowledges_before_the_disk_has_it_is_found_out() {
     let bug = ["reference", "--set", "bug=acknowledge-before-fsync"];
     let (exit, seen, said) = after_a_power_cut(&bug);
     assert_eq!(exit, 1, "{said}");
-    assert!(said.contains("not linearizable after a power"), "{said}");
+    assert!(said.contains("✗ linearizable") && said.contains(" writes lost"), "{said}");
+    assert!(said.contains("after a power cut"), "{said}");
     assert!(seen.contains(" sectors in 3 files"), "{seen}");
     assert!(said.contains(" unsynced bytes in ") && said.contains("syncfs()"), "{said}");
     let (exit, _, said) = after_a_power_cut(&bug[..1]);
