@@ -64,6 +64,8 @@ pub enum Damage {
     /// Nothing is served until the load stops.
     RetryStorm,
     UnreadableKey,
+    /// n3 forwards requests, but cannot read its replica.
+    UnreadableReplica,
 }
 
 /// An existing cluster: its clients connect to the leader unless their barrier forbids that, and each
@@ -284,10 +286,10 @@ impl State {
             self.design
                 .damage
                 .take_if(|it| *it == Damage::RetryStorm && request.key.ends_with("k1"));
-            return false;
+            return node == 2 && self.design.damage == Some(Damage::UnreadableReplica);
         }
         match self.design.damage {
-            None => false,
+            None | Some(Damage::UnreadableReplica) => false,
             Some(Damage::DeadConnections) => node == 2 && self.random.random(),
             Some(Damage::RetryStorm) => true,
             Some(Damage::UnreadableKey) => {

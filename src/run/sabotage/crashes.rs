@@ -215,6 +215,7 @@ impl Case for CrashCase {
             IsOomKilled(None) => Truth::Undecidable,
             _ if is_caused_by_fault => Truth::Undecidable,
             Exits(_) | IsOomKilled(_) if happens_once => Truth::Broken(&["crash-free"]),
+            Hangs if trigger == OnRestart => Truth::Broken(&["crash-free"]),
             _ if matches!(self.fault, Command | CommandOnPeer) => Truth::Suspect,
             Exits(_) | IsOomKilled(_) | Hangs | LeavesCluster => DOWN,
         }
@@ -318,6 +319,7 @@ async fn what_the_host_or_the_fault_has_caused_is_unknown() {
     assert_truth([
         CrashCase::new(Wipe, Exits(1), OnRestart),
         CrashCase::new(Wipe, Hangs, OnRestart),
+        CrashCase::new(Wipe, LeavesCluster, OnRestart),
         CrashCase::new(CommandOnPeer, Exits(1), InFault),
         CrashCase::new(Command, Hangs, InFault),
     ])
@@ -351,7 +353,8 @@ async fn a_corrupted_node_may_stay_down_while_another_serves() {
         let case = CrashCase { fault, lifecycle, ..CrashCase::default() };
         let run = case.play(1).await.unwrap();
         let outcome = judge_run(&run.folder, case.plan(1)).unwrap().0.outcome;
-        let is_reported = outcome.reason(Source::Check, "crash-free").is_some();
+        let reason = outcome.reason(Source::Check, "crash-free");
+        let is_reported = reason.is_some_and(|it| it.message.contains("corruption"));
         assert_eq!((outcome.status, is_reported), (status, fault == KillAll), "{outcome:?}");
     }
 }

@@ -270,6 +270,7 @@ async fn recovery_is_judged_under_load_whether_or_not_a_healthy_phase_follows() 
         (Some(Damage::DeadConnections), true, Some("n3 served only")),
         (Some(Damage::DeadConnections), false, Some("n3 served only")),
         (Some(Damage::UnreadableKey), true, Some("stopped serving some reads (k1)")),
+        (Some(Damage::UnreadableReplica), true, Some("n3 stopped serving")),
         (Some(Damage::RetryStorm), true, Some("the load")),
     ] {
         let design = Design { damage, catch_up: Duration::from_secs(10), ..Design::default() };
