@@ -139,7 +139,7 @@ http:
     url: http://{address}/mutate?commitNow=true
     body:
       query: >-
-        {{ found(func: eq({table}.key, "{key}")) @filter(eq({table}.value, "{expected}")) {{ node as uid }} }}
+        {{ found(func: eq({table}.key, "{key}")) @filter(eq({table}.value, {expected|quoted})) {{ node as uid }} }}
       mutations:
         - cond: "@if(eq(len(node), 1))"
           set: [{ uid: uid(node), "{table}.value": "{new|text}" }]

@@ -16,10 +16,12 @@ pub enum Filter {
     Text,
     Base64,
     Url,
+    /// As a JSON string literal, for a query inside the request.
+    Quoted,
 }
 
 /// The filters, for messages.
-pub const FILTERS: &str = "base64, url, text";
+pub const FILTERS: &str = "base64, url, text, quoted";
 
 /// Where a template stands, which decides what is encoded unasked.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +40,7 @@ pub fn parse_placeholder(inner: &str) -> Result<(&str, Filter), String> {
         Some((name, "base64")) => (name, Filter::Base64),
         Some((name, "url")) => (name, Filter::Url),
         Some((name, "text")) => (name, Filter::Text),
+        Some((name, "quoted")) => (name, Filter::Quoted),
         Some((_, filter)) => return Err(format!("`{{{inner}}}`: unknown filter `{filter}`")),
     };
     Ok((name, filter))
@@ -50,6 +53,10 @@ pub fn encode(text: &str, filter: Filter, is_data: bool, place: Place) -> Cow<'_
         (Filter::Base64, Place::Url) => percent_encode(&STANDARD.encode(text)).into_owned().into(),
         (Filter::Base64, Place::Pointer) => escape(&STANDARD.encode(text)).into(),
         (Filter::Plain | Filter::Text, Place::Pointer) if is_data => escape(text).into(),
+        (Filter::Quoted, _) => {
+            let literal = serde_json::Value::from(text).to_string();
+            encode(&literal, Filter::Plain, true, place).into_owned().into()
+        }
         (Filter::Url, _) => percent_encode(text),
         (Filter::Plain, Place::Url) if is_data => percent_encode(text),
         (Filter::Plain | Filter::Text, _) => text.into(),
@@ -66,4 +73,15 @@ fn percent_encode(text: &str) -> Cow<'_, str> {
     const ENCODED: &AsciiSet =
         &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, ENCODED).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_quoted_value_cannot_end_its_literal() {
+        assert_eq!(encode(r#"["a\"#, Filter::Quoted, true, Place::Text), r#""[\"a\\""#);
+        assert_eq!(encode("a&", Filter::Quoted, true, Place::Url), "%22a%26%22");
+    }
 }

@@ -1,5 +1,7 @@
 TARGET='driver: dgraph
 nodes: { n1: "127.0.0.1:8080" }'
+# Snapshot isolation allows write skew.
+MAY_FAIL='bank list-append rw-register'
 QUIET='--telemetry=reports=false;sentry=false'
 
 serve() {

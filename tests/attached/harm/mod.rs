@@ -50,7 +50,7 @@ servers! {
     #[cfg(feature = "cassandra")]
     cassandra: "`registers`, `sets`, `counters`, `names`, `twins`, `keyspace splitbrain`",
     couchdb: "may create `splitbrain`",
-    dgraph: "`splitbrain.key`, `splitbrain.value`",
+    dgraph: "may create `splitbrain.key`, `splitbrain.value`",
     #[cfg(feature = "dns")]
     dns: "new TXT records with the prefix `splitbrain-`",
     etcd: "new keys with the prefix `splitbrain-`",
