@@ -82,7 +82,7 @@ impl<'r> Context<'r> {
             || plan.workload.weak_verdict().is_some() && plan.settle_limit().is_some();
         let mut replicas = (is_wanted && !reading.has_gaps()).then(compare).flatten();
         let leaders = [spans(&recorded.topology.leaders), spans(&recorded.topology.shard_leaders)];
-        let events = Events::new(&windows, faults, &leaders.concat());
+        let events = Events::new(&windows, faults, &leaders.concat(), plan.workload.tcp_backoff());
         let assessment = replicas
             .as_mut()
             .map(|it| Replicas::of(plan, &reading.history, &events, &processes.exits, it));

@@ -110,6 +110,15 @@ fn told(course: Course, reading: Reading) -> String {
     }
 }
 
+/// The largest offset from the true time in a fault of this length. `None` if the options are invalid.
+pub(crate) fn largest_offset(options: &Options, length: Duration) -> Option<Duration> {
+    Some(match course(options).ok()? {
+        Course::True => Duration::ZERO,
+        Course::Jump { by } | Course::Strobe { by, .. } => Duration::from_nanos(by.unsigned_abs()),
+        Course::Drift { parts_per_million } => length.mul_f64(parts_per_million.abs() / 1e6),
+    })
+}
+
 /// What the clock is to do.
 fn course(options: &Options) -> Result<Course, InvalidOption> {
     let invalid = |option, message: String, accepted: &str| InvalidOption {

@@ -54,6 +54,7 @@ use splitbrain_checkers::history::Name;
 pub use crate::compat::faults::*;
 pub(crate) use capabilities::Capabilities;
 pub use choice::Choice;
+pub(crate) use clock::largest_offset;
 pub(crate) use context::FaultContext;
 pub(crate) use crash_point::{FileEvent, HeldCall};
 pub use effect::Effect;

@@ -8,7 +8,7 @@ mod sets;
 use std::collections::{BTreeMap, HashSet};
 
 use splitbrain_checkers::convergence::{Breach, Convergence, DataType, KeyState, KeyStatus};
-use splitbrain_checkers::history::{Name, Operation, Value};
+use splitbrain_checkers::history::{Name, Operation, Time, Value};
 
 use super::conflicts::{final_values, written};
 use super::polls::{KeyLog, Polls};
@@ -19,6 +19,8 @@ use sets::SetLog;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
     Conflict,
+    /// A conflict only if the store replaces whole objects. It is one unless a crash may be the cause instead.
+    Replacement,
     Rollback,
     Unexplained,
     /// A delete was undone, and not even an unrecorded failover is accepted as the reason.
@@ -51,11 +53,12 @@ pub fn of(
             writes.insert(*removed_by);
         }
     }
-    let mut losses = Vec::new();
+    let (mut losses, mut replaces_objects) = (Vec::new(), events.first_crash.is_none());
     for state in &finals.keys {
         let Some((gone, log)) = discarded.get(&state.key).zip(polls.get(&state.key)) else {
             continue;
         };
+        let known = losses.len();
         let loss = |write, cause| Loss { key: state.key.clone(), write, cause };
         let losers = log.writes.iter().filter(|write| gone.contains(&write.index));
         match data_type {
@@ -74,8 +77,23 @@ pub fn of(
                 losses.extend(losers.map(|it| loss(Some(it.index), cause(it))));
             }
         }
+        replaces_objects |= losses[known..].iter().any(|loss| loss.cause == Cause::Replacement)
+            && events.first_crash.is_some_and(|crash| was_final_before(log, state, crash));
+    }
+    for loss in losses.iter_mut().filter(|it| replaces_objects && it.cause == Cause::Replacement) {
+        loss.cause = Cause::Conflict;
     }
     losses
+}
+
+/// Whether every replica had the key's final value before this time, and after the key's last write.
+fn was_final_before(log: &KeyLog<'_>, state: &KeyState, time: Time) -> bool {
+    let quiet = log.quiet_since(Time::MAX);
+    let (before, all) = (log.polls_in(quiet..time), log.polls_in(quiet..Time::MAX));
+    state.cells.iter().all(|cell| {
+        let [early, last] = [&before, &all].map(|polls| Some(polls.get(&cell.node)?.last()?.state));
+        early.is_some() && early == last
+    })
 }
 
 /// Replication may order two writes at different nodes either way, unless the later one's node had returned

@@ -18,6 +18,7 @@ use crate::workload::canaries::WATCH_MARK;
 const HEAL: u64 = 200;
 const SETTLE: u64 = 1000;
 const DEADLINE: u64 = 30;
+const BACKOFF: u64 = 100;
 /// The result of a replica read at a node that does not hold the key.
 const ELSEWHERE: i64 = -1;
 
@@ -74,7 +75,7 @@ fn compared_with(
     let mut finals = compare(&plan, &history).unwrap();
     let later = faults.iter().filter(|it| it.commanded > Time(HEAL)).map(|it| it.stretch(&[]));
     let windows = Vec::from_iter([window].into_iter().chain(later));
-    let events = Events::new(&windows, faults, leaders);
+    let events = Events::new(&windows, faults, leaders, Duration::from_nanos(BACKOFF));
     (Replicas::of(&plan, &history, &events, &Exits::default(), &mut finals), finals)
 }
 

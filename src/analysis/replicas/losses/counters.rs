@@ -14,11 +14,13 @@ pub fn cause(log: &KeyLog<'_>, state: &KeyState, events: &Events<'_>) -> Cause {
     let missing = acknowledged().map(|write| amount(&write.input)).sum::<i64>().abs_diff(held);
     let open = &log.writes[replicated(log, state)..];
     let is_contested = open.iter().any(|write| write.node != open[0].node);
+    // Some write wins a conflict, so the counter cannot be empty. With decrements, 0 is a sum like any other.
+    let has_winner = held != 0 || log.writes.iter().any(|write| amount(&write.input) < 0);
     let (mut by_conflict, mut by_any) = (0, 0);
     for write in acknowledged() {
         let is_concurrent = is_contested && write.index >= open[0].index;
-        // Some write wins a conflict, so the counter cannot be empty.
-        let may_conflict = held != 0 && (is_concurrent || events.may_reorder(log.writes[0], write));
+        let may_conflict =
+            has_winner && (is_concurrent || events.may_reorder(log.writes[0], write));
         let size = amount(&write.input).unsigned_abs();
         if may_conflict {
             by_conflict += size;
@@ -28,7 +30,7 @@ pub fn cause(log: &KeyLog<'_>, state: &KeyState, events: &Events<'_>) -> Cause {
         }
     }
     if missing <= by_conflict {
-        return Cause::Conflict;
+        return Cause::Replacement;
     }
     if missing <= by_any { Cause::Rollback } else { Cause::Unexplained }
 }

@@ -1,26 +1,32 @@
-//! The recorded events that can explain a loss: clock faults and leader changes.
+//! The recorded events that can explain a loss: clock faults, leader changes and crashes.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::partition::Partition;
 
 use crate::analysis::LeaderSpan;
-use crate::faults::FaultRecord;
+use crate::faults::{self, FaultRecord, NodeState};
 
 #[derive(Default)]
 pub struct Events<'r> {
     pub windows: &'r [Partition],
-    clock_faults: Vec<Range<Time>>,
+    /// When the first fault began that kills or stops a node.
+    pub(super) first_crash: Option<Time>,
+    /// Each clock fault, and when the true time has caught up with its timestamps.
+    clock_faults: Vec<(Range<Time>, Time)>,
     /// Each leader that was replaced, and when it may have acknowledged writes.
     terms: Vec<(Name, Range<Time>)>,
 }
 
 impl<'r> Events<'r> {
+    /// `backoff` is how long after a heal a deposed leader may take to hear of its successor.
     pub fn new(
         windows: &'r [Partition],
         faults: &[FaultRecord],
         leaders: &[LeaderSpan],
+        backoff: Duration,
     ) -> Events<'r> {
         let starts = || windows.iter().map(|window| window.commanded);
         let first_fault = starts().next().unwrap_or_default();
@@ -35,22 +41,34 @@ impl<'r> Events<'r> {
             let Some(replaced) = successors.map(|it| it.from.max(span.to)).min() else { continue };
             // Samples lag behind an election, and a deposed leader may not notice until after the heal.
             let from = starts().rfind(|start| *start <= span.from).unwrap_or_default();
-            let to = starts().find(|start| *start > replaced).unwrap_or(Time::MAX);
+            let window = windows.iter().rfind(|window| window.commanded <= replaced);
+            let healed = window.map_or(replaced, |it| it.healed.unwrap_or(it.heal_commanded));
+            let next_fault = starts().find(|start| *start > replaced).unwrap_or(Time::MAX);
+            let to = next_fault.min(healed.max(replaced) + backoff);
             terms.push((span.node.clone(), from..to));
         }
-        let clock_faults = faults.iter().filter(|fault| fault.fault == "clock");
+        let clock_faults = faults.iter().filter(|fault| fault.fault == "clock").map(|fault| {
+            let offset =
+                faults::largest_offset(&fault.options, fault.healed.since(fault.commanded));
+            (fault.commanded..fault.healed, offset.map_or(Time::MAX, |it| fault.healed + it))
+        });
+        let is_crash = |fault: &&FaultRecord| {
+            faults::fault(&fault.fault).is_some_and(|kind| kind.leaves == NodeState::Ended)
+        };
         Events {
             windows,
-            clock_faults: clock_faults.map(|fault| fault.commanded..fault.healed).collect(),
+            first_crash: faults.iter().filter(is_crash).map(|fault| fault.commanded).min(),
+            clock_faults: clock_faults.collect(),
             terms,
         }
     }
 
     /// Whether a clock fault may have given an earlier write the later timestamp. A node that keeps its
-    /// timestamps monotonic stays ahead of the others after the heal.
-    pub(super) fn may_reorder(&self, winner: &Operation, loser: &Operation) -> bool {
-        self.clock_faults.iter().any(|fault| {
+    /// timestamps monotonic stays ahead of the others after the heal, until the true time catches up.
+    pub fn may_reorder(&self, winner: &Operation, loser: &Operation) -> bool {
+        self.clock_faults.iter().any(|(fault, caught_up)| {
             Some(fault.start) < loser.complete
+                && loser.invoke < *caught_up
                 && (winner.node != loser.node || winner.invoke < fault.end)
         })
     }

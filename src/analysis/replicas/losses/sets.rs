@@ -69,9 +69,16 @@ impl<'h> SetLog<'h> {
         if is_remove(loser) && self.is_applied_everywhere(loser, trusts_clients) {
             return Cause::Resurrection;
         }
-        let mut others = self.winners.iter().filter(|winner| winner.index != loser.index);
-        if others.any(|winner| self.conflict(winner, loser) || events.may_reorder(winner, loser)) {
+        let overwrites = |winner: &&'h Operation| {
+            winner.index != loser.index
+                && (self.conflict(winner, loser) || events.may_reorder(winner, loser))
+        };
+        let mut of_element = self.winners.iter().filter(|it| written(it) == written(loser));
+        if of_element.any(overwrites) {
             return Cause::Conflict;
+        }
+        if self.winners.iter().any(overwrites) {
+            return Cause::Replacement;
         }
         if may_roll_back { Cause::Rollback } else { Cause::Unexplained }
     }

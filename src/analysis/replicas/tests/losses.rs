@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::analysis::cost;
-use Cause::{Conflict, Resurrection, Rollback, Unexplained};
+use Cause::{Conflict, Replacement, Resurrection, Rollback, Unexplained};
 
 fn everywhere(f: &str, state: &str, time: u64) -> String {
     [1, 2, 3].map(|node| format!("\n{node} {f}@k -> {state} {time}..{}\n", time + 1)).concat()
@@ -51,6 +51,51 @@ fn a_clock_fault_reorders_writes_but_drops_none() {
 }
 
 #[test]
+fn a_clock_fault_explains_nothing_once_the_true_time_has_caught_up() {
+    let (commanded, healed) = (Time(1), Time(15));
+    let mut clock =
+        FaultRecord { fault: "clock".into(), commanded, healed, ..cost::tests::slow(0, 0) };
+    clock.options.set("jump", "1s".into());
+    let events = Events::new(&[], &[clock], &[], Duration::ZERO);
+    let write = |node: &str, time: u64| Operation {
+        node: Some(node.into()),
+        ..notation::history(&format!("1 write@k 1 {time}..{}", time + 1)).operations.remove(0)
+    };
+    let may_lose = |time| events.may_reorder(&write("n1", 10), &write("n3", time));
+    assert_eq!([900_000_000, 1_100_000_000].map(may_lose), [true, false]);
+}
+
+#[test]
+fn a_deposed_leader_explains_no_loss_long_after_the_heal() {
+    let leaders = [("n3", 1, 90), ("n1", 150, 900)].map(|(node, from, to)| LeaderSpan {
+        node: node.into(),
+        from: Time(from),
+        to: Time(to),
+    });
+    for (time, expected) in [(HEAL + BACKOFF - 10, Rollback), (HEAL + BACKOFF + 10, Unexplained)] {
+        let lines = ending_in(&format!("1 write@k 1 {time}..{}", time + 1), "nil");
+        let (replicas, _) = compared_with("register", &lines, &[], &leaders);
+        assert_eq!(replicas.worst_loss(), Some(expected), "{time}");
+    }
+}
+
+#[test]
+fn a_lost_update_is_a_conflict_despite_a_crash_only_if_one_was_lost_before() {
+    let (commanded, healed) = (Time(300), Time(400));
+    let kill = [FaultRecord { fault: "kill".into(), commanded, healed, ..cost::tests::slow(0, 0) }];
+    for (data_type, writes, state) in [
+        ("set", "3 add@k 2 120..121\n1 add@k 3 130..131", "[3]"),
+        ("counter", "3 add@k 1 120..121\n1 add@k 1 130..131", "1"),
+    ] {
+        for (time, expected) in [(450, Replacement), (250, Conflict)] {
+            let lines = format!("{writes}{}", everywhere("replica-read", state, time));
+            let (replicas, _) = compared_with(data_type, &ending_in(&lines, state), &kill, &[]);
+            assert_eq!(replicas.worst_loss(), Some(expected), "{data_type}: {time}");
+        }
+    }
+}
+
+#[test]
 fn only_the_writes_that_reached_a_replaced_leader_are_rolled_back() {
     for (spans, expected) in [
         ([("n3", 1, 90), ("n1", 150, 900)], Rollback),
@@ -89,6 +134,7 @@ fn an_update_of_a_set_or_counter_is_lost_only_to_a_concurrent_one() {
         ("counter", "3 add@k 1 120..121", "1", Unexplained),
         ("counter", "3 add@k 1 120..121\n1 add@k 1 130..131", "2", Conflict),
         ("counter", "3 add@k 1 120..121\n1 add@k 1 130..131", "0", Unexplained),
+        ("counter", "1 add@k 1 110..111\n3 add@k 1 120..121\n1 add@k -2 130..131", "0", Conflict),
     ] {
         let reads = everywhere("read", if data_type == "set" { "[1]" } else { "1" }, 20);
         let lines = format!("1 add@k 1 10..11{reads}{more}");
