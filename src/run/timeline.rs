@@ -76,6 +76,8 @@ pub struct Timeline<'a> {
     settle_extension: Duration,
     /// See [`RunSpec::agreement_wait`].
     agreement_wait: Option<Duration>,
+    /// Whether that wait begins only when every replica responds.
+    awaits_replicas: bool,
     /// For how long replicas may differ between two episodes, if they are compared.
     comparison_limit: Option<Duration>,
     /// How many keys had retired at the last comparison.
@@ -155,6 +157,7 @@ impl<'a> Timeline<'a> {
             time_limit: plan.decisions.time_limit,
             settle_extension: plan.settle_extension(),
             agreement_wait: plan.agreement_wait(),
+            awaits_replicas: true,
             comparison_limit: hunt::comparison_limit(plan),
             compared_keys: 0,
             suspicion: RefCell::default(),

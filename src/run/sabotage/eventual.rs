@@ -24,11 +24,13 @@ const FLAWS: [Flaw; 6] = [
 ];
 const LIMIT: &str = "agreed<3s";
 
-/// A run that begins with the isolation of n3. The target declares the store's `repair-time`.
+/// A run that begins with a fault of n3. The target declares the store's `repair-time`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ApCase {
     store: Gossip,
     host: Host,
+    /// If set, n3 is killed instead of isolated, and then needs longer to start than the healthy phase lasts.
+    restarts_slowly: bool,
     second_fault: Option<&'static str>,
     /// Whether AP is expected, which takes far more operations than if it is assumed.
     expects_ap: bool,
@@ -59,6 +61,7 @@ impl ApCase {
                 has_fixed_keys: random.random_bool(0.3),
                 has_limit: flaw.is_none() && random.random_bool(0.4),
                 declares_divergence: flaw == Some(Flaw::DropsHints) && random.random(),
+                restarts_slowly: false,
             };
             if case.exercises_flaw() {
                 return case;
@@ -95,9 +98,10 @@ impl ApCase {
         let length = if self.expects_ap { 12 } else { 6 };
         let second =
             self.second_fault.map(|it| format!("{{ {it}, for: {length}s }}, {{ healthy: 4s }},"));
+        let first = if self.restarts_slowly { "kill: n3" } else { "partition: { isolate: n3 }" };
         format!(
             "type: {object}\nclients: 1\nkeys: 4\n{keys}\n{claim}\n{expect}\nphases: [\
-             {{ healthy: 3s }}, {{ partition: {{ isolate: n3 }}, for: {length}s }}, {{ healthy: 10s }}, \
+             {{ healthy: 3s }}, {{ {first}, for: {length}s }}, {{ healthy: 10s }}, \
              {} {{ settle: 3s }}]",
             second.unwrap_or_default()
         )
@@ -130,8 +134,9 @@ impl Case for ApCase {
             self.declares_divergence
         );
         let plan = backend::load(&self.workload(), &target, false, seed);
-        let processes =
-            Processes::new(&plan, Lifecycle { host: self.host, ..Lifecycle::default() });
+        let start_time = Duration::from_secs(if self.restarts_slowly { 14 } else { 0 });
+        let lifecycle = Lifecycle { host: self.host, start_time, ..Lifecycle::default() };
+        let processes = Processes::new(&plan, lifecycle);
         let store = Arc::new(GossipStore::new(self.store, &processes));
         backend::play(&plan, &processes, store, Arc::new(processes.clone())).await
     }
@@ -176,6 +181,17 @@ async fn a_deleted_value_that_returns_fails() {
 async fn a_later_fault_hides_no_divergence() {
     let case = ApCase { second_fault: Some("kill: n3"), ..ApCase::default() };
     assert_truth(with_flaw(Flaw::RepairsAfterNextFault, case)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_restart_hides_no_divergence() {
+    let case = |flaw| ApCase {
+        store: Gossip { flaw, ..Gossip::default() },
+        restarts_slowly: true,
+        second_fault: Some("pause: n2"),
+        ..ApCase::default()
+    };
+    assert_truth([None, Some(Flaw::RepairsAfterNextFault)].map(case)).await;
 }
 
 #[tokio::test(start_paused = true)]

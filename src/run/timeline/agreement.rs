@@ -8,9 +8,8 @@ use tokio::time::Instant;
 
 use super::{Purpose, Stretch, Timeline};
 use crate::run::clients::settle_clients;
-use crate::run::controller::Controller;
 use crate::support::error::HarnessFault;
-use crate::workload::final_reads::comparison::agree_under_load;
+use crate::workload::final_reads::comparison::{agree_under_load, await_responses};
 use crate::workload::final_reads::replicas::Replicas;
 
 /// A shorter wait does not show in the progress line.
@@ -28,26 +27,44 @@ impl Timeline<'_> {
         let is_untouched = |key: &Name| objects.canaries().is_some_and(|it| it.is_untouched(key));
         let nodes = settle_clients(&session.clients, |it| it.reads_replica);
         let replicas = Replicas { nodes: &nodes, data_type: session.shared.workload.data_type };
+        // The deadline counts from the last node's first response, which a restart can delay.
+        if let Some(key) = stages.iter().flatten().next().filter(|_| self.awaits_replicas) {
+            let prober = self.prober;
+            let (limit, responses) = (prober.snapshot().deadline, await_responses(&replicas, key));
+            let awaited = || prober.given_up().is_none().then_some("waiting for a replica");
+            // A node that stays down delays only one fault.
+            self.awaits_replicas = self.prolong_until(responses, limit, awaited).await?;
+        }
         let agreement = async {
             for keys in stages {
                 agree_under_load(&replicas, keys, &is_untouched).await;
             }
         };
-        let (began, planned) = (Instant::now(), self.total);
-        let stretch = Stretch { purpose: Purpose::Healthy, least: SILENT.min(most), most };
-        let awaited = |_: &mut Controller| Some("waiting for the replicas to agree");
-        tokio::select! {
-            () = agreement => {}
-            expired = self.wait(stretch, awaited) => {
-                expired?;
-                // One missed deadline fails the run, so the later faults need not wait.
-                self.agreement_wait = None;
-            }
+        let awaited = || Some("waiting for the replicas to agree");
+        if !self.prolong_until(agreement, most, awaited).await? {
+            // One missed deadline fails the run, so the later faults need not wait.
+            self.agreement_wait = None;
         }
-        (self.total, self.awaited) = (planned + began.elapsed(), None);
         if let Some(mut canaries) = objects.canaries() {
             canaries.compared();
         }
         Ok(())
+    }
+
+    /// False if `most` passes first, or if nothing is `awaited` any more.
+    async fn prolong_until(
+        &mut self,
+        event: impl Future<Output = ()>,
+        most: Duration,
+        awaited: impl Fn() -> Option<&'static str>,
+    ) -> Result<bool, HarnessFault> {
+        let (began, planned) = (Instant::now(), self.total);
+        let stretch = Stretch { purpose: Purpose::Healthy, least: SILENT.min(most), most };
+        let has_happened = tokio::select! {
+            () = event => true,
+            expired = self.wait(stretch, |_| awaited()) => expired.map(|()| false)?,
+        };
+        (self.total, self.awaited) = (planned + began.elapsed(), None);
+        Ok(has_happened)
     }
 }

@@ -4,11 +4,11 @@
 
 use std::time::Duration;
 
-use splitbrain_checkers::history::Name;
+use splitbrain_checkers::history::{Function, Name};
 use tokio::time::{Instant, sleep};
 
 use super::SettleClient;
-use super::replicas::{Copy, Replicas, agreed};
+use super::replicas::{Copy, Replicas, agreed, read_each};
 use crate::workload::WorkloadType;
 
 /// The pause between two polls doubles from the first to the longest.
@@ -72,6 +72,24 @@ impl Comparison<'_> {
             sleep(pause.min(left - reserve)).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }
+    }
+}
+
+/// Waits until every node responds to a replica read of the key, or until it is clear that the driver has none.
+pub async fn await_responses(replicas: &Replicas<'_>, key: &Name) {
+    let (keys, mut pause, mut has_served) = (std::slice::from_ref(key), FIRST_PAUSE, false);
+    loop {
+        let copies = replicas.poll(keys).await.concat();
+        let are_all_silent = copies.iter().all(|copy| *copy == Copy::NoAnswer);
+        if !copies.contains(&Copy::NoAnswer) || are_all_silent && has_served {
+            return;
+        }
+        if are_all_silent {
+            let read = read_each(replicas.nodes[0], replicas.data_type, &Function::Read, keys);
+            has_served = matches!(read.await.get(key), Some(Copy::Holds(_)));
+        }
+        sleep(pause).await;
+        pause = (pause * 2).min(LONGEST_PAUSE);
     }
 }
 
