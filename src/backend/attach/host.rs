@@ -83,6 +83,12 @@ impl Host {
         addresses
     }
 
+    /// The process that accepts connections at this address, unless it does so at every address.
+    pub fn bound_to(&self, ip: std::net::IpAddr, port: u16) -> Option<u32> {
+        let is_there = |it: &&Socket| (it.local.ip, it.local.port) == (Some(ip), Some(port));
+        self.tcp().filter(|it| it.takes_connections()).find(is_there).and_then(owner)
+    }
+
     /// The server that has a socket on this port: the owner, or the ancestor that listens for it.
     pub fn server_with(&self, port: u16) -> Option<u32> {
         let owners = self.tcp().filter(|socket| socket.local.port == Some(port)).filter_map(owner);

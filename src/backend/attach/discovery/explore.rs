@@ -130,7 +130,8 @@ impl Explorer<'_> {
         let own = members.extract_if(.., |member| member.is_self).next().unwrap_or(fallback);
         self.identities.push(identity(&self.inquiry, (node, Some(own.clone()))));
         self.found.push(Discovered { member: own, place });
-        self.queue.extend(join_all(members.into_iter().map(|member| report(member, node))).await);
+        let reports = members.into_iter().map(|member| report(host, member, node));
+        self.queue.extend(join_all(reports).await);
     }
 
     async fn follow(&mut self, reported: Reported) {

@@ -18,6 +18,8 @@ pub struct Identity {
     pub hosts: Vec<String>,
     /// The ports of this host that lead to it: those of a local process, or those that a container publishes.
     pub host_ports: BTreeSet<u16>,
+    /// Those of a local node, if they are known.
+    pub processes: BTreeSet<u32>,
 }
 
 /// A member as another node reported it.
@@ -28,6 +30,8 @@ pub struct Reported {
     pub addresses: BTreeSet<IpAddr>,
     /// Whether one of them belongs to this host.
     pub is_here: bool,
+    /// The local process that is bound to one of them and its port. Servers on different addresses can share a port.
+    pub listener: Option<u32>,
 }
 
 impl Reported {
@@ -39,6 +43,9 @@ impl Reported {
     pub fn is_same(&self, other: &Reported) -> bool {
         if let (Some(id), Some(other)) = (&self.member.id, &other.member.id) {
             return id == other;
+        }
+        if let Some((own, other)) = self.listener.zip(other.listener) {
+            return own == other;
         }
         let is_same_host = self.member.host == other.member.host
             || !self.addresses.is_disjoint(&other.addresses)
@@ -54,12 +61,18 @@ impl Identity {
 
     /// Whether the member is this node, or shares its faults, as a sentinel on its host does.
     pub fn includes(&self, reported: &Reported) -> bool {
-        let Reported { member, addresses, is_here } = reported;
-        if let (Some(id), Some(own), false) = (&member.id, self.id(), member.is_supporting) {
+        let Reported { member, addresses, is_here, listener } = reported;
+        let is_supporting = self.own.as_ref().is_some_and(|own| own.is_supporting);
+        if is_supporting && !member.is_supporting {
+            return false;
+        }
+        if let Some((id, own)) = member.id.as_ref().zip(self.id())
+            && is_supporting == member.is_supporting
+        {
             return id == own;
         }
-        if self.own.as_ref().is_some_and(|own| own.is_supporting) && !member.is_supporting {
-            return false;
+        if let Some(listener) = listener.filter(|_| !self.processes.is_empty()) {
+            return self.processes.contains(&listener);
         }
         let is_advertised = |own: &Member| {
             member.port.is_some() && (&own.host, own.port) == (&member.host, member.port)
@@ -154,7 +167,8 @@ mod tests {
         let mut member = Member::new("member", Roles::ALL, host, port.parse().ok());
         (member.id, member.is_supporting) = (id.map(Into::into), member.port >= Some(26379));
         let addresses = BTreeSet::from_iter(host.parse().ok());
-        Reported { member, is_here: addresses.iter().any(IpAddr::is_loopback), addresses }
+        let is_here = addresses.iter().any(IpAddr::is_loopback);
+        Reported { member, is_here, addresses, listener: None }
     }
 
     fn host(ip: &str, own: Option<&str>) -> Identity {
@@ -198,6 +212,20 @@ mod tests {
             found(&nodes, "127.0.0.1:6380 192.0.2.1:6379 192.0.2.2:6379"),
             "192.0.2.1:6379 192.0.2.2:6379"
         );
+    }
+
+    #[test]
+    fn servers_that_share_a_port_are_distinguished_by_their_processes_or_ids() {
+        let node = [Identity { processes: [1].into(), ..local(6379) }];
+        let bound = |id| Reported { listener: Some(id), ..report(&format!("127.0.0.{id}:6379")) };
+        let reports = [1, 2, 3, 2].map(bound);
+        assert_eq!(
+            Vec::from_iter(missing(&node, &reports).iter().flat_map(|it| it.listener)),
+            [2, 3]
+        );
+
+        let sentinel = Identity { own: Some(report("127.0.0.1:26379=s").member), ..local(26379) };
+        assert_eq!(found(&[sentinel], "a:26379=s b:26379=t"), "b:26379");
     }
 
     #[test]

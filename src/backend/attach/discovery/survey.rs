@@ -8,6 +8,7 @@ use splitbrain_targets::members::Member;
 
 use super::inquiry::{Inquiry, addresses, advertised, is_unlocated};
 use super::matching::{self, Identity, Reported};
+use crate::backend::attach::host::Host;
 use crate::backend::attach::{addresses as interfaces, open_machines, pods, processes};
 use crate::drivers;
 use crate::spec::{MissingMember, NodeRole, NodeSpec, Reach, Site, Survey, TargetSpec};
@@ -44,7 +45,8 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
                 node.address()
             ));
         }
-        by_node.push(join_all(members.into_iter().map(|member| report(member, node))).await);
+        let reports = members.into_iter().map(|member| report(&inquiry.host, member, node));
+        by_node.push(join_all(reports).await);
     }
     let reports: Vec<Reported> = by_node.concat();
     let mut identities = Vec::from_iter(nodes.iter().zip(own).map(|it| identity(&inquiry, it)));
@@ -73,9 +75,11 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
 }
 
 /// A member as `reporter` named it.
-pub(super) async fn report(member: Member, reporter: &NodeSpec) -> Reported {
+pub(super) async fn report(host: &Host, member: Member, reporter: &NodeSpec) -> Reported {
     let addresses = addresses(&member, reporter).await;
-    Reported { is_here: addresses.iter().any(|ip| netns::is_own(*ip)), member, addresses }
+    let is_here = addresses.iter().any(|ip| netns::is_own(*ip));
+    let listener = addresses.iter().find_map(|ip| host.bound_to(*ip, member.port?));
+    Reported { member, addresses, is_here, listener }
 }
 
 pub(super) fn identity(inquiry: &Inquiry, (node, own): (&NodeSpec, Option<Member>)) -> Identity {
@@ -87,6 +91,7 @@ pub(super) fn identity(inquiry: &Inquiry, (node, own): (&NodeSpec, Option<Member
             let servers = processes::find(alone, &host.sockets, &host.parents);
             let ports = servers.iter().flatten().flat_map(|it| host.ports_of(&it.processes));
             identity.host_ports = ports.chain(node.port).collect();
+            identity.processes.extend(servers.iter().flatten().flat_map(|it| &it.processes));
             return identity;
         }
         Site::Docker { container: name, .. } => identity.hosts.push(name.clone()),
