@@ -86,7 +86,7 @@ fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
 
 /// Asks on the terminal, unless the user has confirmed these nodes before.
 fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit> {
-    let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(NodeSpec::address).collect();
+    let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(affected).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
     // Addresses do not identify a Kubernetes cluster.
@@ -116,6 +116,12 @@ fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit
     Ok(())
 }
 
+/// The node's address, and the ports of the processes that share its faults.
+fn affected(node: &NodeSpec) -> String {
+    let beside = node.beside.iter().map(|port| format!(" with the process on port {port}"));
+    node.address() + &beside.collect::<String>()
+}
+
 /// Checks the containers and the driver of an existing cluster. Returns the units and containers that faults
 /// may kill or stop.
 pub(super) fn check(plan: &RunSpec, runtime: &Runtime) -> Result<Vec<String>, String> {
@@ -143,9 +149,9 @@ fn announcement(
     let (workload, target) = (&plan.workload, &plan.target);
     let node = |node: &NodeSpec| match (&node.site, programs.get(&node.name)) {
         (Site::Docker { container: server, .. }, _) | (_, Some(server)) => {
-            format!("{} {} ({server})", node.name, node.address())
+            format!("{} {} ({server})", node.name, affected(node))
         }
-        _ => format!("{} {}", node.name, node.address()),
+        _ => format!("{} {}", node.name, affected(node)),
     };
     let nodes: Vec<String> = target.nodes.all().iter().map(node).collect();
     let container = target.nodes.all().iter().find(|node| matches!(node.site, Site::Docker { .. }));

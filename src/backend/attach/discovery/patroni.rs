@@ -11,6 +11,7 @@ use splitbrain_targets::members::{Member, Roles};
 
 use crate::backend::attach::examine::PATIENCE;
 use crate::backend::attach::host::{Host, is_patroni};
+use crate::support::netns;
 
 #[derive(Default)]
 pub struct Patroni(Vec<Manager>);
@@ -54,7 +55,9 @@ impl Patroni {
     /// The process that manages the PostgreSQL server on this local port. Without its API, a connection tells.
     fn manager(&self, host: &Host, port: u16) -> Option<&Manager> {
         self.0.iter().find(|manager| {
-            let is_own = |it: &Listed| it.port == Some(port) && it.api_port() == Some(manager.port);
+            let is_own = |it: &Listed| {
+                it.port == Some(port) && it.api_port() == Some(manager.port) && !it.is_remote()
+            };
             match &manager.members[..] {
                 [] => host.connections().iter().any(|it| {
                     it.process == manager.process
@@ -118,6 +121,10 @@ impl Patroni {
 }
 
 impl Listed {
+    fn is_remote(&self) -> bool {
+        self.host.as_ref().and_then(|host| host.parse().ok()).is_some_and(|ip| !netns::is_own(ip))
+    }
+
     fn api_port(&self) -> Option<u16> {
         reqwest::Url::parse(self.api_url.as_ref()?).ok()?.port_or_known_default()
     }
@@ -149,5 +156,8 @@ mod tests {
             let found = patroni.members(&host, 5432).into_iter().filter_map(|it| it.port);
             assert_eq!(Vec::from_iter(found), ports);
         }
+        let members = serde_json::from_str(&listing.replace("127.0.0.1", "192.0.2.1")).unwrap();
+        let patroni = Patroni(vec![Manager { process: 11, port: 8008, members }]);
+        assert_eq!(patroni.beside(&host, 5432), None);
     }
 }
