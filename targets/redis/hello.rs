@@ -51,7 +51,11 @@ pub async fn sentinels(
     let mut hellos = Vec::new();
     if !is_complete(&hellos) {
         let listening = listen(login, address, &mut hellos, is_complete);
-        tokio::time::timeout(WAIT, listening).await.unwrap_or(Ok(()))?;
+        let listened = tokio::time::timeout(WAIT, listening).await.unwrap_or(Ok(()));
+        // Sentinels that are known by their connections vote even if we may not listen to them.
+        if connections.is_none() {
+            listened?;
+        }
     }
     Ok(merge(&hellos, &connections.unwrap_or_default(), group))
 }

@@ -57,6 +57,10 @@ async fn sentinels_are_found_from_every_address() {
     assert!(error.contains("+subscribe &__sentinel__:hello"), "{error}");
     servers.run(&format!("{cli} acl setuser app '&__sentinel__:hello'")).await;
     servers.expect(&app, 6379, &[all[0].1, all[1].1, unmonitored[0], unmonitored[1]]).await;
+
+    servers.run(&format!("{cli} acl setuser app +client resetchannels")).await;
+    let members = servers.ask(&app, 6379).await.unwrap();
+    assert_eq!(members.iter().filter(|member| member.roles.votes).count(), 2);
 }
 
 #[tokio::test]
