@@ -29,7 +29,8 @@ extends: mongodb
 lists:
   members: { each: "{{ _id: {index}, host: '{ip}', arbiterOnly: {index} > 2 }}", join: "," }
 "#;
-    let passed = run(&Scene::new(), target, KILL, &[], "n3: [votes]");
+    let scene = Scene::new();
+    let passed = run(&scene, target, KILL, &[], "n3: [votes]");
     assert_eq!((passed.exit, &*passed.finding("convergent")), (0, "valid"), "{}", passed.story());
 
     let (scene, fault) = (Scene::new(), "{ partition: { isolate: leader }, for: 30s }");

@@ -47,6 +47,7 @@ macro_rules! servers {
 }
 
 servers! {
+    apache_couchdb: "may create `splitbrain`",
     #[cfg(feature = "cassandra")]
     cassandra: "`registers`, `sets`, `counters`, `names`, `twins`, `keyspace splitbrain`",
     couchdb: "may create `splitbrain`",
