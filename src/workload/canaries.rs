@@ -5,7 +5,7 @@
 //! | unread, per node | once | only in the `settle` phase, because reads can repair |
 //! | early, per node | before the fault, and once at its start | at every replica from the heal on |
 //! | own, per node | until the heal | likewise |
-//! | shared | until the heal, by all nodes | likewise |
+//! | shared | until the heal, by all nodes in turn | likewise |
 //! | deleted, per node | before the fault, and deleted in it, if the workload deletes | before the next fault |
 //!
 //! A canary write follows an acknowledged write of the workload, so a node that is unavailable gets none.
@@ -37,6 +37,9 @@ const MOST_COMPARED: usize = 500;
 const ATTEMPTS: usize = 8;
 const ATTEMPT_PAUSE: Duration = Duration::from_millis(50);
 const WRITE_PAUSE: Duration = Duration::from_millis(250);
+/// How long an unacknowledged write of the shared key delays the next. Some stores reject concurrent writes, which
+/// would count against their availability.
+const TURN: Duration = Duration::from_secs(1);
 /// The pause between two reads at a node is a hundredth of the time since the heal, within these bounds.
 const READ_PAUSE: (Duration, Duration) = (Duration::from_millis(15), Duration::from_millis(250));
 
@@ -79,6 +82,8 @@ impl Watched {
 #[derive(Default)]
 struct FaultKeys {
     shared: Option<Keys>,
+    /// Until when a write of the shared key may be in flight.
+    turn_ends: Option<Instant>,
     writers: BTreeMap<Name, Writer>,
 }
 
@@ -134,7 +139,7 @@ impl Canaries {
 
     /// Call before the last fault heals. Returns the keys that are watched from now on.
     pub fn heal(&mut self) -> Vec<Name> {
-        let Some(FaultKeys { shared, writers }) = self.fault.take() else { return Vec::new() };
+        let Some(FaultKeys { shared, writers, .. }) = self.fault.take() else { return Vec::new() };
         let new = writers
             .into_values()
             .flat_map(|it| [it.early, it.own])
@@ -164,7 +169,7 @@ impl Canaries {
             self.keys_left = self.keys_left.checked_sub(1)?;
             Some(Keys::fixed(vec![new_key()?]))
         };
-        let Some(FaultKeys { shared, writers }) = &mut self.fault else {
+        let Some(FaultKeys { shared, turn_ends, writers }) = &mut self.fault else {
             if let Entry::Vacant(entry) = self.to_overwrite.entry(node.clone()) {
                 return Some(request(&self.write, entry.insert(new_keys()?)));
             }
@@ -188,7 +193,11 @@ impl Canaries {
         let keys = match writer.writes % 2 {
             _ if is_attempt => &mut None,
             0 => &mut writer.own,
-            _ => shared,
+            _ if turn_ends.is_some_and(|time| now < time) => return None,
+            _ => {
+                *turn_ends = Some(now + TURN);
+                shared
+            }
         };
         if keys.is_none() {
             *keys = new_keys();
@@ -206,7 +215,11 @@ impl Canaries {
         if let Some((keys, is_written)) = self.to_delete.get_mut(node) {
             *is_written |= keys.name(0) == *key;
         }
-        if let Some(writer) = self.fault.as_mut().and_then(|it| it.writers.get_mut(node)) {
+        let Some(FaultKeys { shared, turn_ends, writers }) = &mut self.fault else { return };
+        if shared.as_ref().is_some_and(|it| it.name(0) == *key) {
+            *turn_ends = None;
+        }
+        if let Some(writer) = writers.get_mut(node) {
             writer.has_unread |= writer.attempts.contains(key);
         }
     }
@@ -330,6 +343,23 @@ mod tests {
         canaries.writing(&"rewritten".into());
         let expected = [["k1", "k4"], ["k2", "kept"]].map(|keys| keys.map(Name::from).to_vec());
         assert_eq!(canaries.keys_to_compare(), expected, "k3 stays unread");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_shared_key_has_one_write_in_flight() {
+        let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 2, 1);
+        let (nodes, mut keys) = (["n1", "n2"].map(Name::from), Keys::new("k", 0, None, None));
+        canaries.faults_changed();
+        // The unread, the early and the own key.
+        for node in nodes.iter().cycle().take(6) {
+            let request = canaries.next_write(node, || keys.extra()).unwrap();
+            canaries.acknowledged(node, &request.key);
+            tokio::time::advance(WRITE_PAUSE).await;
+        }
+        let shared = canaries.next_write(&nodes[0], || keys.extra()).unwrap().key;
+        assert!(canaries.next_write(&nodes[1], || keys.extra()).is_none());
+        canaries.acknowledged(&nodes[0], &shared);
+        assert_eq!(canaries.next_write(&nodes[1], || keys.extra()).unwrap().key, shared);
     }
 
     #[tokio::test(start_paused = true)]
