@@ -205,6 +205,21 @@ impl RunSpec {
         }
     }
 
+    /// The faults that the user lists as causes of divergence. They excuse none that is older than the first of them.
+    pub fn diverging_faults(&self) -> &[String] {
+        let Replication { diverges, own_diverges, .. } = &self.target.replication;
+        match self
+            .workload
+            .tolerance
+            .diverges
+            .as_ref()
+            .or(diverges.as_ref().filter(|_| *own_diverges))
+        {
+            Some(Diverges::After(kinds)) => kinds,
+            _ => &[],
+        }
+    }
+
     /// What is added to the `settle` phase for the target's repair and for TCP's backoff.
     pub fn settle_extension(&self) -> Duration {
         let RunSpec { workload, target, decisions, .. } = self;
@@ -230,9 +245,10 @@ impl RunSpec {
 
     /// How long a healthy phase between two faults may be extended until the replicas agree.
     pub fn agreement_wait(&self) -> Option<Duration> {
+        let is_excused = self.may_diverge(self.workload.weak_verdict().is_some());
         let waits = self.has_canaries()
             && !self.decisions.fixed_times
-            && !self.may_diverge(self.workload.weak_verdict().is_some())
+            && (!is_excused || !self.diverging_faults().is_empty())
             && hunt::comparison_limit(self).is_none();
         self.agreement_deadline().filter(|_| waits)
     }

@@ -89,7 +89,8 @@ impl<'d> Excuses<'d> {
     }
 
     fn by_design(&self) -> Option<String> {
-        self.data.plan.may_diverge(self.weak.is_some()).then(|| BY_DESIGN.into())
+        let is_older = self.data.replicas.as_ref().is_some_and(|it| it.precedes_excuse);
+        (self.data.plan.may_diverge(self.weak.is_some()) && !is_older).then(|| BY_DESIGN.into())
     }
 
     fn has_diverged(&self) -> bool {

@@ -48,7 +48,7 @@ pub struct Answers {
     pub discarded: usize,
     /// The nodes that differ at the deadline, the worst first.
     pub differences: Vec<Difference>,
-    /// The fault window, from 1, after which they differed, if they no longer do at the end.
+    /// The fault window, from 1, after which they differed, if the final reads do not show it or are excused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diverged_after: Option<usize>,
     /// The fault windows after which agreement was not judged, because the next one began too soon.
@@ -74,6 +74,8 @@ pub struct Replicas {
     pub blind_spot: Option<String>,
     /// Why no run like this one could decide agreement, if none could.
     pub undecidable: Option<&'static str>,
+    /// Whether they diverged before the first of the faults that `diverges` lists.
+    pub precedes_excuse: bool,
     pub losses: Vec<Loss>,
     /// The reads of invented values before the final ones, in words.
     pub unwritten_reads: Option<String>,
@@ -153,8 +155,11 @@ impl Replicas {
         let replicated = if plan.target.nodes.replicas().len() > 1 { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let earlier = earlier_heals::judge(plan, history, &polls, replicated, finals);
-        let (diverged_after, repaired) =
-            earlier.diverged.filter(|_| divergence::keys(finals).next().is_none()).unzip();
+        let precedes_excuse =
+            (earlier.diverged.as_ref().zip(events.first_of(plan.diverging_faults())))
+                .is_some_and(|((number, _), first)| windows[*number].commanded <= first);
+        let is_shown = precedes_excuse || divergence::keys(finals).next().is_none();
+        let (diverged_after, repaired) = earlier.diverged.filter(|_| is_shown).unzip();
         let at_deadline = repaired.as_ref().unwrap_or(finals);
         let diverged: Vec<Name> = divergence::keys(at_deadline).map(|it| it.key.clone()).collect();
         let differences = divergence::by_node(at_deadline, data_type);
@@ -229,6 +234,7 @@ impl Replicas {
         Replicas {
             blind_spot: coverage.gap.filter(|_| coverage.covered == 0 || plan.has_canaries()),
             undecidable: undecidable(history, finals, exits),
+            precedes_excuse,
             losses,
             unwritten_reads: super::invented::find(data_type, history).map(|it| it.summary()),
             answers,

@@ -39,6 +39,8 @@ pub struct ApCase {
     /// Whether it has [`LIMIT`].
     has_limit: bool,
     declares_divergence: bool,
+    /// Whether the target excuses only the divergence that a kill causes.
+    diverges_in_kills: bool,
 }
 
 impl ApCase {
@@ -61,7 +63,7 @@ impl ApCase {
                 has_fixed_keys: random.random_bool(0.3),
                 has_limit: flaw.is_none() && random.random_bool(0.4),
                 declares_divergence: flaw == Some(Flaw::DropsHints) && random.random(),
-                restarts_slowly: false,
+                ..ApCase::default()
             };
             if case.exercises_flaw() {
                 return case;
@@ -131,7 +133,11 @@ impl Case for ApCase {
             "driver: memory\nnodes: 3\noperations: [read, write, delete]\nstart: exec true\n\
              ready: {{ command: 'true' }}\nfailover-allowance: 1s\nrepair-time: {}s\ndiverges: {}",
             self.store.repair.as_secs() + 1,
-            self.declares_divergence
+            if self.diverges_in_kills {
+                "[kill]".into()
+            } else {
+                self.declares_divergence.to_string()
+            }
         );
         let plan = backend::load(&self.workload(), &target, false, seed);
         let start_time = Duration::from_secs(if self.restarts_slowly { 14 } else { 0 });
@@ -181,6 +187,17 @@ async fn a_deleted_value_that_returns_fails() {
 async fn a_later_fault_hides_no_divergence() {
     let case = ApCase { second_fault: Some("kill: n3"), ..ApCase::default() };
     assert_truth(with_flaw(Flaw::RepairsAfterNextFault, case)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_excused_fault_hides_no_earlier_divergence() {
+    let case = |flaw| ApCase {
+        store: Gossip { flaw, ..Gossip::default() },
+        second_fault: Some("kill: n3"),
+        diverges_in_kills: true,
+        ..ApCase::default()
+    };
+    assert_truth([None, Some(Flaw::RepairsAfterNextFault), Some(Flaw::DropsHints)].map(case)).await;
 }
 
 #[tokio::test(start_paused = true)]

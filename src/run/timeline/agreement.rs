@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::{Purpose, Stretch, Timeline};
 use crate::run::clients::settle_clients;
+use crate::spec::RunSpec;
 use crate::support::error::HarnessFault;
 use crate::workload::final_reads::comparison::{agree_under_load, await_responses};
 use crate::workload::final_reads::replicas::Replicas;
@@ -20,7 +21,10 @@ impl Timeline<'_> {
     /// keys instead.
     pub(super) async fn await_agreement(&mut self) -> Result<(), HarnessFault> {
         let precedes_fault = self.phases.get(self.phase + 1).is_some_and(|it| it.is_fault());
-        let Some(most) = self.agreement_wait.filter(|_| precedes_fault) else { return Ok(()) };
+        let diverging = self.whole.map(RunSpec::diverging_faults).unwrap_or_default();
+        let mut played = self.phases[..self.phase].iter().flat_map(|phase| phase.faults());
+        let is_due = precedes_fault && !played.any(|fault| diverging.contains(&fault.fault));
+        let Some(most) = self.agreement_wait.filter(|_| is_due) else { return Ok(()) };
         let session = self.session;
         let objects = &session.shared.objects;
         let stages = objects.canaries().map(|it| it.keys_to_compare()).unwrap_or_default();

@@ -12,6 +12,8 @@ use crate::faults::{self, FaultRecord, NodeState};
 #[derive(Default)]
 pub struct Events<'r> {
     pub windows: &'r [Partition],
+    /// The kind and the start of each fault.
+    starts: Vec<(String, Time)>,
     /// When the first fault began that kills or stops a node.
     pub(super) first_crash: Option<Time>,
     /// Each clock fault, and when the true time has caught up with its timestamps.
@@ -55,12 +57,24 @@ impl<'r> Events<'r> {
         let is_crash = |fault: &&FaultRecord| {
             faults::fault(&fault.fault).is_some_and(|kind| kind.leaves == NodeState::Ended)
         };
+        let partitions = windows.iter().filter(|window| !window.cut.is_empty());
+        let partitions = partitions.map(|window| ("partition".to_string(), window.commanded));
         Events {
             windows,
+            starts: faults
+                .iter()
+                .map(|it| (it.fault.clone(), it.commanded))
+                .chain(partitions)
+                .collect(),
             first_crash: faults.iter().filter(is_crash).map(|fault| fault.commanded).min(),
             clock_faults: clock_faults.collect(),
             terms,
         }
+    }
+
+    /// When the first fault of one of these kinds began.
+    pub fn first_of(&self, kinds: &[String]) -> Option<Time> {
+        self.starts.iter().filter(|(kind, _)| kinds.contains(kind)).map(|(_, time)| *time).min()
     }
 
     /// Whether a clock fault may have given an earlier write the later timestamp. A node that keeps its
