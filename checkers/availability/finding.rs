@@ -113,9 +113,11 @@ pub(crate) fn too_few(row: &Row, availability: &Availability, busy: Option<Strin
     if let Some(window) = availability.window(row.period) {
         let length = window.to.since(window.from);
         let measured = window.judged_to.since(window.judged_from);
-        // Overload raises the latency bound. It is the cause only if the lowest bound would leave time.
+        // Overload raises the latency bound or fails requests. It is no cause if the lowest bound would leave no time.
         let is_long_enough = length >= failover_allowance + bound::LEAST + SHORTEST_MEASUREMENT;
-        if let Some(busy) = busy.filter(|_| is_long_enough) {
+        let has_effect =
+            latency_bound > bound::LEAST || row.answered.answered < row.answered.attempted;
+        if let Some(busy) = busy.filter(|_| is_long_enough && has_effect) {
             return format!("{shortage}, and the host was overloaded: {busy}");
         }
         if measured < SHORTEST_MEASUREMENT {
