@@ -6,20 +6,19 @@
 //! ```
 //!
 //! `Input` names what was done: get, put, cas and the like (`request.rs`), or a request of etcd's robustness suite
-//! (`etcd.rs`) or of a lab (`lab.rs`). The empty text is what a missing key has in these models, so it is nil. A client that
-//! does two things at once, as where all have the number 0, is taken for several.
+//! (`etcd.rs`) or of a lab (`lab.rs`). The empty text is what a missing key has in these models, so it is nil.
 
-use rustc_hash::FxHashMap;
 use serde_json::Value as Json;
 
 use super::chunk::{Chunk, Entry};
 use super::doubts::{Doubts, unknown_field};
 use super::fields::{is_among, whole_number};
+use super::intervals::{CALL, Interval, NAMED_CLIENTS, RETURN, Span, named_client};
 use super::json_array::{closing_bracket, each_object, object_length};
-use super::jsonl::function;
+use super::jsonl::{function, quote_wide_integers};
 use super::request::{self, ERROR, KEY, OPERATION, SUCCESS, UNKNOWN, text};
 use super::{Mapping, ProblemKind, Status, etcd, lab};
-use crate::history::{Function, Kind, Process, Time, Value};
+use crate::history::{Function, Kind, Value};
 use crate::verbatim;
 
 /// What one call did to one key.
@@ -33,25 +32,9 @@ pub(super) struct Step {
     pub error: Option<String>,
 }
 
-/// A step with its times.
-struct Call {
-    line: u32,
-    client: u64,
-    call: u64,
-    end: Option<u64>,
-    f: Function,
-    step: Step,
-}
-
-/// What the times of the call and of the return are called.
-const CALL: [&str; 4] = ["call", "calltime", "start", "invoke"];
-const RETURN: [&str; 6] = ["return", "returntime", "ret", "end", "finish", "complete"];
 const CLIENT: [&str; 3] = ["clientid", "client", "process"];
 
-/// Clients with a name are numbered from here.
-const NAMED_CLIENTS: u64 = 1_000_000;
-
-/// Whether the first object has a call and an input.
+/// Whether the first object has a call and an input. With the operation beside its input, it is a row.
 pub(super) fn are_calls(bytes: &[u8], mapping: &Mapping) -> bool {
     let Some(start) = bytes.iter().position(|byte| *byte == b'{') else { return false };
     let object = &bytes[start..];
@@ -60,7 +43,12 @@ pub(super) fn are_calls(bytes: &[u8], mapping: &Mapping) -> bool {
     let has = |names: &[&str]| {
         fields.keys().filter_map(|key| mapping.field(key, &[])).any(|key| is_among(key, names))
     };
-    has(&CALL) && has(&["input"])
+    let is_row = !mapping.is_verbatim
+        && has(&["op", "f", "operation"])
+        && !fields.iter().any(|(name, input)| {
+            mapping.field(name, &[]).is_some_and(|it| is_among(it, &["input"])) && input.is_object()
+        });
+    has(&CALL) && has(&["input"]) && !is_row
 }
 
 /// Parses the operations.
@@ -77,17 +65,17 @@ pub(super) fn parse(bytes: &[u8], chunk: &mut Chunk) {
 /// Skips the remaining operations once `has_versions` changes.
 fn parse_as(bytes: &[u8], chunk: &mut Chunk, has_versions: &mut bool) {
     let assumed = *has_versions;
-    let (mut calls, mut doubts) = (Vec::new(), Doubts::default());
+    let mut doubts = Doubts::default();
     let close = each_object(bytes, closing_bracket(bytes), chunk, |rest, line, chunk| {
         let object = &rest[..object_length(rest)?];
         if *has_versions != assumed {
             return Some(object.len());
         }
-        match serde_json::from_slice(object)
+        match serde_json::from_slice(&quote_wide_integers(object))
             .map(|object| steps_of(object, line, chunk, has_versions))
         {
             Ok(Ok(steps)) if steps.is_empty() => chunk.passed_over += 1,
-            Ok(Ok(steps)) => calls.extend(steps),
+            Ok(Ok(steps)) => chunk.intervals.extend(steps),
             Ok(Err(messages)) => messages.lines().for_each(|it| doubts.add(line, it.to_owned())),
             Err(error) => chunk.problem(line, ProblemKind::Unreadable, error.to_string()),
         }
@@ -95,35 +83,6 @@ fn parse_as(bytes: &[u8], chunk: &mut Chunk, has_versions: &mut bool) {
     });
     chunk.doubts.extend(doubts.into_problems(|line| line));
     chunk.report_unclosed(chunk.lines, close);
-    calls.sort_by_key(|call| call.call);
-    apart(&mut calls);
-    for Call { line, client, call, end, f, step } in calls {
-        let begin = Entry {
-            line,
-            index: None,
-            time: Some(Time(call)),
-            process: Some(Process::Client(client)),
-            named: None,
-            node: None,
-            kind: Kind::Invoke,
-            f,
-            key: step.key.map(|key| chunk.names.id(&key)),
-            value: step.input,
-            steps: 0..0,
-            intended: None,
-            error: None,
-        };
-        let error = step.error.map(|error| chunk.names.id(&error));
-        let end = end.map(|end| Entry {
-            time: Some(Time(end)),
-            kind: step.kind,
-            value: step.output,
-            error,
-            ..begin.clone()
-        });
-        chunk.entries.push(begin);
-        chunk.entries.extend(end);
-    }
     chunk.times_only = true;
 }
 
@@ -157,19 +116,31 @@ fn integer(json: &Json) -> Option<i64> {
     json.as_i64().or_else(large)
 }
 
-/// The times of the call and, if there was one, of the return.
-fn interval(call: Option<&Json>, end: Option<&Json>) -> Result<(u64, Option<u64>), String> {
-    let call = call.and_then(integer).and_then(|call| u64::try_from(call).ok());
-    let call = call.ok_or("`Call` must be a non-negative integer, in nanoseconds")?;
-    let Some(end) = end.filter(|end| !end.is_null()) else { return Ok((call, None)) };
-    match integer(end).ok_or("`Return` must be an integer, in nanoseconds")? {
-        // Porcupine cannot express a missing return, so its users write an impossible time.
-        ..=0 | i64::MAX => Ok((call, None)),
-        end if end.unsigned_abs() < call => {
-            Err(format!("`Return` ({end}) is before `Call` ({call})"))
-        }
-        end => Ok((call, Some(end.unsigned_abs()))),
-    }
+/// The events of a step.
+fn interval(
+    step: Step,
+    f: Function,
+    (line, client, span): (usize, u64, Span),
+    chunk: &mut Chunk,
+) -> Interval {
+    let invocation = Entry {
+        line: line as u32,
+        index: None,
+        time: None,
+        process: None,
+        named: None,
+        node: None,
+        kind: Kind::Invoke,
+        f,
+        key: step.key.map(|key| chunk.names.id(&key)),
+        value: step.input,
+        steps: 0..0,
+        intended: None,
+        error: None,
+    };
+    let error = step.error.map(|error| chunk.names.id(&error));
+    let completion = Entry { kind: step.kind, value: step.output, error, ..invocation.clone() };
+    Interval { client, span, invocation, completion }
 }
 
 /// Translates one object. An error has one line for each problem.
@@ -178,7 +149,7 @@ fn steps_of(
     line: usize,
     chunk: &mut Chunk,
     has_versions: &mut bool,
-) -> Result<Vec<Call>, String> {
+) -> Result<Vec<Interval>, String> {
     chunk.mapping.rename(&mut object, &[]);
     let [call, end, client, input, output] = [&CALL[..], &RETURN, &CLIENT, &["input"], &["output"]]
         .map(|names| take(&mut object, names));
@@ -191,7 +162,9 @@ fn steps_of(
         .into_iter()
         .find(|it| it.1.is_none())
         .map(|it| it.0);
-    let (call, end) = interval(call.as_ref(), end.as_ref())?;
+    let [call, end] = [call, end].map(|time| scalar(&time.unwrap_or_default()));
+    let span = Span::read(&call, &end)?;
+    let mut annotations = Vec::new();
     let (mut input, mut output) = (input.ok_or("`Input` is missing")?, output.unwrap_or_default());
     for (name, value) in object.into_iter().filter(|(_, value)| !value.is_null()) {
         let is_result = [ERROR, SUCCESS, UNKNOWN].iter().any(|names| is_among(&name, names));
@@ -203,39 +176,54 @@ fn steps_of(
             Some(missing) if !is_among(&name, &["metadata"]) => {
                 return Err(unknown_field(&name, &format!("an operation without `{missing}`")));
             }
-            _ => chunk.annotations.add(&name),
+            _ => annotations.push((name, scalar(&value))),
         }
     }
     let client = client.filter(|client| !client.is_null()).map_or(0, |client| {
         let number =
             integer(&client).and_then(|it| u64::try_from(it).ok()).filter(|it| *it < NAMED_CLIENTS);
-        number.unwrap_or_else(|| NAMED_CLIENTS + chunk.names.id(&text(&client)).index() as u64)
+        number.unwrap_or_else(|| named_client(chunk.names.id(&text(&client))))
     });
     apply(&chunk.mapping, &mut input, &mut output);
-    let line = line as u32;
-    if chunk.mapping.is_verbatim {
-        let name = get(&input, OPERATION).map(text);
-        let step = verbatim_step(&input, &output, name.as_deref(), &chunk.mapping);
-        let f = function(name.as_deref().unwrap_or(step.f), &mut chunk.names);
-        return Ok(vec![Call { line, client, call, end, f, step }]);
+    let op = get(&input, OPERATION);
+    let name = op.map(text).unwrap_or_default();
+    let f = op.and_then(request::function).unwrap_or(&name);
+    annotations.retain(|(field, value)| {
+        let error = chunk.mapping.result(field, value, f);
+        error.map(|error| attach(&mut output, "error".to_owned(), error.into())).is_none()
+    });
+    let steps = if chunk.mapping.is_verbatim {
+        let step = verbatim_step(&input, &output, &name, line, chunk);
+        vec![(function(if op.is_some() { &name } else { step.f }, &mut chunk.names), step)]
+    } else {
+        *has_versions |= lab::is_request(&input) && !etcd::is_request(&input);
+        let translate = if *has_versions { lab::steps } else { translate };
+        let steps = translate(&input, &output, span.end.is_some(), &chunk.mapping)?;
+        if let (Some(op @ Json::Number(_)), [step]) = (op, &steps[..]) {
+            chunk.annotations.synonyms.insert((chunk.names.name(&format!("Op {op}")), step.f));
+        }
+        steps.into_iter().map(|step| (function(step.f, &mut chunk.names), step)).collect()
+    };
+    let intervals =
+        steps.into_iter().map(|(f, step)| interval(step, f, (line, client, span), chunk));
+    let intervals = Vec::from_iter(intervals);
+    for (name, value) in annotations {
+        let completion = intervals.first().filter(|_| span.end.is_some()).map(|it| &it.completion);
+        chunk.annotations.add_result(&name, &value, completion);
     }
-    *has_versions |= lab::is_request(&input) && !etcd::is_request(&input);
-    let translate = if *has_versions { lab::steps } else { translate };
-    let steps = translate(&input, &output, end.is_some(), &chunk.mapping)?;
-    if let (Some(op @ Json::Number(_)), [step]) = (get(&input, OPERATION), &steps[..]) {
-        chunk.annotations.synonyms.insert((chunk.names.name(&format!("Op {op}")), step.f));
-    }
-    let timed =
-        |step: Step| Call { line, client, call, end, f: function(step.f, &mut chunk.names), step };
-    Ok(steps.into_iter().map(timed).collect())
+    Ok(intervals)
 }
 
 /// The model interprets every error that the mapping does not declare failed or indeterminate.
-fn verbatim_step(input: &Json, output: &Json, name: Option<&str>, mapping: &Mapping) -> Step {
-    let is_mapped = |error: &String| mapping.status(error, name.unwrap_or_default()).is_some();
-    let (kind, error) = match request::status(output, name.unwrap_or_default(), mapping) {
+fn verbatim_step(input: &Json, output: &Json, f: &str, line: usize, chunk: &mut Chunk) -> Step {
+    let is_mapped = |error: &String| chunk.mapping.status(error, f).is_some();
+    let (kind, error) = match request::status(output, f, &chunk.mapping) {
         Ok((Status::Fail, Some(error))) if is_mapped(&error) => (Kind::Fail, Some(error)),
         Ok((Status::Info, Some(error))) if is_mapped(&error) => (Kind::Info, Some(error)),
+        Ok((_, Some(error))) => {
+            chunk.annotations.errors.observe_for_program(&error, f, line, &chunk.mapping);
+            (Kind::Ok, None)
+        }
         _ => (Kind::Ok, None),
     };
     let key = get(input, KEY).map(text);
@@ -290,29 +278,6 @@ pub(super) fn scalar(json: &Json) -> Value {
         Json::String(text) => Value::Text(text.as_str().into()),
         Json::Array(items) => Value::list(items.iter().map(scalar)),
         other => other.as_i64().map_or_else(|| Value::Text(other.to_string().into()), Value::Int),
-    }
-}
-
-/// Gives a client another number where it calls something before it has its answer.
-fn apart(calls: &mut [Call]) {
-    let mut next = calls.iter().map(|call| call.client).max().unwrap_or_default() + 1;
-    // Of each client, the numbers that stand for it and when each is free.
-    let mut clients: FxHashMap<u64, Vec<(u64, Option<u64>)>> = FxHashMap::default();
-    for call in calls {
-        let stand_ins = clients.entry(call.client).or_default();
-        let is_free = |(_, free): &(u64, Option<u64>)| free.is_some_and(|end| end <= call.call);
-        match stand_ins.iter().position(is_free) {
-            Some(free) => {
-                call.client = stand_ins[free].0;
-                stand_ins[free].1 = call.end;
-            }
-            None if stand_ins.is_empty() => stand_ins.push((call.client, call.end)),
-            None => {
-                stand_ins.push((next, call.end));
-                call.client = next;
-                next += 1;
-            }
-        }
     }
 }
 

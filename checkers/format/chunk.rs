@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::annotations::Annotations;
+use super::intervals::Interval;
 use super::names::{NameId, Names};
 use super::{Mapping, Problem, ProblemKind};
 use crate::history::{Event, Function, Kind, Operation, Process, Time, Value};
@@ -52,6 +53,10 @@ impl Entry {
 #[derive(Debug, Clone, Default)]
 pub struct Chunk {
     pub(super) entries: Vec<Entry>,
+    /// The positions of the entries whose time has a fraction, and its billionths.
+    pub(super) fractions: Vec<(usize, u32)>,
+    /// Whole operations that are not yet among the entries.
+    pub(super) intervals: Vec<Interval>,
     pub(super) names: Names,
     /// Lines are counted within the chunk.
     pub(super) problems: Vec<Problem>,
@@ -81,6 +86,11 @@ impl Chunk {
             steps: is_packed.then(Encoder::default),
             ..Chunk::default()
         }
+    }
+
+    /// Whether the events can be ordered only together with the rest of their file.
+    pub(super) fn needs_whole_file(&self) -> bool {
+        self.times_only || !self.fractions.is_empty() || !self.intervals.is_empty()
     }
 
     /// Moves the values of transactions to [`Chunk::steps`], where the parser has not done so.
@@ -166,6 +176,7 @@ impl Chunk {
             None => self.entries.iter().map(event).sum(),
         };
         events
+            + self.annotations.bytes()
             + self.problems.iter().map(problem).sum::<usize>()
             + self.names.iter().map(|name| ALLOCATION + name.len()).sum::<usize>()
     }

@@ -42,17 +42,22 @@ pub(crate) fn unknown_field(name: &str, place: &str) -> String {
 
 /// The message for an error or status with an unknown meaning. `entry` is its name in a mapping.
 pub(super) fn unknown_result(subject: &str, result: &str, entry: &str) -> String {
-    const PREFIX: usize = 40;
-    let mut pattern: String = entry.chars().take(PREFIX).collect();
-    if pattern.len() < entry.len() {
-        pattern.push('*');
-    }
     format!(
         "{subject} is `{}`, whose meaning is unknown; pass --map-error {}=STATUS (ok, fail, info, \
          mismatch or missing)",
         abbreviate::name(result),
-        shell_word(&pattern)
+        shell_word(&pattern(entry))
     )
+}
+
+/// The entry of a mapping that matches an error, which may be long.
+pub(super) fn pattern(error: &str) -> String {
+    const PREFIX: usize = 40;
+    let mut pattern: String = error.chars().take(PREFIX).collect();
+    if pattern.len() < error.len() {
+        pattern.push('*');
+    }
+    pattern
 }
 
 /// Quotes text from the file, so that a suggested flag can be pasted into a shell.

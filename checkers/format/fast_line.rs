@@ -6,6 +6,7 @@
 //! not fit and leading zeros. For each event that this path accepts, they give the same result; tests
 //! compare them, and so does a fuzz target for JSON.
 
+use super::Mapping;
 use super::chunk::{Chunk, Entry};
 use super::fields;
 use super::names::{NameId, Names};
@@ -77,7 +78,7 @@ struct Scanner<'b, const IS_EDN: bool> {
     bytes: &'b [u8],
     position: usize,
     /// The items of the open lists, so that each list is allocated once, at its final size. Below them
-    /// are the names of the event's annotations.
+    /// are the value and the name of each annotation.
     items: &'b mut Vec<Value>,
 }
 
@@ -90,7 +91,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
     #[inline]
     fn event(&mut self, line: u32, chunk: &mut Chunk) -> Option<usize> {
         let Chunk { entries, names, steps, mapping, annotations, .. } = chunk;
-        if mapping.changes_fields() {
+        if mapping.changes_fields() || !mapping.types.is_empty() {
             return None;
         }
         let mut entry = Entry {
@@ -132,7 +133,7 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
                 }
                 b'i' if self.field(b"intended") => entry.intended = Some(self.time()?),
                 b'e' if self.field(b"error") => entry.error = self.name(names)?,
-                _ => self.annotation(names)?,
+                _ => self.annotation(names, mapping)?,
             }
             if self.takes(b"}") {
                 break;
@@ -141,22 +142,30 @@ impl<'b, const IS_EDN: bool> Scanner<'b, IS_EDN> {
         }
         let is_complete = has_kind && has_function && entry.process.is_some();
         (is_complete && (entry.steps.is_empty() || entry.f.as_str() == "txn")).then(|| {
-            while let Some(Value::Text(name)) = self.items.pop() {
-                annotations.add_beside(name, &entry, has_value);
+            for annotation in self.items.as_chunks::<2>().0 {
+                if let [value, Value::Text(name)] = annotation {
+                    annotations.add_beside(name.clone(), value, &entry, has_value);
+                }
             }
             entries.push(entry);
             self.position
         })
     }
 
-    /// Skips an unknown field, and keeps its name unless it is nil.
+    /// Keeps an unknown field, unless it is nil.
     #[cold]
-    fn annotation(&mut self, names: &mut Names) -> Option<()> {
+    fn annotation(&mut self, names: &mut Names, mapping: &Mapping) -> Option<()> {
         let id = names.id_of_ascii(self.string()?);
         let has_value = if IS_EDN { self.takes(b" ") } else { self.token(b":") };
-        (has_value && fields::field(names.get(id)).is_none()).then_some(())?;
-        if self.string().is_some() || self.value(names, 0)? != Value::Nil {
-            self.items.push(Value::Text(names.get(id).clone()));
+        let name = names.get(id).clone();
+        (has_value && fields::field(&name).is_none() && !mapping.has_results(&name))
+            .then_some(())?;
+        let value = match self.string() {
+            Some(text) => Value::from(std::str::from_utf8(text).ok()?),
+            None => self.value(names, 0)?,
+        };
+        if value != Value::Nil {
+            self.items.extend([value, Value::Text(name)]);
         }
         Some(())
     }

@@ -5,12 +5,13 @@
 //! Numbers may be texts or end in `.0`. A negative time or index is none: that is how suites say
 //! that they did not take it.
 
-use std::fmt::Display;
-
 use super::Mapping;
 use super::chunk::{Chunk, Entry};
+use super::doubts::shell_word;
 use super::jsonl::function;
 use super::names::{NameId, Names};
+use super::rows::{self, Row};
+use super::timestamp::Timestamp;
 use crate::abbreviate;
 use crate::history::{Function, Kind, Name, Process, Time, Value};
 use crate::log::SEEK;
@@ -152,16 +153,21 @@ pub(super) fn ambiguous(first: &str, second: &str, role: &str) -> String {
     format!("`{first}` and `{second}` could both be `{role}`; pass --ignore-field with one of them")
 }
 
+/// The unknown fields of an event that are not nil.
+pub(super) type Unknown = Vec<(Name, Value)>;
+
 /// What is known of an event while its fields are read.
 #[derive(Debug, Default)]
 pub(super) struct Draft {
     index: Option<u64>,
-    time: Option<u64>,
+    time: Option<Timestamp>,
     process: Option<Process>,
     /// A process that has a name and no number.
     named: Option<NameId>,
     node: Option<NameId>,
     kind: Option<Kind>,
+    /// The mapping says that this type is no event.
+    is_skipped: bool,
     f: Option<Function>,
     key: Option<NameId>,
     value: Value,
@@ -174,7 +180,7 @@ pub(super) struct Draft {
     given: u16,
     /// Synonyms and mapped fields, which are resolved when all fields are known.
     deferred: Vec<(Named, Value)>,
-    unknown: Vec<Name>,
+    unknown: Unknown,
 }
 
 impl Draft {
@@ -182,10 +188,10 @@ impl Draft {
     ///
     /// # Errors
     /// What is wrong with its value, and what would be accepted.
-    pub fn put(&mut self, named: Named, value: Value, names: &mut Names) -> Result<(), String> {
+    pub fn put(&mut self, named: Named, value: Value, chunk: &mut Chunk) -> Result<(), String> {
         match named {
-            Named::Standard(field) => return self.set(field, value, names),
-            Named::Unknown(name) if value != Value::Nil => self.annotate(name),
+            Named::Standard(field) => return self.set(field, value, chunk),
+            Named::Unknown(name) if value != Value::Nil => self.unknown.push((name, value)),
             Named::Unknown(_) | Named::Ignored => {}
             Named::Mapped(_) => self.deferred.insert(0, (named, value)),
             Named::Synonym(..) => self.deferred.push((named, value)),
@@ -193,28 +199,40 @@ impl Draft {
         Ok(())
     }
 
-    /// Takes an unknown field that is not nil.
-    pub fn annotate(&mut self, name: Name) {
-        self.unknown.push(name);
-    }
-
     /// As [`Draft::put`] of a text, which few fields keep.
     ///
     /// # Errors
     /// As [`Draft::put`].
-    pub fn put_text(&mut self, named: Named, text: &str, names: &mut Names) -> Result<(), String> {
-        let Named::Standard(field) = named else {
-            return self.put(named, Value::Text(names.name(text)), names);
-        };
-        match field {
-            Field::Type => self.kind = Some(kind_of(text).ok_or_else(|| no_kind(text))?),
-            Field::F => self.f = Some(function(text.strip_prefix(':').unwrap_or(text), names)),
-            Field::Node => self.node = Some(names.id(text)),
-            Field::Key => self.key = Some(names.id(text)),
-            Field::Error => self.error = Some(names.id(text)),
-            _ => return self.set(field, Value::Text(names.name(text)), names),
+    pub fn put_text(&mut self, named: Named, text: &str, chunk: &mut Chunk) -> Result<(), String> {
+        let names = &mut chunk.names;
+        match named {
+            Named::Standard(Field::Type) => self.set_type(text, &chunk.mapping)?,
+            Named::Standard(Field::F) => {
+                self.f = Some(function(text.strip_prefix(':').unwrap_or(text), names));
+            }
+            Named::Standard(Field::Node) => self.node = Some(names.id(text)),
+            Named::Standard(Field::Key) => self.key = Some(names.id(text)),
+            Named::Standard(Field::Error) => self.error = Some(names.id(text)),
+            // Times do not repeat, so they are not shared.
+            _ if named.field() == Some(Field::Time) => return self.put(named, text.into(), chunk),
+            _ => return self.put(named, Value::Text(names.name(text)), chunk),
         }
-        self.given |= 1 << field as u16;
+        self.given |= named.field().map_or(0, |field| 1 << field as u16);
+        Ok(())
+    }
+
+    fn set_type(&mut self, word: &str, mapping: &Mapping) -> Result<(), String> {
+        self.kind = match mapping.event_type(word.strip_prefix(':').unwrap_or(word)) {
+            Some(mapped) => mapped.kind(),
+            None => Some(kind_of(word).ok_or_else(|| {
+                let word = abbreviate::name(word);
+                format!(
+                    "`type` is `{word}`; pass --map-type {}=TYPE (invoke, ok, fail, info or skip)",
+                    shell_word(&word)
+                )
+            })?),
+        };
+        self.is_skipped = self.kind.is_none();
         Ok(())
     }
 
@@ -226,17 +244,26 @@ impl Draft {
     ///
     /// # Errors
     /// A mapped field has an invalid value.
-    pub fn resolve(&mut self, line: u32, chunk: &mut Chunk) -> Result<(), String> {
+    fn resolve(&mut self, line: u32, chunk: &mut Chunk) -> Result<(), String> {
         let mut used: Vec<(Field, Name, Value)> = Vec::new();
+        let mut mapped_time: Option<Timestamp> = None;
         for (named, value) in std::mem::take(&mut self.deferred) {
             match named {
                 Named::Mapped(field) if value != Value::Nil => {
-                    self.set(field, value, &mut chunk.names)?
+                    self.set(field, value, chunk)?;
+                    // A completion may have the time of its invocation too.
+                    if field == Field::Time {
+                        mapped_time = mapped_time.max(self.time);
+                        self.time = mapped_time;
+                    }
                 }
                 Named::Synonym(field, name) if value != Value::Nil => {
                     let role = NAMES[field as usize].1[0];
                     // With a value of another type, the name means something else.
-                    if !self.has(field) && self.set(field, value.clone(), &mut chunk.names).is_ok()
+                    let is_typical = field != Field::Time || natural(role, &value).is_ok();
+                    if is_typical
+                        && !self.has(field)
+                        && self.set(field, value.clone(), chunk).is_ok()
                     {
                         chunk.annotations.synonyms.insert((name.clone(), role));
                         used.push((field, name, value));
@@ -245,12 +272,13 @@ impl Draft {
                     if let Some((_, first, _)) =
                         used.iter().find(|it| it.0 == field && it.2 != value)
                         && !matches!(field, Field::Node | Field::Process)
-                        && Draft::default().set(field, value, &mut chunk.names).is_ok()
+                        && is_typical
+                        && Draft::default().set(field, value.clone(), chunk).is_ok()
                     {
                         let message = ambiguous(first, &name, role);
                         chunk.problem(line as usize, super::ProblemKind::Unreadable, message);
                     }
-                    self.annotate(name);
+                    self.unknown.push((name, value));
                 }
                 _ => {}
             }
@@ -258,13 +286,14 @@ impl Draft {
         Ok(())
     }
 
-    fn set(&mut self, field: Field, value: Value, names: &mut Names) -> Result<(), String> {
+    fn set(&mut self, field: Field, value: Value, chunk: &mut Chunk) -> Result<(), String> {
+        let names = &mut chunk.names;
         match field {
             Field::Index => self.index = natural("index", &value)?,
-            Field::Time => self.time = natural("time", &value)?,
+            Field::Time => self.time = Timestamp::read("time", &value)?,
             Field::Intended => self.intended = natural("intended", &value)?,
             Field::Process => (self.process, self.named) = process(&value, names)?,
-            Field::Type => self.kind = Some(kind(&value)?),
+            Field::Type => self.set_type(&value.to_string(), &chunk.mapping)?,
             Field::F => match &value {
                 Value::Text(name) => {
                     self.f = Some(function(name.strip_prefix(':').unwrap_or(name), names));
@@ -285,58 +314,92 @@ impl Draft {
         Ok(())
     }
 
-    pub fn has_process(&self) -> bool {
+    fn has_process(&self) -> bool {
         self.process.is_some() || self.named.is_some()
     }
 
-    pub fn has_function(&self) -> bool {
-        self.f.is_some()
-    }
-
-    /// The event. Without a function it is a transaction, as in Elle's histories.
+    /// Adds the event or the row to the chunk. Without a function it is a transaction, as in Elle's
+    /// histories.
     ///
     /// # Errors
-    /// It has no type.
-    pub fn entry(mut self, line: u32, chunk: &mut Chunk) -> Result<Entry, String> {
+    /// A required field is missing, or a value is invalid.
+    pub fn add_to(mut self, line: u32, chunk: &mut Chunk, absent: Absent) -> Result<(), String> {
         self.resolve(line, chunk)?;
-        let (names, has_value) = (&mut chunk.names, self.has(Field::Value));
-        let mut entry = Entry {
+        if self.is_skipped {
+            chunk.passed_over += 1;
+            return Ok(());
+        }
+        let is_row = rows::is_row(self.kind, &self.unknown, &chunk.mapping);
+        let required = [
+            ("process", self.has_process() || is_row || absent == Absent::Allowed),
+            ("f", self.f.is_some() || absent == Absent::Allowed),
+            ("type", self.kind.is_some() || is_row),
+        ];
+        if let Some((name, _)) = required.iter().find(|(_, is_there)| !is_there) {
+            return Err(format!("`{name}` is missing; pass --map-field NAME={name}"));
+        }
+        let (has_value, has_type) = (self.has(Field::Value), self.kind.is_some());
+        let (time, is_final, unknown) =
+            (self.time, self.is_final, std::mem::take(&mut self.unknown));
+        let (token, seeks) = (std::mem::take(&mut self.token), self.seeks);
+        let mut entry = self.entry(line, &mut chunk.names);
+        if is_row {
+            entry.attach(token, seeks, chunk)?;
+            return Row { completion: entry, unknown, has_value, has_type, is_final }.add_to(chunk);
+        }
+        chunk.annotate(&mut entry, unknown, has_value);
+        entry.mark(is_final && !chunk.mapping.is_verbatim, &mut chunk.names);
+        entry.attach(token, seeks, chunk)?;
+        chunk.push_at(entry, time);
+        Ok(())
+    }
+
+    fn entry(self, line: u32, names: &mut Names) -> Entry {
+        Entry {
             line,
             index: self.index,
-            time: self.time.map(Time),
+            time: self.time.map(|it| Time(it.whole)),
             process: self.process,
             named: self.named,
             node: self.node,
-            kind: self.kind.ok_or("`type` is missing; expected invoke, ok, fail or info")?,
+            kind: self.kind.unwrap_or(Kind::Ok),
             f: self.f.unwrap_or_else(|| function("txn", names)),
             key: self.key,
             value: self.value,
             steps: 0..0,
             intended: self.intended.map(Time),
             error: self.error,
-        };
-        for name in self.unknown {
-            chunk.annotations.add_beside(name, &entry, has_value);
         }
+    }
+}
+
+/// Whether an event may lack `f` and `process`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Absent {
+    Refused,
+    /// Its `f` is `txn`, as in Elle's histories, and it has no process.
+    Allowed,
+}
+
+impl Entry {
+    /// Moves a lock's fencing token and a consumer's rewind into the value.
+    fn attach(&mut self, token: Value, seeks: bool, chunk: &mut Chunk) -> Result<(), String> {
         if chunk.mapping.is_verbatim {
-            if self.token != Value::Nil {
-                return Err("a model program gets no token beside `value`; move it into the value, or pass --map-field or --ignore-field".to_owned());
-            }
-            return Ok(entry);
+            return match token {
+                Value::Nil => Ok(()),
+                _ => Err("a model program gets no token beside `value`; move it into the value, or pass --map-field or --ignore-field".to_owned()),
+            };
         }
-        entry.mark(self.is_final, names);
-        if self.token != Value::Nil
-            && entry.kind == Kind::Ok
-            && matches!(entry.f.as_str(), "acquire" | "lock")
+        if token != Value::Nil
+            && self.kind == Kind::Ok
+            && matches!(self.f.as_str(), "acquire" | "lock")
         {
-            entry.value = Value::list([Value::pair(TOKENS[0].into(), self.token)]);
+            self.value = Value::list([Value::pair(TOKENS[0].into(), token)]);
         }
-        if self.seeks
-            && let Value::List(keys) = &mut entry.value
-        {
-            keys.push(Value::Text(names.name(SEEK)));
+        if seeks && let Value::List(keys) = &mut self.value {
+            keys.push(Value::Text(chunk.names.name(SEEK)));
         }
-        Ok(entry)
+        Ok(())
     }
 }
 
@@ -388,17 +451,7 @@ fn process(value: &Value, names: &mut Names) -> Result<(Option<Process>, Option<
     }
 }
 
-/// What the event says of its operation.
-fn kind(value: &Value) -> Result<Kind, String> {
-    let kind = if let Value::Text(name) = value { kind_of(name) } else { None };
-    kind.ok_or_else(|| no_kind(value))
-}
-
-fn no_kind(said: impl Display) -> String {
-    format!("`type` is `{said}`; expected invoke, ok, fail or info")
-}
-
-fn kind_of(name: &str) -> Option<Kind> {
+pub(super) fn kind_of(name: &str) -> Option<Kind> {
     let known = |name: &str| match name {
         "invoke" | "invocation" | "invoked" => Some(Kind::Invoke),
         "ok" => Some(Kind::Ok),
@@ -434,14 +487,14 @@ mod tests {
             let mut draft = Draft::default();
             for name in order {
                 let number = if name == "process" { 7 } else { 1 };
-                draft.put(named(name), Value::Int(number), &mut chunk.names).unwrap();
+                draft.put(named(name), Value::Int(number), &mut chunk).unwrap();
             }
             draft.resolve(1, &mut chunk).unwrap();
             assert_eq!(draft.process, Some(Process::Client(7)));
         }
         // Something else that is called client.
         let mut draft = Draft::default();
-        draft.put(named("client"), Value::Bool(true), &mut chunk.names).unwrap();
+        draft.put(named("client"), Value::Bool(true), &mut chunk).unwrap();
         draft.resolve(1, &mut chunk).unwrap();
         assert!(!draft.has_process());
     }

@@ -7,6 +7,7 @@ mod tests;
 
 use super::doubts::{Doubts, unknown_field};
 use super::keyed::{fields, fields_besides};
+use super::known_errors::check_deletes;
 use super::mapping::Mapping;
 use super::maps::{has_registers, report_unmatched, take_comparisons, take_values};
 use super::parsed::Side;
@@ -103,6 +104,7 @@ pub(super) fn adapt(
             }
         }
         _ if has_registers(checker) => {
+            check_deletes(operations, mapping);
             take_comparisons(operations, unchecked);
             notes.extend(take_values(operations, unchecked));
             let is_update = |o: &Operation| matches!(o.f, Function::Write | Function::Cas);

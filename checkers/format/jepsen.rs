@@ -6,9 +6,9 @@
 //!
 //! A value that is tagged as a tuple is taken apart into key and value; others in `keyed.rs`.
 
-use super::chunk::{Chunk, Entry};
+use super::chunk::Chunk;
 use super::edn::{Edn, EdnError, Reader};
-use super::fields::{Draft, Field, Named};
+use super::fields::{Absent, Draft, Field, Named};
 use super::names::Names;
 use super::{ProblemKind, fast_line};
 use crate::history::Value;
@@ -49,10 +49,11 @@ pub(super) fn parse_into(bytes: &[u8], mut open: Option<u8>, chunk: &mut Chunk) 
             // A line of plain words is one problem.
             Ok(form)
                 if is_atom(&form) && chunk.problems.last().is_some_and(|it| it.line == line) => {}
-            Ok(form) => match entry(form, line, chunk) {
-                Ok(entry) => chunk.entries.push(entry),
-                Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
-            },
+            Ok(form) => {
+                if let Err(message) = add_event(form, line, chunk) {
+                    chunk.problem(line, ProblemKind::Unreadable, message);
+                }
+            }
             Err(EdnError::End) => {
                 chunk.report_endless(line, bytes, start);
                 open = None;
@@ -74,7 +75,7 @@ fn is_atom(form: &Edn) -> bool {
 }
 
 /// Makes an event of a map.
-pub(super) fn entry(form: Edn, line: usize, chunk: &mut Chunk) -> Result<Entry, String> {
+pub(super) fn add_event(form: Edn, line: usize, chunk: &mut Chunk) -> Result<(), String> {
     let fields = match form {
         Edn::Map(fields) => fields,
         // A record: #jepsen.history.Op{...}
@@ -84,29 +85,24 @@ pub(super) fn entry(form: Edn, line: usize, chunk: &mut Chunk) -> Result<Entry, 
         },
         other => return Err(format!("expected an event map {{:type ...}}, found `{other}`")),
     };
-    let (mut draft, names) = (Draft::default(), &mut chunk.names);
+    let mut draft = Draft::default();
     for (key, form) in fields {
         let (Edn::Keyword(name) | Edn::Text(name) | Edn::Symbol(name)) = key else { continue };
-        let field = Named::new(&name, &chunk.mapping, names);
-        let form = match field {
-            Named::Unknown(name) if !matches!(form, Edn::Nil) => {
-                draft.annotate(name);
-                continue;
-            }
-            _ if field.field() == Some(Field::Value) => match tuple(form) {
+        let field = Named::new(&name, &chunk.mapping, &mut chunk.names);
+        let value = match field.field() {
+            Some(Field::Value) => match tuple(form) {
                 Ok((key, form)) => {
-                    let key = value(key, names);
-                    draft.put(Named::Standard(Field::Key), key, names)?;
-                    form
+                    draft.put(Named::Standard(Field::Key), value(key, &mut chunk.names), chunk)?;
+                    value(form, &mut chunk.names)
                 }
-                Err(form) => form,
+                Err(form) => value(form, &mut chunk.names),
             },
-            _ => form,
+            None | Some(Field::Time) => value(form, &mut chunk.names.unshared()),
+            Some(_) => value(form, &mut chunk.names),
         };
-        let value = value(form, names);
-        draft.put(field, value, names)?;
+        draft.put(field, value, chunk)?;
     }
-    draft.entry(line as u32, chunk)
+    draft.add_to(line as u32, chunk, Absent::Allowed)
 }
 
 /// The name of a keyword, the text of a string, else EDN.

@@ -11,9 +11,9 @@
 //! Other lines are passed over and counted. There are no times. A fifth column is the error. What
 //! stands alone in place of the value of an `:info` is the error.
 
-use super::chunk::{Chunk, Entry};
+use super::chunk::Chunk;
 use super::edn::{Edn, EdnError, Reader};
-use super::fields::{Draft, Field, Named};
+use super::fields::{Absent, Draft, Field, Named};
 use super::jepsen::value;
 use super::names::Names;
 use super::table::HEAD;
@@ -119,8 +119,8 @@ pub(super) fn parse_lines(bytes: &[u8], chunk: &mut Chunk) {
             chunk.passed_over += usize::from(!line.trim_ascii().is_empty());
             continue;
         };
-        match entry(event, chunk.lines, chunk) {
-            Ok(entry) => chunk.entries.push(entry),
+        match add_event(event, chunk.lines, chunk) {
+            Ok(()) => {}
             Err(_) if !line.ends_with(b"\n") => {
                 let message = "the file is truncated in this line; all earlier lines were read";
                 chunk.problem(chunk.lines, ProblemKind::CutOff, message.to_owned());
@@ -130,23 +130,22 @@ pub(super) fn parse_lines(bytes: &[u8], chunk: &mut Chunk) {
     }
 }
 
-fn entry(event: &[u8], line: usize, chunk: &mut Chunk) -> Result<Entry, String> {
-    let names = &mut chunk.names;
+fn add_event(event: &[u8], line: usize, chunk: &mut Chunk) -> Result<(), String> {
     let mut reader = Reader::new(event);
     let expected = |_: EdnError| "expected PROCESS :TYPE :F VALUE, separated by tabs".to_owned();
     let mut draft = Draft::default();
     for field in [Field::Process, Field::Type, Field::F] {
-        draft.put(
-            Named::Standard(field),
-            next_value(&mut reader, names).map_err(expected)?,
-            names,
-        )?;
+        let value = next_value(&mut reader, &mut chunk.names).map_err(expected)?;
+        draft.put(Named::Standard(field), value, chunk)?;
     }
-    let said = next_value(&mut reader, names).map_err(expected)?;
+    let said = next_value(&mut reader, &mut chunk.names).map_err(expected)?;
     // An exception may be told at any length, and in any form.
     let error = reader.form().ok();
-    let mut entry = draft.entry(line as u32, chunk)?;
-    let names = &mut chunk.names;
+    let position = chunk.entries.len();
+    draft.add_to(line as u32, chunk, Absent::Allowed)?;
+    let (Some(entry), names) = (chunk.entries.get_mut(position), &mut chunk.names) else {
+        return Ok(());
+    };
     entry.error = match error {
         Some(Edn::Nil) | None => None,
         Some(error) => Some(names.id(&super::jepsen::plain(&error))),
@@ -154,10 +153,10 @@ fn entry(event: &[u8], line: usize, chunk: &mut Chunk) -> Result<Entry, String> 
     if entry.kind == Kind::Info && entry.process != Some(Process::Nemesis) && entry.error.is_none()
     {
         entry.error = (said != Value::Nil).then(|| names.id(&said.to_string()));
-        return Ok(entry);
+    } else {
+        entry.value = said;
     }
-    entry.value = said;
-    Ok(entry)
+    Ok(())
 }
 
 fn next_value(reader: &mut Reader<'_>, names: &mut Names) -> Result<Value, EdnError> {

@@ -1,14 +1,18 @@
 //! From events as they were read to a history.
 
-use super::annotations::{Annotations, Keys};
+use std::sync::Arc;
+
+use super::annotations::{Annotations, Events};
 use super::chunk::{Chunk, Entry};
 use super::conflicts::Conflicts;
 use super::keyed::{may_hold_key, other_key};
+use super::known_errors::KnownErrors;
 use super::names::{NameId, Names};
-use super::order::{Arranged, JITTER};
+use super::order::{Arranged, Basis, JITTER};
 use super::parsed::{Lines, Side};
 use super::{
-    Format, FormatError, Interpretation, Mapping, PackedReading, Problem, ProblemKind, Reading,
+    Format, FormatError, Interpretation, Mapping, PackedReading, Problem, ProblemKind, Question,
+    Reading,
 };
 use crate::abbreviate;
 use crate::clock::Clock;
@@ -100,7 +104,8 @@ pub struct Joiner {
     mixed: (bool, bool),
     annotations: Annotations,
     doubts: Vec<Problem>,
-    keys: Keys,
+    seen: Events,
+    mapping: Arc<Mapping>,
     conflicts: Conflicts,
     has_index: bool,
     /// Failed compare-and-sets that found another value.
@@ -132,7 +137,8 @@ impl Joiner {
             mixed: (false, false),
             annotations: Annotations::default(),
             doubts: Vec::new(),
-            keys: Keys::default(),
+            seen: Events::default(),
+            mapping: Arc::default(),
             conflicts: Conflicts::default(),
             has_index: false,
             mismatches: 0,
@@ -143,7 +149,10 @@ impl Joiner {
     pub(super) fn arranged(format: Format, arranged: &Arranged) -> Self {
         let Arranged { conflicts, has_index, .. } = *arranged;
         let pace = Pace { is_known: true, ..Pace::default() };
-        Self { pace, conflicts, has_index, ..Self::with_packer(format, None) }
+        let (is_reordered, has_only_completions) =
+            (arranged.basis != Basis::File, arranged.only_ends);
+        let seen = Events { is_reordered, has_only_completions, ..Events::default() };
+        Self { pace, seen, conflicts, has_index, ..Self::with_packer(format, None) }
     }
 
     /// Whether index and time say of all events so far that they stand as they happened, and
@@ -153,22 +162,27 @@ impl Joiner {
     }
 
     pub(super) fn has_problems(&self) -> bool {
-        !self.problems.is_empty() || self.annotations.problems(self.keys).next().is_some()
+        !self.problems.is_empty() || self.annotations.problems(self.seen).next().is_some()
     }
 
     /// False if the history should be packed, and cannot be.
     pub(super) fn is_plain(&self) -> bool {
         let has_processes = self.say_process != Some(false) && !self.mixed.1;
-        self.packer.as_ref().is_none_or(|it| it.is_plain() && has_processes)
+        self.packer.as_ref().is_none_or(|it| {
+            it.is_plain() && has_processes && !self.annotations.errors.has_checked_delete
+        })
     }
 
     /// Takes the next chunk.
     pub fn push(&mut self, chunk: Chunk) {
+        self.pace.is_broken |= chunk.needs_whole_file();
         for problem in chunk.problems {
             self.problems.push(Problem { line: self.lines + problem.line, ..problem });
         }
         self.doubts.extend(chunk.doubts);
         self.annotations.merge(chunk.annotations, self.lines);
+        self.annotations.count(&chunk.entries);
+        self.mapping = chunk.mapping;
         self.shared.clear();
         self.shared.resize(chunk.names.len(), None);
         if let Some(has_keys) = chunk.has_separated_keys {
@@ -220,7 +234,11 @@ impl Joiner {
             Kind::Fail => Outcome::Fail,
             Kind::Info => Outcome::Info,
         };
+        self.seen.completions += 1;
         let mut error = self.name(entry.error, names);
+        if KnownErrors::concerns(&entry) {
+            self.annotations.errors.observe(&entry, error.as_deref(), line, &self.mapping);
+        }
         // That is what a suite means that gives no other reason.
         if outcome == Outcome::Fail && entry.f == Function::Cas && error.is_none() {
             error = Some(self.names.name(MISMATCH));
@@ -299,8 +317,8 @@ impl Joiner {
             Some(Process::Client(process)) => Some(process),
             _ => None,
         };
-        self.keys.present |= entry.key.is_some();
-        self.keys.absent |= entry.key.is_none();
+        self.seen.invocations += 1;
+        self.seen.keys += usize::from(entry.key.is_some());
         if let Some(lines) = &mut self.operation_lines {
             lines.add(index, Side::Input, self.lines + entry.line as usize);
         }
@@ -400,15 +418,18 @@ impl Joiner {
             _ => "position",
         };
         let mut notes = vec![format!("read as {syntax}, ordered by {order}")];
-        notes.extend(mapping.note().into_iter().chain(self.annotations.notes(self.keys)));
-        let mut alternatives = self.annotations.alternatives(self.keys, mapping);
-        alternatives.extend(self.conflicts.alternative(mapping));
+        notes.extend(mapping.note().into_iter().chain(self.annotations.notes(self.seen)));
+        let mut alternatives = self.annotations.alternatives(self.seen, mapping);
+        // Otherwise some events lack their times, and that reading is in time order too.
+        if alternatives.iter().all(|it| it.question != Question::Time) {
+            alternatives.extend(self.conflicts.alternative(mapping));
+        }
         Interpretation { notes, alternatives }
     }
 
     fn collect_problems(&mut self) {
         self.problems.append(&mut self.doubts);
-        self.problems.extend(self.annotations.problems(self.keys));
+        self.problems.extend(self.annotations.problems(self.seen));
         self.problems.sort_by_key(|problem| problem.line);
     }
 

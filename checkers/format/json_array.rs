@@ -2,7 +2,8 @@
 //! `f`, which is then "txn", as in Elle's histories.
 
 use super::chunk::Chunk;
-use super::jsonl::{Absent, explain, parse_event};
+use super::fields::Absent;
+use super::jsonl::{explain, parse_event};
 use super::text::count_lines;
 use super::{ProblemKind, fast_line};
 
@@ -23,9 +24,11 @@ pub(super) fn parse_into(bytes: &[u8], close: Option<u8>, chunk: &mut Chunk) -> 
     each_object(bytes, close, chunk, |rest, line, chunk| {
         fast_line::json_event(rest, line as u32, chunk, &mut scratch).or_else(|| {
             let object = &rest[..object_length(rest)?];
-            match parse_event(object, line as u32, chunk, Absent::Allowed) {
-                Ok(entry) => chunk.entries.push(entry),
-                Err(error) => chunk.problem(line, ProblemKind::Unreadable, explain(&error)),
+            let draft = parse_event(object, chunk).map_err(|error| explain(&error));
+            if let Err(message) =
+                draft.and_then(|it| it.add_to(line as u32, chunk, Absent::Allowed))
+            {
+                chunk.problem(line, ProblemKind::Unreadable, message);
             }
             Some(object.len())
         })

@@ -6,18 +6,20 @@
 //!
 //! `process`, `type` and `f` are needed. `process` is a number, a name or "nemesis". `key` may be a
 //! number; it is kept as text. Other names of fields are in `fields.rs`; those that we do not know
-//! are annotations (`annotations.rs`). An object as a value
+//! are annotations (`annotations/`). An object as a value
 //! becomes the list of its pairs `[key value]`, in the order of the file. What a value of ours
 //! cannot hold (fractions, integers beyond 64 bits) is kept as its JSON text.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::value::RawValue;
 
-use super::chunk::{Chunk, Entry};
-use super::fields::{Draft, Named};
+use super::chunk::Chunk;
+use super::fields::{Absent, Draft, Field, Named};
 use super::names::Names;
-use super::{ProblemKind, fast_line, text};
+use super::{ProblemKind, fast_line, rows, text};
 use crate::history::{Function, List, Value};
 
 /// Below this every whole number has a double of its own.
@@ -42,6 +44,7 @@ pub fn split_at_lines(bytes: &[u8], parts: usize) -> Vec<&[u8]> {
 pub fn parse_chunk(bytes: &[u8]) -> Chunk {
     let mut chunk = Chunk::default();
     parse_into(bytes, &mut chunk);
+    chunk.expand_intervals();
     chunk
 }
 
@@ -54,6 +57,7 @@ pub(super) fn parse_into(bytes: &[u8], chunk: &mut Chunk) {
 pub fn parse_chunk_generally(bytes: &[u8]) -> Chunk {
     let mut chunk = Chunk::default();
     parse_lines(bytes, false, &mut chunk);
+    chunk.expand_intervals();
     chunk
 }
 
@@ -85,8 +89,9 @@ fn general_line(line: &[u8], chunk: &mut Chunk) {
     }
     // As in an array whose brackets were cut away.
     let line = if line.ends_with(b"},") { &line[..line.len() - 1] } else { line };
-    match parse_event(line, number as u32, chunk, Absent::Refused) {
-        Ok(entry) => chunk.entries.push(entry),
+    match parse_event(line, chunk).map(|it| it.add_to(number as u32, chunk, Absent::Refused)) {
+        Ok(Ok(())) => {}
+        Ok(Err(message)) => chunk.problem(number, ProblemKind::Unreadable, message),
         Err(error) if !is_whole && error.is_eof() => {
             let message = "the file is truncated in this line; all earlier lines were read";
             chunk.problem(number, ProblemKind::CutOff, message.to_owned());
@@ -95,72 +100,97 @@ fn general_line(line: &[u8], chunk: &mut Chunk) {
     }
 }
 
-/// What becomes of an event that has no `f` or no `process`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Absent {
-    Refused,
-    /// Its `f` is `txn`, as in Elle's histories, and its process stays unsaid.
-    Allowed,
+/// Parses the fields of one event.
+pub(super) fn parse_event(json: &[u8], chunk: &mut Chunk) -> Result<Draft, serde_json::Error> {
+    let json = quote_wide_integers(json);
+    let is_utf8 = std::str::from_utf8(&json).is_ok();
+    let mut deserializer = serde_json::Deserializer::from_slice(&json);
+    let draft = deserializer.deserialize_map(EventVisitor { chunk, is_utf8 })?;
+    deserializer.end()?;
+    Ok(draft)
 }
 
-/// Parses one event.
-pub(super) fn parse_event(
-    json: &[u8],
-    line: u32,
-    chunk: &mut Chunk,
-    absent: Absent,
-) -> Result<Entry, serde_json::Error> {
-    let mut deserializer = serde_json::Deserializer::from_slice(json);
-    let entry = deserializer.deserialize_map(EventVisitor { line, chunk, absent })?;
-    deserializer.end()?;
-    Ok(entry)
+/// Makes strings of the integers beyond 64 bits, which serde would round until neighbours are equal.
+pub(super) fn quote_wide_integers(json: &[u8]) -> Cow<'_, [u8]> {
+    const DIGITS: usize = 19;
+    if json.split(|byte| !byte.is_ascii_digit()).all(|digits| digits.len() < DIGITS) {
+        return Cow::Borrowed(json);
+    }
+    let is_number = |byte: &u8| byte.is_ascii_digit() || b"+-.eE".contains(byte);
+    let (mut quoted, mut rest) = (Vec::with_capacity(json.len()), json);
+    while let Some(first) = rest.first() {
+        let length = match first {
+            b'"' => text::quoted_length(rest),
+            _ => rest.iter().take_while(|byte| is_number(byte)).count().max(1),
+        };
+        let (token, after) = rest.split_at(length);
+        let digits = token.strip_prefix(b"-").unwrap_or(token);
+        let fits = |it: &str| it.parse::<i64>().is_ok() || it.parse::<u64>().is_ok();
+        let is_wide = digits.len() >= DIGITS
+            && digits.iter().all(u8::is_ascii_digit)
+            && !std::str::from_utf8(token).is_ok_and(fits);
+        let quote: &[u8] = if is_wide { b"\"" } else { b"" };
+        quoted.extend(quote.iter().chain(token).chain(quote));
+        rest = after;
+    }
+    Cow::Owned(quoted)
 }
 
 /// The error without serde's "at line 1", which is not the line of the file.
 pub(super) fn explain(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let text = text.split(" at line ").next().unwrap_or_default();
-    format!("column {}: {text}; each event must be one JSON object", error.column())
+    // A message about a field's value says itself what is expected.
+    let hint = if text.starts_with('`') { "" } else { "; each event must be one JSON object" };
+    format!("column {}: {text}{hint}", error.column())
 }
 
 struct EventVisitor<'n> {
-    line: u32,
     chunk: &'n mut Chunk,
-    absent: Absent,
+    /// Otherwise the text of a value cannot be taken.
+    is_utf8: bool,
 }
 
 impl<'de> Visitor<'de> for EventVisitor<'_> {
-    type Value = Entry;
+    type Value = Draft;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an event with `process`, `type` and `f`")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Entry, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Draft, A::Error> {
         let chunk = self.chunk;
         let mut draft = Draft::default();
         while let Some(field) = map.next_key_seed(FieldSeed(chunk))? {
-            if field.field().is_some() {
-                map.next_value_seed(FieldValue {
-                    field,
-                    draft: &mut draft,
-                    names: &mut chunk.names,
-                })?;
-            } else if let (Some(IgnoredAny), Named::Unknown(name)) = (map.next_value()?, field) {
-                draft.annotate(name);
-            }
+            let is_time = match &field {
+                Named::Unknown(name) => rows::is_time(name, &chunk.mapping),
+                known => known.field() == Some(Field::Time),
+            };
+            let value = match field.field() {
+                Some(_) if !is_time || !self.is_utf8 => {
+                    map.next_value_seed(FieldValue { field, draft: &mut draft, chunk })?;
+                    continue;
+                }
+                _ if self.is_utf8 && field != Named::Ignored => {
+                    loose_value(map.next_value::<&RawValue>()?.get(), is_time, &chunk.names)
+                }
+                _ => {
+                    map.next_value::<Option<IgnoredAny>>()?.map_or(Value::Nil, |_| Value::list([]))
+                }
+            };
+            draft.put(field, value, chunk).map_err(A::Error::custom)?;
         }
-        draft.resolve(self.line, chunk).map_err(A::Error::custom)?;
-        if self.absent == Absent::Refused {
-            if !draft.has_process() {
-                return Err(A::Error::missing_field("process"));
-            }
-            if !draft.has_function() {
-                return Err(A::Error::missing_field("f"));
-            }
-        }
-        draft.entry(self.line, chunk).map_err(A::Error::custom)
+        Ok(draft)
     }
+}
+
+/// The value of a time, which keeps all digits, or of an annotation, which is never an error.
+fn loose_value(json: &str, is_time: bool, names: &Names) -> Value {
+    if is_time && json.starts_with(|first: char| first.is_ascii_digit()) {
+        return json.parse().map_or_else(|_| json.into(), Value::Int);
+    }
+    let seed = ValueSeed { names: &mut names.unshared() };
+    seed.deserialize(&mut serde_json::Deserializer::from_str(json)).unwrap_or_else(|_| json.into())
 }
 
 struct FieldSeed<'c>(&'c mut Chunk);
@@ -196,13 +226,13 @@ pub(super) fn function(name: &str, names: &mut Names) -> Function {
 struct FieldValue<'d, 'n> {
     field: Named,
     draft: &'d mut Draft,
-    names: &'n mut Names,
+    chunk: &'n mut Chunk,
 }
 
 impl FieldValue<'_, '_> {
     fn put<E: Error>(self, read: impl FnOnce(ValueSeed<'_>) -> Result<Value, E>) -> Result<(), E> {
-        let value = read(ValueSeed { names: &mut *self.names })?;
-        self.draft.put(self.field, value, self.names).map_err(E::custom)
+        let value = read(ValueSeed { names: &mut self.chunk.names })?;
+        self.draft.put(self.field, value, self.chunk).map_err(E::custom)
     }
 }
 
@@ -221,7 +251,7 @@ impl<'de> Visitor<'de> for FieldValue<'_, '_> {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
-        self.draft.put_text(self.field, text, self.names).map_err(E::custom)
+        self.draft.put_text(self.field, text, self.chunk).map_err(E::custom)
     }
 
     fn visit_unit<E: Error>(self) -> Result<(), E> {

@@ -16,7 +16,8 @@ use crate::verbatim;
 /// How to read a file that uses names of its own. Names match in any letter case.
 ///
 /// A field of an input or output may be qualified, as in `cas.Arg1`, `input.id` or `write.output.id`. An error
-/// may be qualified by an operation. A qualified entry takes precedence.
+/// may be qualified by an operation. A qualified entry takes precedence. An error such as `applied:false` is the
+/// value of a field beside an `ok` completion.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -30,6 +31,11 @@ pub struct Mapping {
     /// What each error or status means. A leading or trailing `*` matches any text, and the longest
     /// matching entry applies.
     pub errors: BTreeMap<String, Status>,
+    /// From the file's words for `type` to standard ones.
+    pub types: BTreeMap<String, EventType>,
+    /// The number of lines at the start of a file that are not events.
+    #[serde(rename = "skip-lines")]
+    pub skip_lines: usize,
     /// The authoritative order. Without it, a conflict is an [`Alternative`](super::Alternative).
     pub order: Option<Order>,
     #[serde(skip)]
@@ -53,6 +59,37 @@ pub enum Status {
     Mismatch,
     /// The key does not exist, or the queue is empty.
     Missing,
+}
+
+/// The meaning of a word in the field `type`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum EventType {
+    Invoke,
+    Ok,
+    Fail,
+    Info,
+    /// The line is not an event.
+    Skip,
+}
+
+impl fmt::Display for EventType {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+impl EventType {
+    pub(super) fn kind(self) -> Option<Kind> {
+        match self {
+            EventType::Invoke => Some(Kind::Invoke),
+            EventType::Ok => Some(Kind::Ok),
+            EventType::Fail => Some(Kind::Fail),
+            EventType::Info => Some(Kind::Info),
+            EventType::Skip => None,
+        }
+    }
 }
 
 /// What orders the events of a file.
@@ -133,6 +170,18 @@ fn is_match(pattern: &str, text: &str) -> bool {
     }
 }
 
+fn lookup<'m, T>(entries: &'m BTreeMap<String, T>, name: &str) -> Option<&'m T> {
+    entries.iter().find(|(from, _)| from.eq_ignore_ascii_case(name)).map(|(_, to)| to)
+}
+
+/// Whether the entry is `FIELD:VALUE` or `OPERATION.FIELD:VALUE`.
+fn is_about(entry: &str, field: &str) -> bool {
+    entry.split_once(':').is_some_and(|(name, _)| {
+        let unqualified = name.split_once('.').map(|it| it.1);
+        [Some(name), unqualified].into_iter().flatten().any(|it| it.eq_ignore_ascii_case(field))
+    })
+}
+
 impl Mapping {
     /// Leaves inputs and outputs whole, for a model that interprets them itself. No keys are taken from
     /// values, and a Porcupine operation keeps its `Input` and `Output`.
@@ -152,21 +201,60 @@ impl Mapping {
         qualified.or_else(|| entries().find(|(from, _)| is_it(from))).map_or(Some(name), |it| it.1)
     }
 
+    /// The name that an unqualified entry gives the field.
+    pub(super) fn target(&self, name: &str) -> Option<&str> {
+        lookup(&self.fields, name).map(String::as_str)
+    }
+
     pub(super) fn operation(&self, name: &str) -> Option<&str> {
-        let mut entries = self.operations.iter();
-        entries.find(|(from, _)| from.eq_ignore_ascii_case(name)).map(|(_, to)| to.as_str())
+        lookup(&self.operations, name).map(String::as_str)
+    }
+
+    /// The function that an `f` of the file stands for.
+    pub(super) fn function<'f>(&'f self, f: &'f str) -> &'f str {
+        let f = self.operation(f).unwrap_or(f);
+        standard_name(f).unwrap_or(f)
+    }
+
+    pub(super) fn event_type(&self, word: &str) -> Option<EventType> {
+        lookup(&self.types, word).copied()
     }
 
     /// What the user says that this error of `f` means.
     pub(super) fn status(&self, error: &str, f: &str) -> Option<Status> {
+        self.error_entry(error, f).map(|(_, status)| status)
+    }
+
+    /// The most specific entry for an error.
+    fn error_entry(&self, error: &str, f: &str) -> Option<(&str, Status)> {
         let matches = self.errors.iter().filter_map(|(entry, status)| {
             let qualified = unqualified(entry, &[f]);
             let pattern = qualified.unwrap_or(entry);
             let length = pattern.trim_matches('*').len();
             let rank = (qualified.is_some(), length, length == pattern.len());
-            is_match(pattern, error).then_some((rank, *status))
+            is_match(pattern, error).then_some((rank, (entry.as_str(), *status)))
         });
-        matches.max_by_key(|(rank, _)| *rank).map(|(_, status)| status)
+        matches.max_by_key(|(rank, _)| *rank).map(|(_, entry)| entry)
+    }
+
+    /// Whether an entry for deletes alone says that this result means a missing key. A general entry does
+    /// not, because a retried delete also finds none.
+    pub(super) fn is_checked_delete(&self, result: &str) -> bool {
+        self.error_entry(result, "delete").is_some_and(|(entry, status)| {
+            status == Status::Missing && unqualified(entry, &["delete"]).is_some()
+        })
+    }
+
+    /// Whether some entry is about a value of this field.
+    pub(super) fn has_results(&self, name: &str) -> bool {
+        self.errors.keys().any(|entry| is_about(entry, name))
+    }
+
+    /// The error that a field beside a completion of `f` stands for, if an entry is about its value.
+    pub(super) fn result(&self, name: &str, value: &Value, f: &str) -> Option<String> {
+        let error = self.has_results(name).then(|| format!("{name}:{value}"))?;
+        let (entry, _) = self.error_entry(&error, f)?;
+        is_about(entry, name).then_some(error)
     }
 
     pub(super) fn changes_fields(&self) -> bool {
@@ -226,6 +314,11 @@ impl Mapping {
             .chain(self.ignore.iter().map(|name| format!("field `{name}` is ignored")))
             .chain(self.operations.iter().map(|(from, to)| format!("operation `{from}` is `{to}`")))
             .chain(self.errors.iter().map(|(from, to)| format!("error `{from}` is {to}")))
+            .chain(self.types.iter().map(|(from, to)| format!("type `{from}` is {to}")))
+            .chain(
+                (self.skip_lines > 0)
+                    .then(|| format!("events begin after line {}", self.skip_lines)),
+            )
             .collect();
         (!entries.is_empty()).then(|| format!("mapping: {}", entries.join(", ")))
     }

@@ -7,6 +7,7 @@
 //! - lines of text in which Jepsen tells its events: `history.txt`, its console (`jepsen_log.rs`)
 //! - a table with a header (`table.rs`)
 //! - whole operations, as users of Porcupine write them down (`calls.rs`, `etcd.rs`, `lab.rs`)
+//! - one row per operation, in JSON, EDN or CSV (`rows.rs`)
 //! - the text format of Plume, PolySI and AWDIT ([`plume`])
 //!
 //! Each may be UTF-8 or UTF-16 and have comments and blank lines (`text.rs`). Whatever can be read
@@ -15,7 +16,7 @@
 //! file in blocks, which the caller can parse in parallel.
 //!
 //! For another tool's file, use [`read_with`] and [`Parsed::fit`]. They take a [`Mapping`], and report
-//! everything that was not understood and could change the verdict.
+//! everything that was not understood and could change the verdict. [`suggest_flags`] proposes a mapping.
 
 mod annotations;
 mod calls;
@@ -27,12 +28,14 @@ mod etcd;
 mod fast_line;
 mod fields;
 mod fit;
+mod intervals;
 mod jepsen;
 mod jepsen_log;
 mod join;
 mod json_array;
 pub mod jsonl;
 mod keyed;
+mod known_errors;
 mod lab;
 mod late_effects;
 mod mapping;
@@ -44,10 +47,13 @@ pub mod plume;
 mod recorded;
 mod request;
 mod results;
+mod rows;
 mod steps;
 mod stream;
+mod suggestion;
 mod table;
 mod text;
+mod timestamp;
 mod write;
 
 use serde::Serialize;
@@ -59,7 +65,7 @@ pub(crate) use doubts::unknown_field;
 pub(crate) use edn::{Edn, Reader as EdnReader};
 pub use fit::fit;
 pub use join::Joiner;
-pub use mapping::{Mapping, Order, Status};
+pub use mapping::{EventType, Mapping, Order, Status};
 pub use maps::ambiguous_reads;
 pub use parsed::{Alternative, Interpretation, Parsed, Question};
 pub use recorded::{
@@ -67,6 +73,7 @@ pub use recorded::{
 };
 pub(crate) use results::is_acknowledgement;
 pub use stream::{Assembler, PackedReading, Rejection, Stream};
+pub use suggestion::suggest_flags;
 pub use text::without_mark;
 pub use write::{write_content, write_event, write_history, write_place};
 

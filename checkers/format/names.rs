@@ -33,6 +33,11 @@ impl Names {
         Names { is_verbatim, ..Names::default() }
     }
 
+    /// Names for a value that the history does not keep, or that does not repeat.
+    pub fn unshared(&self) -> Names {
+        Names::new(self.is_verbatim)
+    }
+
     /// The value of a map with these `[key value]` pairs.
     pub fn map(&self, pairs: List) -> Value {
         if self.is_verbatim { verbatim::object(&pairs) } else { super::maps::map(pairs) }

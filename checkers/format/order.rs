@@ -267,7 +267,7 @@ fn add_beginnings(entries: &mut Vec<Entry>) {
 }
 
 /// Whether an invocation of that function says a value; others return one.
-fn takes_value(f: &str) -> bool {
+pub(super) fn takes_value(f: &str) -> bool {
     !returns_value(f) && !matches!(f, "acquire" | "release")
 }
 

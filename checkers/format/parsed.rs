@@ -24,7 +24,7 @@ pub struct Interpretation {
     pub alternatives: Vec<Alternative>,
 }
 
-/// Another plausible reading of a file, which could overturn a violation.
+/// Another plausible reading of a file, which could overturn its verdict.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct Alternative {
@@ -51,6 +51,14 @@ pub enum Question {
     Value,
     /// Whether a request with an unknown error can take effect after its return. It cannot overturn a violation.
     LateEffect,
+    /// Whether annotations are the times.
+    Time,
+    /// Whether an annotation is the process.
+    Process,
+    /// Whether an annotation or a well-known error is the result of its operation.
+    Result,
+    /// Whether an annotation is a revision or a version. It cannot overturn a violation.
+    Revision,
 }
 
 /// The input or the output of an operation.

@@ -77,7 +77,8 @@ impl Form {
             Form::Log => jepsen_log::parse(text, &mut chunk),
             Form::Table(header) => table::parse(text, header, &mut chunk),
         }
-        // Whole operations are mapped before they are translated.
+        chunk.expand_intervals();
+        // Porcupine operations are mapped before they are translated.
         if *self != Form::Calls {
             chunk.apply_mapping();
         }
@@ -141,7 +142,7 @@ pub fn read_recorded(bytes: &[u8]) -> Result<Recorded, FormatError> {
 /// # Errors
 /// As [`read`](super::read).
 pub fn read_with(bytes: &[u8], mapping: &Mapping) -> Result<Parsed, FormatError> {
-    let text = text::decode(bytes);
+    let text = text::without_head(text::decode(bytes), mapping.skip_lines);
     if plume::is_plume(&text) {
         return plume::Table::parse(&text).into_recorded().map(Parsed::from);
     }
@@ -173,7 +174,7 @@ pub fn read_together_with(
     let (mut histories, mut others) = (Vec::new(), Vec::new());
     let (mut format, mut refusal) = (Form::Lines, None);
     for (name, bytes) in files {
-        let text = text::decode(&bytes);
+        let text = text::without_head(text::decode(&bytes), mapping.skip_lines);
         // A client's file must not be skipped because all of its events are malformed.
         let has_events = text.windows(6).any(|word| word == b"invoke" || word == b"\"Input");
         let parsed = form(&text, &mapping)
@@ -235,6 +236,9 @@ impl Chunk {
         let first = taken.map_or(0, |taken| taken.saturating_add(1));
         let here: std::collections::BTreeSet<u64> =
             self.entries.iter().filter_map(number).collect();
+        let offset = self.entries.len();
+        self.fractions
+            .extend(other.fractions.iter().map(|(at, fraction)| (offset + at, *fraction)));
         let mut id =
             |id: Option<super::names::NameId>| id.map(|id| self.names.id(other.names.get(id)));
         for mut entry in other.entries {
@@ -264,6 +268,7 @@ pub(super) fn skipped_note(lines: usize) -> Option<String> {
 }
 
 fn join(form: &Form, mut chunk: Chunk, files: usize) -> Result<Parsed, FormatError> {
+    let unit = chunk.apply_fractions();
     separate_keys(&mut chunk);
     let arranged = arrange(&mut chunk);
     let Arranged { basis, clock, second_run, is_told, only_ends, .. } = arranged;
@@ -278,10 +283,11 @@ fn join(form: &Form, mut chunk: Chunk, files: usize) -> Result<Parsed, FormatErr
         }
     }
     if files > 1 && !is_told {
-        let message = "cannot merge the files: neither `index` nor `time` orders their events";
+        let message = "cannot merge the files: neither `index` nor `time` orders their events; \
+                       pass --map-field NAME=time";
         chunk.problem(1, ProblemKind::Inconsistent, message.to_owned());
     }
-    let mut notes = Vec::from_iter(skipped_note(chunk.passed_over));
+    let mut notes = Vec::from_iter(skipped_note(chunk.passed_over).into_iter().chain(unit));
     match basis {
         Basis::File => {}
         Basis::Index => notes.push("events were reordered by `index`".into()),

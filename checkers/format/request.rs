@@ -248,6 +248,10 @@ pub(super) fn step(
         // A failed cas without an error would count as a mismatch.
         Kind::Fail => error.or_else(|| Some("failed".to_owned())),
         Kind::Info => error,
+        // The mapping decides whether it is checked that the key was missing.
+        Kind::Ok if f == "delete" && status == Status::Missing => {
+            error.or_else(|| Some("not found".to_owned()))
+        }
         Kind::Ok | Kind::Invoke => None,
     };
     Ok(Step { f, key: one(input, KEY)?.map(text), input: argument, kind, output, error })

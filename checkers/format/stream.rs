@@ -82,9 +82,10 @@ impl Stream {
         Stream::detect_with(start, &Mapping::default())
     }
 
-    /// As [`Stream::detect`], with a mapping. Ordering by time also needs the whole file.
+    /// As [`Stream::detect`], with a mapping. Ordering by time and skipping lines also need the whole file.
     pub fn detect_with(start: &[u8], mapping: &Mapping) -> Option<Stream> {
         if mapping.order == Some(Order::Time)
+            || mapping.skip_lines > 0
             || text::utf16(start).is_some()
             || plume::is_plume(start)
         {
@@ -152,6 +153,7 @@ impl Stream {
             Syntax::Lines => jsonl::parse_into(block, &mut chunk),
             _ => self.parse_text(block, (is_first, is_last), &mut chunk),
         }
+        chunk.is_irregular |= chunk.needs_whole_file();
         chunk.apply_mapping();
         keyed::separate_block_keys(&mut chunk);
         chunk.encode_steps();

@@ -12,10 +12,12 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use super::chunk::{Chunk, Entry};
-use super::fields::{Draft, Field, Named, whole_number};
+use super::chunk::Chunk;
+use super::fields::{Absent, Draft, Field, Named, whole_number};
+use super::jsonl::quote_wide_integers;
 use super::names::Names;
-use super::{Mapping, Problem, ProblemKind, fast_line, parse_value};
+use super::text::quoted_length;
+use super::{Mapping, Problem, ProblemKind, fast_line, parse_value, rows};
 use crate::history::Value;
 
 /// Among so many lines the header, or the first event of a table without one, is looked for.
@@ -29,7 +31,7 @@ pub(super) struct Header {
     delimiter: u8,
 }
 
-/// Looks for a line that names at least the type and the function of events.
+/// Looks for a line that names at least the function, and the type of events or a time of rows.
 pub(super) fn header(bytes: &[u8], mapping: &Mapping) -> Option<Header> {
     let mut end = 0;
     for (line, text) in bytes.split_inclusive(|byte| *byte == b'\n').take(HEAD).enumerate() {
@@ -37,9 +39,11 @@ pub(super) fn header(bytes: &[u8], mapping: &Mapping) -> Option<Header> {
         end += text.len();
         for delimiter in *b",;\t|" {
             let names = text.split(|byte| *byte == delimiter);
-            let fields: Vec<Field> = names.filter_map(|it| column(it, mapping).field()).collect();
-            let has = |wanted| fields.contains(&wanted);
-            if has(Field::Type) && has(Field::F) {
+            let columns = Vec::from_iter(names.map(|it| column(it, mapping)));
+            let has = |wanted| columns.iter().any(|it| it.field() == Some(wanted));
+            let is_time =
+                |it: &Named| matches!(it, Named::Unknown(name) if rows::is_time(name, mapping));
+            if has(Field::F) && (has(Field::Type) || columns.iter().any(is_time)) {
                 return Some(Header { line, start, delimiter });
             }
         }
@@ -56,6 +60,30 @@ pub(super) fn missing_column(bytes: &[u8], mapping: &Mapping) -> Option<Problem>
     let (_, name) = required.iter().find(|(field, _)| !fields.contains(field))?;
     let message = format!("the header has no `{name}` column");
     (fields.len() > 2).then_some(Problem { line: 1, kind: ProblemKind::Unreadable, message })
+}
+
+/// The lines of a table whose header is unknown, with their cells by the names in its first widest line.
+pub(super) fn sample(bytes: &[u8]) -> Vec<(usize, Vec<(String, Value)>)> {
+    let tables = b",;\t|".map(|delimiter| {
+        let rows = reader(bytes, &Header { line: 0, start: 0, delimiter }).into_records();
+        Vec::from_iter(rows.map_while(Result::ok))
+    });
+    let width = |row: &csv::StringRecord| row.iter().filter(|cell| !cell.trim().is_empty()).count();
+    let mut headers =
+        tables.iter().flat_map(|rows| (0..rows.len().min(HEAD)).map(move |at| &rows[at..]));
+    // pandas leaves its first column unnamed, so the rows may be one cell wider than the header.
+    let widest = headers.clone().map(|rows| width(&rows[0])).max().unwrap_or_default();
+    let Some([header, rows @ ..]) = headers.find(|rows| width(&rows[0]) + 1 >= widest) else {
+        return Vec::new();
+    };
+    let cells = |row: &csv::StringRecord| {
+        let named = header.iter().zip(row).filter(|(name, _)| !name.trim().is_empty());
+        let cell = |(name, cell): (&str, &str)| {
+            (name.trim().to_owned(), cell_value(cell.trim(), &mut Names::default()))
+        };
+        (row.position().map_or(0, |it| it.line() as usize), named.map(cell).collect())
+    };
+    rows.iter().map(cells).collect()
 }
 
 fn column(name: &[u8], mapping: &Mapping) -> Named {
@@ -115,45 +143,54 @@ pub(super) fn parse_block(bytes: &[u8], layout: &Layout, is_first: bool, chunk: 
             continue;
         }
         let line = above + row.position().map_or(0, |position| position.line() as usize);
-        match event(columns, &row, line as u32, chunk) {
-            Ok(entry) => chunk.entries.push(entry),
-            Err(message) => chunk.problem(line, ProblemKind::Unreadable, message),
+        if let Err(message) = add_event(columns, &row, line as u32, chunk) {
+            chunk.problem(line, ProblemKind::Unreadable, message);
         }
     }
 }
 
-fn event(
+fn add_event(
     columns: &[Named],
     row: &csv::ByteRecord,
     line: u32,
     chunk: &mut Chunk,
-) -> Result<Entry, String> {
+) -> Result<(), String> {
     if row.iter().skip(columns.len()).any(|cell| !cell.trim_ascii().is_empty()) {
         return Err(
             "the row has more cells than the header; quote values that contain the delimiter"
                 .into(),
         );
     }
-    let (mut draft, names) = (Draft::default(), &mut chunk.names);
+    let mut draft = Draft::default();
     for (column, cell) in columns.iter().zip(row) {
-        match (column, cell.trim_ascii()) {
-            (Named::Ignored, _) | (Named::Unknown(_), []) => {}
-            (Named::Unknown(name), _) => draft.annotate(name.clone()),
-            (_, cell) => {
-                let value = match chunk.mapping.is_verbatim && column.field() == Some(Field::Value)
-                {
-                    true => verbatim_cell(cell, names)?,
-                    false => cell_value(&String::from_utf8_lossy(cell), names),
-                };
-                draft.put(column.clone(), value, names)?;
+        let text = String::from_utf8_lossy(cell.trim_ascii());
+        let (mapping, names) = (&chunk.mapping, &mut chunk.names);
+        let value = match (column, column.field()) {
+            (Named::Ignored, _) => continue,
+            (Named::Unknown(name), _) if rows::is_time(name, mapping) => time_cell(&text),
+            (_, Some(Field::Time)) => time_cell(&text),
+            (_, Some(Field::Value)) if mapping.is_verbatim => {
+                verbatim_cell(cell.trim_ascii(), names)?
             }
-        }
+            (_, Some(_)) => cell_value(&text, names),
+            (_, None) => cell_value(&text, &mut names.unshared()),
+        };
+        draft.put(column.clone(), value, chunk)?;
     }
-    draft.entry(line, chunk)
+    draft.add_to(line, chunk, Absent::Allowed)
+}
+
+fn is_nil(text: &str) -> bool {
+    matches!(text, "" | "NaN" | "nan" | "None" | "NULL" | "null" | "nil")
+}
+
+/// Keeps all digits of a fraction.
+fn time_cell(text: &str) -> Value {
+    if is_nil(text) { Value::Nil } else { text.parse().map_or_else(|_| text.into(), Value::Int) }
 }
 
 fn verbatim_cell(cell: &[u8], names: &mut Names) -> Result<Value, String> {
-    match serde_json::from_slice::<serde_json::Value>(cell) {
+    match serde_json::from_slice::<serde_json::Value>(&quote_wide_integers(cell)) {
         Ok(json) => Ok(crate::verbatim::wrap(json.to_string())),
         Err(_) => match cell_value(&String::from_utf8_lossy(cell), names) {
             Value::List(_) => Err("a model program requires lists and maps in JSON".to_owned()),
@@ -163,7 +200,7 @@ fn verbatim_cell(cell: &[u8], names: &mut Names) -> Result<Value, String> {
 }
 
 fn cell_value(text: &str, names: &mut Names) -> Value {
-    if matches!(text, "" | "NaN" | "nan" | "None" | "NULL" | "null" | "nil") {
+    if is_nil(text) {
         return Value::Nil;
     }
     // `007` is a name.
@@ -206,15 +243,6 @@ fn to_edn(text: &str) -> Cow<'_, str> {
         rest = after.strip_prefix(':').filter(|_| is_quote).unwrap_or(after);
     }
     Cow::Owned(edn)
-}
-
-/// The length of the string that the text begins with, including its quotes.
-fn quoted_length(text: &[u8]) -> usize {
-    let mut end = 1;
-    while let Some(byte) = text.get(end).filter(|byte| **byte != text[0]) {
-        end += 1 + usize::from(*byte == b'\\');
-    }
-    text.len().min(end + 1)
 }
 
 #[cfg(test)]

@@ -15,6 +15,14 @@ pub(super) fn decode(bytes: &[u8]) -> Cow<'_, [u8]> {
     text
 }
 
+/// Makes the first lines blank, so that every line keeps its number.
+pub(super) fn without_head(mut text: Cow<'_, [u8]>, lines: usize) -> Cow<'_, [u8]> {
+    if lines > 0 {
+        text.to_mut().split_mut(|byte| *byte == b'\n').take(lines).for_each(|line| line.fill(b' '));
+    }
+    text
+}
+
 /// Makes lines of comment blank, so that every line keeps its number.
 pub(super) fn without_comments(mut text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
     // Without an early exit, the search of each part is vectorised.
@@ -43,6 +51,15 @@ pub(super) fn has_later_event(text: &[u8], start: usize) -> bool {
     let opening = &rest[..(before_key + key).min(64)];
     rest.split(|byte| *byte == b'\n').skip(1).any(opens_event)
         || (key > 0 && rest[1..].windows(opening.len()).any(|it| it == opening))
+}
+
+/// The length of the string that the text begins with, including its quotes.
+pub(super) fn quoted_length(text: &[u8]) -> usize {
+    let mut end = 1;
+    while let Some(byte) = text.get(end).filter(|byte| **byte != text[0]) {
+        end += 1 + usize::from(*byte == b'\\');
+    }
+    text.len().min(end + 1)
 }
 
 /// The number of line feeds.

@@ -14,8 +14,11 @@
 //! [search](crate::search) runs on sets of states (the subset construction of Rabin and Scott), and
 //! requests no transition twice. An operation of type `info` has no output. Failed operations are
 //! not sent. States are compared and sent back as the program wrote them.
+//!
+//! A pass is unknown if the program rejects no step, not even one with a wrong output.
 
 mod model;
+mod probe;
 mod transitions;
 
 use std::cell::RefCell;
@@ -24,8 +27,9 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::checker::Options;
-use crate::finding::Finding;
+use crate::finding::{Finding, Validity};
 use crate::history::History;
+use crate::keys::KeyResult;
 use crate::{abbreviate, keys, search};
 use model::Program;
 use transitions::{Interruption, Transitions};
@@ -85,9 +89,9 @@ pub fn check(
     } else {
         [(None, history.operations.iter().collect())].into()
     };
-    let mut results = Vec::new();
+    let (mut results, mut has_rejected, mut has_failed) = (Vec::new(), false, false);
     for (key, operations) in objects {
-        let transitions = RefCell::new(Transitions::new(header, transport));
+        let transitions = RefCell::new(Transitions::new(header, transport, options.limits));
         let result = loop {
             let result = search::check_with(&Program::over(&transitions), &operations, options);
             let mut cache = transitions.borrow_mut();
@@ -98,9 +102,30 @@ pub fn check(
                 None => break result,
                 Some(Interruption::Failed(error)) => return Err(error),
                 Some(Interruption::Impure) => {}
+                Some(Interruption::Spent(spent)) => {
+                    let validity = Validity::Unknown { reason: spent.to_string() };
+                    break KeyResult { validity, ..KeyResult::of(operations.len()) };
+                }
             }
         };
+        let mut cache = transitions.borrow_mut();
+        if result.validity.is_valid() && !has_rejected && !cache.has_rejected && !has_failed {
+            // No search is left to restart.
+            (cache.writers, cache.is_nondeterministic) = (None, true);
+            probe::probe(&mut cache, &operations);
+            has_failed = cache.interruption.is_some();
+        }
+        has_rejected |= cache.has_rejected;
         results.push((key, result));
     }
-    Ok(keys::finding("linearizable", results))
+    let finding = keys::finding("linearizable", results);
+    if finding.validity.is_valid() && !has_rejected {
+        let reason = probe::ACCEPTS_EVERYTHING.to_owned();
+        return Ok(Finding {
+            summary: reason.clone(),
+            validity: Validity::Unknown { reason },
+            ..finding
+        });
+    }
+    Ok(finding)
 }

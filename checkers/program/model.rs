@@ -2,15 +2,12 @@
 
 use std::cell::RefCell;
 
-use serde_json::json;
-
 use super::transitions::Transitions;
+use crate::abbreviate;
 use crate::checker::Options;
-use crate::history::{Operation, Outcome, Value};
+use crate::history::Operation;
 use crate::model::{After, Model};
-use crate::response::Response;
 use crate::words::few;
-use crate::{abbreviate, verbatim};
 
 #[derive(Clone)]
 pub(super) struct Program<'p, 't> {
@@ -40,20 +37,7 @@ impl Model for Program<'_, '_> {
         if self.transitions.borrow().interruption.is_some() {
             return Ok(None);
         }
-        let is_ok = operation.outcome == Outcome::Ok;
-        let error = operation.error.as_ref().filter(|_| operation.response() == Response::Success);
-        let error = error.map(|it| format!(r#","error":{}"#, json!(it))).unwrap_or_default();
-        let output = if is_ok { &operation.output } else { &Value::Nil };
-        let json = format!(
-            r#"{{"f":{},"key":{},"process":{},"type":{},"input":{},"output":{}{error}}}"#,
-            json!(operation.f),
-            json!(operation.key),
-            operation.process,
-            json!(operation.outcome),
-            verbatim::to_json(&operation.input),
-            verbatim::to_json(output),
-        );
-        Ok(Some(self.transitions.borrow_mut().operation(operation.f.as_str(), &json)))
+        Ok(Some(self.transitions.borrow_mut().operation(operation)))
     }
 
     fn initial(&self) -> Vec<u32> {

@@ -4,12 +4,15 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
-use serde_json::Value as Json;
 use serde_json::value::RawValue;
+use serde_json::{Value as Json, json};
 
 use super::{Header, Transport};
-use crate::abbreviate;
+use crate::history::{Operation, Outcome, Value};
+use crate::limits::{Limits, Spent};
+use crate::response::Response;
 use crate::words::count;
+use crate::{abbreviate, verbatim};
 
 /// The most operations in one request.
 const BATCH: usize = 64;
@@ -19,6 +22,8 @@ const LOOKAHEAD: u32 = 2;
 /// Why the search in progress is void. Until it ends, every transition is rejected.
 pub(super) enum Interruption {
     Failed(String),
+    /// One step can take long enough that the search checks its limits too rarely.
+    Spent(Spent),
     /// An operation that counted as pure is not, so the search must restart.
     Impure,
 }
@@ -51,6 +56,8 @@ impl Texts {
 pub(super) struct Transitions<'t> {
     header: &'t Header,
     transport: &'t mut Transport<'t>,
+    limits: Limits<'t>,
+    pub has_rejected: bool,
     /// The initial state has the number 0.
     states: Texts,
     operations: Texts,
@@ -62,7 +69,7 @@ pub(super) struct Transitions<'t> {
     /// here. A linearization found in that way is real, but a violation must be confirmed.
     pub writers: Option<FxHashSet<u32>>,
     /// A read can then narrow the set of states, so nothing is pure.
-    is_nondeterministic: bool,
+    pub is_nondeterministic: bool,
     /// By state and operation, a range of `successors`.
     known: FxHashMap<(u32, u32), Range<u32>>,
     successors: Vec<u32>,
@@ -72,12 +79,14 @@ pub(super) struct Transitions<'t> {
 }
 
 impl<'t> Transitions<'t> {
-    pub fn new(header: &'t Header, transport: &'t mut Transport<'t>) -> Self {
+    pub fn new(header: &'t Header, transport: &'t mut Transport<'t>, limits: Limits<'t>) -> Self {
         let mut states = Texts::default();
         states.number(header.initial.get());
         Transitions {
             header,
             transport,
+            limits,
+            has_rejected: false,
             states,
             operations: Texts::default(),
             is_read_only: Vec::new(),
@@ -93,8 +102,21 @@ impl<'t> Transitions<'t> {
     }
 
     /// Numbers an operation.
-    pub fn operation(&mut self, f: &str, json: &str) -> u32 {
-        let number = self.operations.number(json);
+    pub fn operation(&mut self, operation: &Operation) -> u32 {
+        let is_ok = operation.outcome == Outcome::Ok;
+        let error = operation.error.as_ref().filter(|_| operation.response() == Response::Success);
+        let error = error.map(|it| format!(r#","error":{}"#, json!(it))).unwrap_or_default();
+        let output = if is_ok { &operation.output } else { &Value::Nil };
+        let json = format!(
+            r#"{{"f":{},"key":{},"process":{},"type":{},"input":{},"output":{}{error}}}"#,
+            json!(operation.f),
+            json!(operation.key),
+            operation.process,
+            json!(operation.outcome),
+            verbatim::to_json(&operation.input),
+            verbatim::to_json(output),
+        );
+        let (number, f) = (self.operations.number(&json), operation.f.as_str());
         let is_read_only = self.header.read_only.iter().any(|name| name == f);
         self.is_read_only.resize(self.operations.texts.len(), is_read_only);
         self.function_numbers.resize(self.operations.texts.len(), self.functions.number(f));
@@ -111,6 +133,10 @@ impl<'t> Transitions<'t> {
         self.states.text(number)
     }
 
+    pub fn state_count(&self) -> usize {
+        self.states.texts.len()
+    }
+
     pub fn bytes(&self) -> usize {
         self.states.bytes
             + self.operations.bytes
@@ -119,11 +145,22 @@ impl<'t> Transitions<'t> {
     }
 
     pub fn successors(&mut self, state: u32, operation: u32) -> &[u32] {
-        if self.interruption.is_none()
-            && !self.known.contains_key(&(state, operation))
-            && let Err(error) = self.request(state, operation)
-        {
-            self.interruption = Some(Interruption::Failed(error));
+        // A single known state is cheap.
+        let known = self.known.get(&(state, operation)).map(|range| range.len());
+        if self.interruption.is_none() && known.is_none_or(|states| states > 1) {
+            if self.limits.is_over() {
+                self.interruption = Some(Interruption::Spent(Spent::Time));
+            } else if self.bytes() > self.limits.memory_bytes {
+                self.interruption = Some(Interruption::Spent(Spent::Memory));
+            } else if known.is_none()
+                && let Err(error) = self.request(state, operation)
+            {
+                // The transport may stop waiting when the time is over.
+                self.interruption = Some(match self.limits.is_over() {
+                    true => Interruption::Spent(Spent::Time),
+                    false => Interruption::Failed(error),
+                });
+            }
         }
         let range = self.known.get(&(state, operation)).filter(|_| self.interruption.is_none());
         range.map_or(&[], |range| &self.successors[range.start as usize..range.end as usize])
@@ -160,6 +197,10 @@ impl<'t> Transitions<'t> {
             )
         })?;
         for (operation, list) in batch.iter().copied().zip(lists) {
+            if self.limits.is_over() {
+                return Err(Spent::Time.to_string());
+            }
+            self.has_rejected |= list.is_empty();
             let start = self.successors.len();
             let next = Vec::from_iter(list.into_iter().map(RawValue::get));
             if !self.is_read_only[operation as usize] {

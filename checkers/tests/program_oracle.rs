@@ -129,6 +129,41 @@ fn keys_are_separate_objects_only_on_request() {
 }
 
 #[test]
+fn a_model_that_rejects_nothing_cannot_pass() {
+    let history = notation::history("0 write 1 0..1 \n 0 write 2 2..3 \n 0 read -> 2 4..5");
+    let validity = |respond: fn(bool, &Json) -> Json| {
+        let mut transport = |line: &str| {
+            let request: Json = serde_json::from_str(line).unwrap();
+            let step = |it: &Json| match it["f"] == "write" {
+                true => respond(true, &it["input"]),
+                false => respond(it["output"] == request["state"], &request["state"]),
+            };
+            let operations = request["operations"].as_array().unwrap();
+            Ok(Json::from_iter(operations.iter().map(step)).to_string())
+        };
+        let header = Header::parse(HEADERS[0]).unwrap();
+        program::check(&history, &header, &mut transport, &Options::default()).unwrap().validity
+    };
+    assert_eq!(
+        validity(|is_legal, state| Json::from_iter(is_legal.then(|| state.clone()))),
+        Validity::Valid
+    );
+    let mistakes: [fn(bool, &Json) -> Json; 4] = [
+        |is_legal, state| json!([is_legal, state]),
+        |is_legal, state| json!([[is_legal, state]]),
+        |is_legal, _| json!([is_legal]),
+        |is_legal, state| json!([is_legal.then_some(state)]),
+    ];
+    for mistake in mistakes {
+        let validity = validity(mistake);
+        assert!(
+            matches!(&validity, Validity::Unknown { reason } if reason.contains("Porcupine")),
+            "{validity:?}"
+        );
+    }
+}
+
+#[test]
 fn a_protocol_error_is_no_verdict() {
     for header in ["", "{}", "[0]", r#"{"initial":0,"by_key":true}"#] {
         assert!(Header::parse(header).is_err(), "{header}");

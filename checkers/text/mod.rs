@@ -21,7 +21,8 @@
 //! - **resurrected**: a remove of it was acknowledged.
 //!
 //! The final reads of a valid history are equal. The result is unknown if they differ only by an
-//! indeterminate update, which may have taken effect between them, or if there are none.
+//! indeterminate update, which may have taken effect between them, or if a replica that responded has
+//! none. It is also unknown if an acknowledged `remove` names a character that was not inserted.
 //!
 //! The rules for order and position follow the weak list specification of Attiya, Burckhardt,
 //! Gotsman, Morrison, Yang and Zawirski ("Specification and Complexity of Collaborative Text
@@ -196,6 +197,14 @@ fn in_final_reads<'a>(text: &Text<'a>, violations: &mut Vec<Violation<'a>>) -> O
             undecided = Some(format!(
                 "the final reads differ in the character {value:#}, whose indeterminate update may \
                  have taken effect between them"
+            ));
+        } else if let Some(remove) = remove.filter(is_acknowledged)
+            && insert.is_none_or(|insert| insert.outcome == Outcome::Fail)
+        {
+            undecided = Some(format!(
+                "operation {} removed {value:#}, which no operation inserted; a remove must name a \
+                 character, not a position, and fail if the replica lacks it",
+                remove.index
             ));
         }
     }

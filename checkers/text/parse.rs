@@ -137,7 +137,13 @@ fn settled_reads(operations: &[&Operation]) -> (FxHashSet<u32>, Option<String>) 
         _ if updates.iter().all(|update| update.outcome == Outcome::Fail) => None,
         Some(read) => Some(format!("the last {} did not succeed", doer(read))),
         None if finals.is_empty() => Some("not exercised: no read after the last update".into()),
-        None => None,
+        None => {
+            let read = FxHashSet::from_iter(finals.iter().map(|it| &operations[*it as usize].node));
+            let served = operations.iter().filter(|it| it.outcome == Outcome::Ok);
+            let unread =
+                served.filter(|it| !read.contains(&it.node)).find_map(|it| it.node.as_ref());
+            unread.map(|node| format!("the replica {node} has no read after the last update"))
+        }
     };
     (finals, unread)
 }

@@ -40,7 +40,7 @@ fn each_anomaly_is_explained() {
 #[test]
 fn a_cycle_through_a_removed_character_is_allowed() {
     let lines = "0 insert@n1 [1 x] -> [a x] 4..5; 1 read@n2 -> [x b] 6..7; 0 remove@n1 x 8..9
-                 0 read@n1 -> [b a] 10..11";
+                 0 read@n1 -> [b a] 10..11; 1 read@n2 -> [b a] 10..11";
     assert_eq!(result(lines), "valid");
 }
 
@@ -50,6 +50,7 @@ fn an_incomplete_or_malformed_history_is_unknown() {
         ("", "no read after the last update"),
         ("0 read@n1 -> [a] 4..5; 0 read@n1 8..9 fail", "the last read at n1 did not succeed"),
         ("2 remove@n1 a 4..; 0 read@n1 -> [a b] 6..7; 0 read@n2 -> [b] 8..9", "indeterminate"),
+        ("0 read@n1 -> [a b] 8..9", "the replica n2 has no read"),
         ("0 insert@n1 [0 a] -> [a a] 4..5", "both insert a"),
         ("0 insert@n1 [-1 c] -> [c] 4..5", "expected [position character]"),
         ("0 insert@n1 [0 c] -> nil 4..5", "expected the text after the insert"),

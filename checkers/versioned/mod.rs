@@ -48,6 +48,8 @@ mod model;
 mod parse;
 mod store;
 
+use std::borrow::Cow;
+
 use rustc_hash::FxHashSet;
 
 use crate::checker::{Checker, Options, Scope};
@@ -88,8 +90,38 @@ pub(crate) fn record(fields: impl IntoIterator<Item = (&'static str, Option<Valu
     )
 }
 
+/// A compaction's output that equals its input has the store's revision only if other writes report it.
+fn without_echoes(history: &History) -> Cow<'_, History> {
+    let is_echo = |it: &Operation| it.f.as_str() == "kv-compact" && it.output == it.input;
+    let reports_revision = |it: &Operation| {
+        !is_echo(it)
+            && !matches!(it.f.as_str(), "kv-get" | "kv-range")
+            && parse::call(it).is_ok_and(|call| call.revision().is_some())
+    };
+    let mut history = Cow::Borrowed(history);
+    if history.operations.iter().any(is_echo) && !history.operations.iter().any(reports_revision) {
+        let echoes = history.to_mut().operations.iter_mut().filter(|it| is_echo(it));
+        echoes.for_each(|compaction| compaction.output = Value::Nil);
+    }
+    history
+}
+
+/// The revisions at which the empty store of this history may have begun, the highest first. Each write
+/// that reports no revision may have come before the lowest one that the history has.
+pub fn initial_revisions(history: &History) -> impl Iterator<Item = Value> + use<> {
+    let (mut lowest, mut unseen) = (None::<u64>, 1);
+    for operation in history.operations.iter().filter(|it| it.outcome != Outcome::Fail) {
+        let Ok(call) = parse::call(operation) else { continue };
+        let entries = call.entries().filter_map(|entry| entry.mod_revision);
+        lowest = entries.chain(call.revision()).filter(|it| *it > 0).chain(lowest).min();
+        unseen += u64::from(call.revision().is_none() && call.writes() != Some(false));
+    }
+    let lowest = lowest.unwrap_or(1);
+    (lowest.saturating_sub(unseen).max(1)..=lowest).rev().map(|it| Value::Int(it.cast_signed()))
+}
+
 fn check(history: &History, options: &Options<'_>) -> Finding {
-    let mut finding = search::check_history::<VersionedKv>(history, options);
+    let mut finding = search::check_history::<VersionedKv>(&without_echoes(history), options);
     if finding.validity.is_valid() {
         // The search counts the whole store as one key.
         let mut keys: FxHashSet<Name> = FxHashSet::default();

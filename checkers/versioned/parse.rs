@@ -96,8 +96,8 @@ fn range(fields: &mut Fields<'_>) -> Result<Step, String> {
 fn response(operation: &Operation) -> Result<Response, String> {
     let f = operation.f.as_str();
     let mut response = Response { succeeded: Some(true), ..Response::default() };
-    // Jepsen's completions repeat the input of a write.
-    if operation.output == operation.input && !matches!(f, "kv-get" | "kv-range") {
+    // Jepsen's completions repeat the input of a write. These outputs can equal their input by chance.
+    if operation.output == operation.input && !matches!(f, "kv-get" | "kv-range" | "kv-compact") {
         return Ok(response);
     }
     map(&operation.output, |output| {

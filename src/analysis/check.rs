@@ -25,6 +25,7 @@ use splitbrain_checkers::history::{History, Name, Operation, Value};
 use splitbrain_checkers::keys::{self, KeyResult};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::set;
+use splitbrain_checkers::versioned::{VERSIONED_KV, initial_revisions};
 
 use super::violations::invariants;
 use crate::support::text::count;
@@ -61,6 +62,9 @@ pub fn run_from(
         Beginning::Known(value) => return Ok(run(checker, reading, &with(value.clone()), time)),
         Beginning::Unknown => beginning::clue(checker)?,
     };
+    if checker.name == VERSIONED_KV.name {
+        return Ok(from_any_revision(reading, options, time));
+    }
     let Scope::Key(check_key) = checker.scope else {
         let initial = initial_from_reads(&reading.history);
         return Ok(run(checker, reading, &with(initial), time));
@@ -69,6 +73,31 @@ pub fn run_from(
         from_any(check_key, operations, options, beginnings(clue, operations))
     };
     Ok(finish(reading, check(checker.check, reading, options, time, &check_key)))
+}
+
+/// The result for the first initial revision of a versioned store that is not violated.
+fn from_any_revision(reading: &Reading, options: &Options<'_>, time: Duration) -> Finding {
+    let begun = Instant::now();
+    let from = |initial| {
+        run(
+            &VERSIONED_KV,
+            reading,
+            &Options { initial, ..options.clone() },
+            time.saturating_sub(begun.elapsed()),
+        )
+    };
+    // The counterexample that comes latest is the least likely to rest on the initial revision.
+    let progress = |it: &Finding| {
+        it.validity.witness().and_then(|it| it.operations.iter().map(|it| it.invoke).max())
+    };
+    let mut best: Option<Finding> = None;
+    for finding in initial_revisions(&reading.history).map(from) {
+        if !finding.validity.is_invalid() {
+            return finding;
+        }
+        best = best.into_iter().chain([finding]).max_by_key(progress);
+    }
+    best.unwrap_or_else(|| from(Value::Nil))
 }
 
 /// The `[key value]` pairs that were read before they were written; nil if there are none.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use serde::de::{DeserializeOwned, IntoDeserializer, value};
-use splitbrain_checkers::format::{Mapping, Order, Status};
+use splitbrain_checkers::format::{EventType, Mapping, Order, Status};
 
 use crate::variables::read_text;
 
@@ -22,15 +22,23 @@ pub(crate) struct MappingFlags {
     #[arg(long, value_name = "NAME=OPERATION", value_parser = entry::<String>, help_heading = HEADING)]
     map_op: Vec<(String, String)>,
     /// Define an error or status as ok, fail, info, mismatch or missing, as in 412=mismatch or
-    /// '5*=info' (repeatable)
+    /// '5*=info'; applied:false=fail defines a value of another field (repeatable)
     #[arg(long, value_name = "ERROR=STATUS", value_parser = entry::<Status>, help_heading = HEADING)]
     #[arg(allow_hyphen_values = true)]
     map_error: Vec<(String, Status)>,
+    /// Read a word for `type` as invoke, ok, fail or info, as in call=invoke, or skip its lines, as in
+    /// meta=skip (repeatable)
+    #[arg(long, value_name = "WORD=TYPE", value_parser = entry::<EventType>, help_heading = HEADING)]
+    map_type: Vec<(String, EventType)>,
+    /// Skip a header of N lines at the start of each file
+    #[arg(long, value_name = "N", help_heading = HEADING)]
+    skip_lines: Option<usize>,
     /// Order events by `time`, or by `index` (without one, by position) [default: unknown if the two
     /// verdicts differ]
     #[arg(long, value_name = "BY", value_parser = word::<Order>, help_heading = HEADING)]
     order: Option<Order>,
-    /// YAML file with these settings as fields, ignore, operations, errors and order. Flags override it
+    /// YAML file with these settings as fields, ignore, operations, errors, types, skip-lines and order.
+    /// Flags override it
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     mapping: Option<PathBuf>,
 }
@@ -49,6 +57,8 @@ impl MappingFlags {
         mapping.ignore.extend(self.ignore_field.iter().cloned());
         mapping.operations.extend(self.map_op.iter().cloned());
         mapping.errors.extend(self.map_error.iter().cloned());
+        mapping.types.extend(self.map_type.iter().cloned());
+        mapping.skip_lines = self.skip_lines.unwrap_or(mapping.skip_lines);
         mapping.order = self.order.or(mapping.order);
         let is_mapped =
             |name: &&String| mapping.fields.keys().any(|it| it.eq_ignore_ascii_case(name));

@@ -48,6 +48,36 @@ fn the_example_model_finds_a_fenced_writer() {
 }
 
 #[test]
+fn the_time_limit_interrupts_a_response() {
+    let scene = Scene::new();
+    let model = r#"sh -c 'echo {\"initial\":0}; sleep 600'"#;
+    let history = scene.file("history", HISTORY);
+    let run = say(&["check", &history, "--model-program", model, "--time-limit", "200ms"]);
+    assert!(run.exit == 2 && run.stdout.contains("time limit"), "{}{}", run.stdout, run.stderr);
+}
+
+#[test]
+fn a_violation_does_not_rest_on_a_timeout_that_a_model_got_as_ok() {
+    let scene = Scene::new();
+    let model = "import json, sys
+print('{\"initial\": 0}', flush=True)
+for batch in map(json.loads, sys.stdin):
+    step = lambda op: [1] if op['f'] == 'put' else [batch['state']] * (op['output'] == batch['state'])
+    print(json.dumps([step(op) for op in batch['operations']]), flush=True)
+";
+    let model = format!("python3 {}", scene.file("model.py", model));
+    let put = json!({"Input": {"Op": "put"}, "Call": 1, "Output": {"Err": "timeout"}, "Return": 2});
+    let get = json!({"Input": {"Op": "get"}, "Call": 3, "Output": 0, "Return": 4});
+    let history = scene.file("history", &format!("{put}\n{get}\n"));
+    let check =
+        |more: &[&str]| say(&[&["check", &history, "--model-program", &model], more].concat());
+    let run = check(&[]);
+    assert!(run.exit == 2 && run.stdout.contains("--map-error timeout=info"), "{}", run.stdout);
+    assert_eq!(check(&["--map-error", "timeout=info"]).exit, 0);
+    assert_eq!(check(&["--map-error", "timeout=ok"]).exit, 1);
+}
+
+#[test]
 fn a_model_gets_the_recorded_json_and_its_crash_is_no_verdict() {
     let scene = Scene::new();
     let model = r#"sh -c 'echo {\"initial\":0}; head -n 1 >&2; exit 7'"#;

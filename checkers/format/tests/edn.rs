@@ -46,7 +46,7 @@ fn edn_cut_off_or_broken() {
             problem(
                 5,
                 ProblemKind::Unreadable,
-                "`type` is `maybe`; expected invoke, ok, fail or info"
+                "`type` is `maybe`; pass --map-type maybe=TYPE (invoke, ok, fail, info or skip)"
             ),
         ]
     );

@@ -74,15 +74,14 @@ fn broken_json_lines_are_named_and_the_rest_is_read() {
             ),
             unreadable(
                 4,
-                "column 27: `type` is `maybe`; expected invoke, ok, fail or info; each event must be \
-                 one JSON object"
+                "column 27: `type` is `maybe`; pass --map-type maybe=TYPE (invoke, ok, fail, info or skip)"
             ),
             unreadable(
                 5,
                 "column 14: `process` is `[1]`; expected a non-negative integer, a name, or \
-                 nemesis; each event must be one JSON object"
+                 nemesis"
             ),
-            unreadable(6, "column 25: missing field `process`; each event must be one JSON object"),
+            unreadable(6, "`process` is missing; pass --map-field NAME=process"),
             unreadable(7, "column 39: trailing characters; each event must be one JSON object"),
             inconsistent(8, "event 1: process 7 completes an operation that it never invoked"),
             inconsistent(

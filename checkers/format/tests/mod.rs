@@ -65,7 +65,7 @@ fn what_is_no_history_is_refused() {
         assert!(error.starts_with("not a history: "), "{text}: {error}");
     }
     let error = read(b"\n{\"a\":1}").unwrap_err().to_string();
-    assert!(error.contains("no event could be parsed; line 2: column"), "{error}");
+    assert!(error.contains("no event could be parsed; line 2: `process` is missing"), "{error}");
     let error = read(b"process,f,value\n0,read,1\n").unwrap_err().to_string();
     assert!(error.ends_with("line 1: the header has no `type` column"), "{error}");
     // One event that is cut off is the beginning of a history.

@@ -190,8 +190,7 @@ fn the_fast_path_for_edn_agrees_with_the_general_reader() {
                 continue;
             };
             let mut reader = Reader::new(&line);
-            let entry = jepsen::entry(reader.form().unwrap(), 1, &mut general).unwrap();
-            general.entries.push(entry);
+            jepsen::add_event(reader.form().unwrap(), 1, &mut general).unwrap();
             assert!(fast.events().eq(general.events()), "{}", String::from_utf8_lossy(&line));
             assert_eq!(reader.rest(), &line[length..]);
             taken += 1;

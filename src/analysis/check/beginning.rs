@@ -29,9 +29,9 @@ pub fn clue(checker: &Checker) -> Result<Clue, String> {
         // The ladder.
         _ if checker.functions.contains(&"cas") => Ok(Clue::Reads),
         "set" | "set-full" | "linearizable-set" | "eventual-set" | "comments" => Ok(Clue::Elements),
-        "bank" | "monotonic" | "monotonic-process" => Ok(Clue::None),
+        "bank" | "monotonic" | "monotonic-process" | "versioned-kv" => Ok(Clue::None),
         name => Err(format!(
-            "--initial unknown supports registers, sets and banks, not {name}; pass --initial VALUE \
+            "--initial unknown supports registers, sets, banks and versioned-kv, not {name}; pass --initial VALUE \
              or record the history from an empty state"
         )),
     }

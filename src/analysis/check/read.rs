@@ -93,6 +93,15 @@ impl<'p> Source<'p> {
         Ok((input, self.notes()))
     }
 
+    /// The flags that would make more of the file readable, if they can be guessed.
+    pub fn suggest_flags(&self, mapping: &Mapping) -> Option<String> {
+        let mut blocks = self.blocks().ok()?;
+        match blocks.peek().ok()? {
+            Some(start) => format::suggest_flags(start, mapping),
+            None => format::suggest_flags(&self.read_all().ok()?, mapping),
+        }
+    }
+
     fn open(path: &'p Path, mut headroom: Headroom) -> io::Result<Source<'p>> {
         let file = File::open(path)?;
         let metadata = file.metadata()?;

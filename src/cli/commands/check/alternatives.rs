@@ -1,50 +1,124 @@
 //! A verdict stands only if the other plausible readings of its file do not contradict it.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet, VecDeque};
 
-use splitbrain_checkers::format::Question;
+use splitbrain_checkers::checker::Checker;
+use splitbrain_checkers::finding::Validity;
+use splitbrain_checkers::format::{Alternative, Mapping, Problem, ProblemKind, Question};
+use splitbrain_checkers::history::Operation;
 
 use super::{Checked, Refusal, Request};
+use crate::analysis::check::{Clue, clue};
+
+/// The most combinations of readings that are checked.
+const COMBINATIONS_MAX: usize = 32;
 
 /// Reads and checks the history. With `true`, the result must keep its operations.
 type Check<'c> = dyn Fn(&Request<'_>, bool) -> Result<Checked, Refusal> + 'c;
 
-pub(super) fn settle(request: &Request<'_>, check: &Check<'_>) -> Result<Checked, Refusal> {
+pub(super) fn settle(
+    request: &Request<'_>,
+    checker: &Checker,
+    check: &Check<'_>,
+) -> Result<Checked, Refusal> {
     let mut checked = check(request, false)?;
-    let validity = &checked.answer().finding.validity;
-    let (rank, is_valid, is_invalid) =
-        (validity.rank(), validity.is_valid(), validity.is_invalid());
-    let mut alternatives = checked.alternatives().to_vec();
-    alternatives.retain(|it| (is_invalid && it.affects_invalid) || (is_valid && it.affects_valid));
-    for alternative in alternatives {
-        let other = check(&Request { mapping: alternative.mapping, ..request.clone() }, true).ok();
-        let overturns = match alternative.question {
-            // An annotation is harmless unless it explains the violation.
-            question @ (Question::Key | Question::Value) => {
-                other.as_ref().is_some_and(|it| explains_violation(it, question))
-            }
-            _ => other.as_ref().is_none_or(|it| it.answer().finding.validity.rank() != rank),
+    let validity = checked.answer().finding.validity.clone();
+    let relevant = |checked: &Checked| {
+        let is_relevant = |it: &&Alternative| {
+            (validity.is_invalid() && it.affects_invalid)
+                || (validity.is_valid() && it.affects_valid)
         };
-        if overturns {
-            return Ok(checked.withheld(alternative.problem));
+        Vec::from_iter(checked.alternatives().iter().filter(is_relevant).cloned())
+    };
+    let mut singles = relevant(&checked).into_iter().map(|it| (it, None::<Problem>));
+    // Each has the problem of its first reading.
+    let mut combinations: VecDeque<(Alternative, Option<Problem>)> = VecDeque::new();
+    let (mut tried, limit) = (Vec::<Mapping>::new(), singles.len() + COMBINATIONS_MAX);
+    while tried.len() < limit
+        && let Some((alternative, first)) = singles.next().or_else(|| combinations.pop_front())
+    {
+        let Alternative { question, mapping, problem, .. } = alternative;
+        if tried.contains(&mapping) {
+            continue;
         }
-        if let (Question::Order, Some(other)) = (alternative.question, other) {
+        tried.push(mapping.clone());
+        let other = check(&Request { mapping, ..request.clone() }, true).ok();
+        let (is_combination, problem) = (first.is_some(), first.unwrap_or(problem));
+        if overturns(&validity, other.as_ref(), question, checker) {
+            return Ok(checked.withheld(problem));
+        }
+        let Some(other) = other.filter(|it| it.answer().finding.validity.rank() == validity.rank())
+        else {
+            continue;
+        };
+        // A file may need two flags, such as those for its time and its key.
+        let further = relevant(&other).into_iter().map(|it| (it, Some(problem.clone())));
+        match question {
+            Question::Key | Question::Value => {}
+            // Many fields can pair the events, so these would use up the limit.
+            Question::Process => combinations.extend(further),
+            _ => further.rev().for_each(|it| combinations.push_front(it)),
+        }
+        if question == Question::Order && !is_combination {
             // In time order, a counterexample has the times of the file.
             checked = other.with_note(format!(
                 "`time` and the order of the events differ from line {}; both give this verdict",
-                alternative.problem.line
+                problem.line
             ));
         }
     }
     Ok(checked)
 }
 
-/// Whether the history is valid with an annotation as its key or value.
-fn explains_violation(checked: &Checked, question: Question) -> bool {
+/// `other` is `None` if the file cannot be read in that way.
+fn overturns(
+    validity: &Validity,
+    other: Option<&Checked>,
+    question: Question,
+    checker: &Checker,
+) -> bool {
+    let Some(other) = other else {
+        return !matches!(
+            question,
+            Question::Key | Question::Value | Question::Process | Question::Result
+        );
+    };
+    let answer = other.answer();
+    let result = &answer.finding.validity;
+    let is_readable = answer.problems.iter().all(|it| it.kind == ProblemKind::CutOff);
+    match question {
+        // Any annotation is tried in these roles, so it is harmless unless it explains the violation.
+        Question::Value => result.is_valid(),
+        Question::Key => result.is_valid() && has_keys(other, checker),
+        Question::Process | Question::Result if validity.is_valid() => result.is_invalid(),
+        Question::Process | Question::Result => is_readable && !result.is_invalid(),
+        _ => result.rank() != validity.rank(),
+    }
+}
+
+/// A field that some operations lack, that never repeats or that counts operations is not a key.
+fn has_keys(checked: &Checked, checker: &Checker) -> bool {
     let Checked::General(examined) = checked else { return false };
     let operations = &examined.reading.history.operations;
-    // A field that some operations lack, or that never repeats, is not a key.
     let keys: Option<HashSet<_>> = operations.iter().map(|it| it.key.as_ref()).collect();
-    let has_keys = keys.is_some_and(|keys| keys.len() < operations.len());
-    examined.finding.validity.is_valid() && (question != Question::Key || has_keys)
+    // A model that takes its first read for the initial state passes with one read per key.
+    let needs_two_reads = clue(checker) == Ok(Clue::None);
+    let counts_by_function = || {
+        is_counter(operations, |it| (it.process, it.f.clone()))
+            || is_counter(operations, |it| it.f.clone())
+    };
+    let counts =
+        is_counter(operations, |it| it.process) || (needs_two_reads && counts_by_function());
+    keys.is_some_and(|keys| keys.len() < operations.len()) && !counts
+}
+
+/// Whether the key grows by one with each operation of a group.
+fn is_counter<G: Ord>(operations: &[Operation], group: impl Fn(&Operation) -> G) -> bool {
+    let mut last = BTreeMap::<G, u64>::new();
+    let is_next = |operation: &Operation| {
+        let number =
+            operation.key.as_deref().and_then(|key| key.parse::<u32>().ok()).map(u64::from);
+        number.is_some_and(|it| last.insert(group(operation), it).is_none_or(|last| last + 1 == it))
+    };
+    operations.iter().all(is_next) && last.len() < operations.len()
 }

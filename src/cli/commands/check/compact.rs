@@ -8,7 +8,9 @@ use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::plume::{self, Table};
-use splitbrain_checkers::format::{Alternative, PackedReading, Parsed, Problem};
+use splitbrain_checkers::format::{
+    Alternative, FormatError, PackedReading, Parsed, Problem, ProblemKind,
+};
 use splitbrain_checkers::history::{History, Outcome, Value};
 use splitbrain_checkers::transactions::{Level, prove_plume};
 
@@ -19,6 +21,10 @@ use super::{
 use crate::analysis::check::{Beginning, Input, Source, incomplete, run_packed, within};
 use crate::analysis::unpack_circumstances;
 use crate::cli::CheckArguments;
+
+/// Precedes the flags that were guessed for an unreadable file.
+pub(super) const PROPOSAL: &str =
+    "the first lines can be read with these flags, if their meanings are right: ";
 
 /// The result for a file.
 pub(super) enum Checked {
@@ -55,13 +61,13 @@ impl Checked {
         self
     }
 
-    /// Replaces the verdict with unknown.
+    /// Replaces the verdict with unknown, and reports this problem first.
     pub fn withheld(mut self, problem: Problem) -> Checked {
         let (finding, problems) = match &mut self {
             Checked::General(it) => (&mut it.finding, &mut it.reading.problems),
             Checked::Compact(it) => (&mut it.finding, &mut it.problems),
         };
-        problems.push(problem);
+        problems.insert(0, problem);
         if let Some(unknown) = incomplete(&finding.check, finding.operations, problems) {
             *finding = unknown;
         }
@@ -96,10 +102,35 @@ pub(super) fn check(
     let can_pack = arguments.html.is_none()
         && arguments.shrink.is_none()
         && arguments.initial != Beginning::Unknown;
-    alternatives::settle(arguments, &|request, needs_operations| {
+    let checked = alternatives::settle(arguments, checker, &|request, needs_operations| {
         let packed_for = Some(checker).filter(|_| can_pack && !needs_operations);
         check_input(source.read_for(packed_for, &request.mapping)?, checker, request, wants_notes)
-    })
+    });
+    let proposal = |line: usize| {
+        let message = format!("{PROPOSAL}{}", source.suggest_flags(&arguments.mapping)?);
+        Some(Problem { line, kind: ProblemKind::Unreadable, message })
+    };
+    match checked {
+        Ok(checked) => {
+            let gap = checked.answer().problems.iter().find(|it| it.kind != ProblemKind::CutOff);
+            Ok(match gap.map(|it| it.line).and_then(proposal) {
+                Some(proposal) => checked.withheld(proposal),
+                None => checked,
+            })
+        }
+        Err(Refusal::NoHistory(error)) => {
+            let line = if let FormatError::NoEvent { first } = &error { first.line } else { 1 };
+            Err(Refusal::NoHistory(
+                proposal(line).map_or(error, |first| FormatError::NoEvent { first }),
+            ))
+        }
+        // Events without their process or function can look like this.
+        Err(refusal @ (Refusal::TwoRuns(_) | Refusal::Misfit(_))) => Err(match proposal(1) {
+            Some(proposal) => Refusal::Misfit(format!("{refusal}. Or {}", proposal.message)),
+            None => refusal,
+        }),
+        Err(refusal) => Err(refusal),
+    }
 }
 
 fn check_input(

@@ -101,7 +101,7 @@ pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
         return folder::check(checker, arguments);
     }
     let checked = match is_folder {
-        true => alternatives::settle(arguments, &|request, _| {
+        true => alternatives::settle(arguments, checker, &|request, _| {
             let parsed = runs::read_together(&request.history, &request.mapping)?;
             examine(parsed, checker, request, true).map(Checked::General)
         }),

@@ -4,7 +4,7 @@ mod process;
 
 use std::process::Command;
 use std::str::FromStr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use splitbrain_checkers::checker::{Checker, Options, Scope};
 use splitbrain_checkers::finding::Finding;
@@ -75,13 +75,17 @@ impl ModelProgram {
             format!("{error}. It must begin by printing {{\"initial\": STATE}}")
         })?;
         let header = Header::parse(&header)?;
-        let mut transport = |line: &str| {
-            process.exchange(format!("{line}\n").as_bytes()).map_err(|error| error.to_string())
-        };
         let finding = within(time, options.limits, |limits| {
+            process.deadline = Instant::now().checked_add(time);
+            let mut transport = |line: &str| {
+                process.exchange(format!("{line}\n").as_bytes()).map_err(|error| error.to_string())
+            };
             program::check(history, &header, &mut transport, &Options { limits, ..options.clone() })
         })?;
-        process.finish().map_err(|error| error.to_string())?;
+        // After the deadline, a response may still be on its way.
+        if process.deadline.is_none_or(|deadline| Instant::now() < deadline) {
+            process.finish().map_err(|error| error.to_string())?;
+        }
         Ok(finding)
     }
 }

@@ -7,6 +7,7 @@ use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::format::{Format, Reading};
 use splitbrain_checkers::history::{Function, History, Operation, Value};
+use splitbrain_checkers::versioned::VERSIONED_KV;
 
 use super::likely;
 use crate::analysis::check::{Beginning, Clue, clue, run_from};
@@ -99,6 +100,9 @@ fn rests_on(
     let assumed = match clue(checker) {
         Ok(Clue::Elements) if *value == Value::Nil => "an initially empty set".to_owned(),
         Ok(Clue::Reads | Clue::Elements) => format!("the initial value {value:#}"),
+        _ if checker.name == VERSIONED_KV.name && *value == Value::Nil => {
+            "an empty store at revision 1".to_owned()
+        }
         _ => return None,
     };
     let history = History { operations: witness.to_vec(), ..History::default() };

@@ -27,6 +27,8 @@ pub(super) struct Process {
     output: PipeReader,
     buffer: Vec<u8>,
     timeout: Duration,
+    /// No response is awaited beyond this.
+    pub deadline: Option<Instant>,
 }
 
 /// Kills the process and its children when it is dropped.
@@ -41,12 +43,21 @@ impl Process {
         // SAFETY: one system call, without allocation.
         unsafe { command.pre_exec(|| Ok(set_pdeathsig(Signal::SIGKILL)?)) };
         let (group, buffer) = (Group(command.spawn()?), vec![0; 1 << 16]);
-        Ok(Process { group, input, _input_reader: input_reader, output, buffer, timeout })
+        Ok(Process {
+            group,
+            input,
+            _input_reader: input_reader,
+            output,
+            buffer,
+            timeout,
+            deadline: None,
+        })
     }
 
     /// Sends the bytes, and receives one line.
     pub fn exchange(&mut self, mut request: &[u8]) -> io::Result<String> {
         let deadline = Instant::now() + self.timeout;
+        let deadline = self.deadline.map_or(deadline, |it| it.min(deadline));
         let mut line = Vec::new();
         while !request.is_empty() || line.last() != Some(&b'\n') {
             match self.input.write(request) {

@@ -1,10 +1,13 @@
 //! `check` gives no verdict that depends on a part of the file that it did not understand.
 
+mod layouts;
 mod mutations;
+mod values;
 
 use clap::Parser;
 use serde_json::{Value as Json, json};
 
+use super::compact::PROPOSAL;
 use super::*;
 
 const VALID: &str = "valid";
@@ -19,6 +22,10 @@ struct Line {
 
 /// The output of `check --json --model FLAGS`.
 fn answer(history: &str, flags: &str) -> Json {
+    try_answer(history, flags).unwrap_or_else(|refusal| panic!("{refusal}\n{history}"))
+}
+
+fn try_answer(history: &str, flags: &str) -> Result<Json, String> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, history).unwrap();
     let line = ["check", file.path().to_str().unwrap(), "--model"];
@@ -26,8 +33,8 @@ fn answer(history: &str, flags: &str) -> Json {
         Line::try_parse_from(line.into_iter().chain(flags.split_whitespace())).unwrap().flags;
     let request = Request { mapping: flags.mapping.load().unwrap(), ..Request::from(&flags.check) };
     match compact::check(file.path(), request.model.unwrap(), &request, false) {
-        Ok(checked) => serde_json::to_value(checked.answer()).unwrap(),
-        Err(refusal) => panic!("{refusal}\n{history}"),
+        Ok(checked) => Ok(serde_json::to_value(checked.answer()).unwrap()),
+        Err(refusal) => Err(refusal.to_string()),
     }
 }
 

@@ -122,7 +122,7 @@ fn objects(json: &Json, path: &str) -> Vec<String> {
 }
 
 /// Changes one line, all lines or some of them. Returns the flag that undoes the change, and whether it
-/// only added an annotation.
+/// only added an annotation that cannot be a result.
 fn mutate(lines: &mut [Json], random: &mut ChaCha8Rng) -> (String, bool) {
     let chosen = random.random_range(0..lines.len());
     let path = objects(&lines[chosen], "").choose(random).unwrap().clone();
@@ -142,7 +142,7 @@ fn mutate(lines: &mut [Json], random: &mut ChaCha8Rng) -> (String, bool) {
     }
     match renamed {
         Some(name) => (format!("--map-field extra={name}"), false),
-        None => ("--ignore-field extra".into(), path.is_empty()),
+        None => ("--ignore-field extra".into(), path.is_empty() && added != false),
     }
 }
 

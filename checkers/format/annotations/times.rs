@@ -1,0 +1,160 @@
+//! Annotations whose values look like the times of a history that has none.
+
+use std::collections::BTreeMap;
+
+use super::{Events, Subject};
+use crate::format::chunk::Entry;
+use crate::format::fields::is_among;
+use crate::format::intervals::{CALL, RETURN, named_client};
+use crate::format::timestamp::Timestamp;
+use crate::format::{Alternative, Mapping, Order, Question};
+use crate::history::{Kind, Name, Process, Value};
+
+/// Every pair of fields costs a pass over the values.
+const FIELDS_MAX: usize = 8;
+
+/// The numbers and dates beside events without a time, in the order of the file.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Times(Vec<Sample>);
+
+#[derive(Debug, Clone)]
+struct Sample {
+    name: Name,
+    /// The low bits of the process's number.
+    process: Option<u32>,
+    is_invocation: bool,
+    time: Timestamp,
+}
+
+/// The process, the start and the end of an operation.
+pub(in crate::format) type Span = (Option<u32>, Timestamp, Timestamp);
+
+impl Times {
+    pub fn observe(&mut self, name: &Name, value: &Value, entry: &Entry) {
+        if entry.time.is_none()
+            && let Ok(Some(time)) = Timestamp::parse(value)
+        {
+            let process = match entry.process {
+                Some(Process::Client(number)) => Some(number),
+                _ => entry.named.map(named_client),
+            };
+            let (process, is_invocation) =
+                (process.map(|it| it as u32), entry.kind == Kind::Invoke);
+            self.0.push(Sample { name: name.clone(), process, is_invocation, time });
+        }
+    }
+
+    pub fn merge(&mut self, other: Times) {
+        self.0.extend(other.0);
+    }
+
+    pub fn bytes(&self) -> usize {
+        self.0.len() * size_of::<Sample>()
+    }
+
+    /// The readings in which one or two fields are the times. `is_time` selects the fields that are
+    /// the time in other events.
+    pub fn alternatives<'s>(
+        &self,
+        events: Events,
+        is_time: impl Fn(&Name) -> bool,
+        subject: impl Fn(&Name) -> Subject<'s>,
+        mapping: &Mapping,
+    ) -> Vec<Alternative> {
+        let mut counts: BTreeMap<&Name, [usize; 2]> = BTreeMap::new();
+        for sample in &self.0 {
+            counts.entry(&sample.name).or_default()[usize::from(!sample.is_invocation)] += 1;
+        }
+        let covering = |side: usize, total: usize| {
+            let all = counts.iter().filter(move |(_, count)| 2 * count[side] > total);
+            all.map(|(name, _)| *name).take(FIELDS_MAX)
+        };
+        let mut found: Vec<Vec<(&Name, &str)>> = Vec::new();
+        found.extend(counts.keys().filter(|it| is_time(it)).map(|name| vec![(*name, "time")]));
+        for end in covering(1, events.completions) {
+            if events.has_only_completions {
+                let starts = covering(1, events.completions).filter(|it| self.are_rows(it, end));
+                found.extend(starts.map(|start| vec![(start, "call"), (end, "return")]));
+            }
+            if self.reorders(end, end, events) {
+                found.push(vec![(end, "time")]);
+            } else if counts[end][0] == 0 {
+                let starts = covering(0, events.invocations);
+                let starts = starts.filter(|start| self.reorders(start, end, events));
+                found.extend(starts.map(|start| vec![(start, "time"), (end, "time")]));
+            }
+        }
+        // Neither time of a row is a time by itself.
+        if found.iter().any(|roles| roles[0].1 == "call") {
+            found.retain(|roles| roles[0].1 == "call");
+        }
+        let alternative = |roles: Vec<(&Name, &str)>| {
+            let mut alternative = subject(roles[0].0).read_as(&roles, Question::Time);
+            alternative.mapping.order = Some(Order::Time);
+            alternative
+        };
+        found.into_iter().filter(|_| mapping.order != Some(Order::Index)).map(alternative).collect()
+    }
+
+    fn of<'t>(&'t self, name: &'t Name) -> impl Iterator<Item = &'t Sample> {
+        self.0.iter().filter(move |sample| sample.name == *name)
+    }
+
+    /// Whether two fields of completions are the start and the end of their operations.
+    fn are_rows(&self, start: &Name, end: &Name) -> bool {
+        if is_among(start, &CALL) && is_among(end, &RETURN) {
+            return true;
+        }
+        // An operation without a return has only a start.
+        let (mut spans, mut last) = (Vec::new(), [None, None]);
+        for sample in self.0.iter().filter(|it| it.name == *start || it.name == *end) {
+            last[usize::from(sample.name == *end)] = Some(sample.time);
+            if let [Some(start), Some(end)] = last {
+                spans.push((sample.process, start, end));
+                last = [None, None];
+            }
+        }
+        are_operations(spans)
+    }
+
+    /// Whether the fields are times of invocations and completions, in another order than the events.
+    fn reorders(&self, start: &Name, end: &Name, events: Events) -> bool {
+        let is_time = |it: &&Sample| it.name == *if it.is_invocation { start } else { end };
+        let samples = || self.0.iter().filter(is_time);
+        if !events.is_reordered && samples().is_sorted_by_key(|it| it.time) {
+            return false;
+        }
+        let mut last: BTreeMap<Option<u32>, &Sample> = BTreeMap::new();
+        let (mut spans, mut is_counting) = (Vec::new(), true);
+        for sample in samples() {
+            let Some(previous) = last.insert(sample.process, sample) else { continue };
+            let step = sample.time.whole.checked_sub(previous.time.whole);
+            is_counting &= matches!(step, Some(0 | 1)) && sample.time.billionths == 0;
+            if events.has_only_completions || previous.is_invocation && !sample.is_invocation {
+                spans.push((sample.process, previous.time, sample.time));
+            }
+        }
+        // Each process's own counter has the same values as the others, and a shared one does not.
+        let has_repeats = || {
+            let mut values = Vec::from_iter(self.of(end).map(|it| it.time));
+            values.sort_unstable();
+            !values.is_sorted_by(|one, next| one < next)
+        };
+        let is_plausible = match events.has_only_completions {
+            true => !spans.is_empty() && spans.iter().all(|(_, start, end)| start < end),
+            false => are_operations(spans),
+        };
+        is_plausible && !last.contains_key(&None) && !(is_counting && has_repeats())
+    }
+}
+
+/// Whether these can be operations: most take time, one precedes another, and those of a process do not
+/// overlap.
+pub(in crate::format) fn are_operations(mut spans: Vec<Span>) -> bool {
+    spans.sort_unstable();
+    let lasting = spans.iter().filter(|(_, start, end)| start < end).count();
+    2 * lasting >= spans.len()
+        && spans.iter().all(|(_, start, end)| start <= end)
+        && spans.iter().map(|it| it.2).min() < spans.iter().map(|it| it.1).max()
+        && spans.is_sorted_by(|one, next| one.0.is_none() || one.0 != next.0 || one.2 <= next.1)
+}

@@ -1,0 +1,99 @@
+//! Operations that are recorded whole, with the times of their call and return.
+//!
+//! A client that has two operations in flight, as where all have the number 0, is read as several.
+
+use rustc_hash::FxHashMap;
+
+use super::ProblemKind;
+use super::chunk::{Chunk, Entry};
+use super::names::NameId;
+use super::timestamp::Timestamp;
+use crate::history::{Process, Value};
+
+/// The names of the times of the call and of the return.
+pub(super) const CALL: [&str; 4] = ["call", "calltime", "start", "invoke"];
+pub(super) const RETURN: [&str; 6] = ["return", "returntime", "ret", "end", "finish", "complete"];
+
+/// Clients with a name are numbered from here.
+pub(super) const NAMED_CLIENTS: u64 = 1_000_000;
+
+pub(super) fn named_client(name: NameId) -> u64 {
+    NAMED_CLIENTS + name.index() as u64
+}
+
+/// The times of the call and, if there was one, of the return.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Span {
+    pub call: Timestamp,
+    pub end: Option<Timestamp>,
+}
+
+impl Span {
+    pub fn read(call: &Value, end: &Value) -> Result<Span, String> {
+        let start = Timestamp::read("Call", call)?.ok_or("`Call` is missing or negative")?;
+        // Porcupine cannot express a missing return, so its users write an impossible time.
+        let is_possible =
+            |it: &Timestamp| *it != Timestamp::default() && it.whole < i64::MAX as u64;
+        match Timestamp::read("Return", end)?.filter(is_possible) {
+            Some(time) if time < start => {
+                Err(format!("`Return` ({end}) is before `Call` ({call})"))
+            }
+            end => Ok(Span { call: start, end }),
+        }
+    }
+}
+
+/// An operation. Its events get their process and time from here, and the completion counts only if the
+/// span ends.
+#[derive(Debug, Clone)]
+pub(super) struct Interval {
+    pub client: u64,
+    pub span: Span,
+    pub invocation: Entry,
+    pub completion: Entry,
+}
+
+impl Chunk {
+    /// Turns the operations of a file into events.
+    pub(super) fn expand_intervals(&mut self) {
+        let mut intervals = std::mem::take(&mut self.intervals);
+        let Some(first) = intervals.first().map(|it| it.invocation.line) else { return };
+        if self.entries.iter().any(|entry| entry.process != Some(Process::Nemesis)) {
+            let message = "this line is a whole operation, but others are events; if all are whole \
+                           operations, pass --map-field NAME=call";
+            self.problem(first as usize, ProblemKind::Inconsistent, message.to_owned());
+        }
+        intervals.sort_by_key(|interval| interval.span.call);
+        separate_clients(&mut intervals);
+        for Interval { client, span, invocation, completion } in intervals {
+            let process = Some(Process::Client(client));
+            self.push_at(
+                Entry { process, named: None, index: None, ..invocation },
+                Some(span.call),
+            );
+            if span.end.is_some() {
+                self.push_at(Entry { process, named: None, index: None, ..completion }, span.end);
+            }
+        }
+        self.times_only = true;
+    }
+}
+
+/// Gives a client another number where it calls before its previous call has returned.
+fn separate_clients(intervals: &mut [Interval]) {
+    let mut next = intervals.iter().map(|it| it.client).max().unwrap_or_default();
+    // For each client, the numbers that stand for it and when each is free.
+    let mut clients: FxHashMap<u64, Vec<(u64, Option<Timestamp>)>> = FxHashMap::default();
+    for Interval { client, span, .. } in intervals {
+        let numbers = clients.entry(*client).or_default();
+        match numbers.iter().position(|(_, free)| free.is_some_and(|end| end <= span.call)) {
+            Some(free) => (*client, numbers[free].1) = (numbers[free].0, span.end),
+            None if numbers.is_empty() => numbers.push((*client, span.end)),
+            None => {
+                next = next.wrapping_add(1);
+                numbers.push((next, span.end));
+                *client = next;
+            }
+        }
+    }
+}

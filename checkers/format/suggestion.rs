@@ -1,0 +1,276 @@
+//! Proposes the mapping for a file that cannot be read, from the values in its first lines.
+//!
+//! Each guess is tried on those lines, and the one that leaves the fewest problems wins.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value as Json;
+
+use super::annotations::{are_operations, status_of_word};
+use super::calls::scalar;
+use super::chunk::Chunk;
+use super::doubts::shell_word;
+use super::edn::{Edn, Reader};
+use super::fields::{Field, field, is_among, kind_of, plain};
+use super::fit::standard_name;
+use super::json_array::{each_object, object_length};
+use super::mapping::returns_value;
+use super::timestamp::Timestamp;
+use super::{EventType, Mapping, Status, jepsen, read_with, table, text};
+use crate::history::{Kind, Value};
+use crate::registry;
+
+const SAMPLE_BYTES: usize = 64 << 10;
+/// The most fields that are considered, and the most words that a type can have.
+const FIELDS_MAX: usize = 16;
+const WORDS_MAX: usize = 8;
+/// How words for an invocation begin.
+const INVOCATIONS: [&str; 7] = ["call", "inv", "start", "begin", "req", "send", "sent"];
+
+/// A line, and the fields of its event that are not nil.
+struct Record {
+    line: usize,
+    fields: Vec<(String, Value)>,
+}
+
+impl Record {
+    fn get(&self, name: &str) -> Option<&Value> {
+        self.fields.iter().find(|it| it.0 == name).map(|it| &it.1)
+    }
+
+    fn word(&self, name: &str) -> Option<&str> {
+        if let Value::Text(word) = self.get(name)? { Some(word) } else { None }
+    }
+
+    fn time(&self, name: &str) -> Option<Timestamp> {
+        Timestamp::parse(self.get(name)?).ok()?
+    }
+}
+
+/// The flags to add to `mapping`, such as `--map-field p=process`, if they let more of the file be read.
+/// `start` is the file, or at least its first 64 KiB.
+pub fn suggest_flags(start: &[u8], mapping: &Mapping) -> Option<String> {
+    let text = text::decode(&start[..start.len().min(SAMPLE_BYTES)]);
+    let mut text = text::without_comments(text).into_owned();
+    if start.len() > SAMPLE_BYTES {
+        let end = text.iter().rposition(|byte| *byte == b'\n');
+        text.truncate(end.map_or(text.len(), |end| end + 1));
+    }
+    let problems = |mapping: &Mapping| {
+        let reading = read_with(&text, mapping).ok()?.recorded.reading;
+        let operations = &reading.history.operations;
+        // An event without a function is read as a transaction.
+        let lacks_function = operations.iter().all(|it| it.f.as_str() == "txn");
+        (!operations.is_empty()).then_some((lacks_function, reading.problems.len()))
+    };
+    let guesses = Sample::new(&text, mapping)?.guesses();
+    let tried = guesses.iter().filter_map(|guess| Some((problems(guess)?, guess)));
+    let (remaining, best) = tried.min_by_key(|(problems, _)| *problems)?;
+    problems(mapping).is_none_or(|before| remaining < before).then(|| flags(best, mapping))
+}
+
+fn flags(guess: &Mapping, given: &Mapping) -> String {
+    let flag = |name: &str, from: &str, to: String| format!("--{name} {}={to}", shell_word(from));
+    let fields = guess.fields.iter().filter(|(from, to)| given.fields.get(*from) != Some(*to));
+    let types = guess.types.iter().filter(|(from, _)| !given.types.contains_key(*from));
+    let skipped = (guess.skip_lines != given.skip_lines).then_some(guess.skip_lines);
+    let mut all = Vec::from_iter(skipped.map(|lines| format!("--skip-lines {lines}")));
+    all.extend(fields.map(|(from, to)| flag("map-field", from, to.clone())));
+    all.extend(types.map(|(from, to)| flag("map-type", from, to.to_string())));
+    all.join(" ")
+}
+
+struct Sample {
+    /// From the first operation on.
+    records: Vec<Record>,
+    /// The names of the fields besides the function, in the order of the file.
+    names: Vec<String>,
+    function: String,
+    /// The user's mapping, with the function and the header.
+    mapping: Mapping,
+}
+
+impl Sample {
+    fn new(text: &[u8], given: &Mapping) -> Option<Sample> {
+        let (mut records, first_line) = records(text);
+        let mut names: Vec<String> = Vec::new();
+        // From the last line, because a header has other fields than the events.
+        for (name, _) in records.iter().rev().flat_map(|it| &it.fields) {
+            if names.len() < FIELDS_MAX && !names.contains(name) && given.field(name, &[]).is_some()
+            {
+                names.push(name.clone());
+            }
+        }
+        let is_known = |f: &str| {
+            let f = given.function(f);
+            standard_name(f).is_some()
+                || registry::CHECKERS.iter().any(|it| it.functions.contains(&f))
+        };
+        let score = |name: &&String| {
+            let known = records.iter().filter(|it| it.word(name).is_some_and(is_known)).count();
+            (known, role(name, given) == Some(Field::F))
+        };
+        let function = names.iter().max_by_key(score).filter(|it| score(it) != (0, false))?.clone();
+        let mut mapping = given.clone();
+        if role(&function, given) != Some(Field::F) {
+            mapping.fields.insert(function.clone(), "f".to_owned());
+        }
+        records.drain(..records.iter().position(|it| it.get(&function).is_some())?);
+        if first_line.is_some_and(|line| line < records[0].line) {
+            mapping.skip_lines = mapping.skip_lines.max(records[0].line - 1);
+        }
+        names.retain(|name| *name != function && records.iter().any(|it| it.get(name).is_some()));
+        Some(Sample { records, names, function, mapping })
+    }
+
+    fn operations(&self) -> impl Iterator<Item = &Record> {
+        self.records.iter().filter(|it| it.get(&self.function).is_some())
+    }
+
+    fn has(&self, wanted: Field) -> bool {
+        self.names.iter().any(|name| role(name, &self.mapping) == Some(wanted))
+    }
+
+    /// The fields that have no meaning yet.
+    fn unknown(&self) -> impl Iterator<Item = &String> {
+        let is_free = |name: &&String| self.mapping.target(name).is_none() && field(name).is_none();
+        self.names.iter().filter(is_free)
+    }
+
+    /// The likeliest first.
+    fn guesses(&self) -> Vec<Mapping> {
+        let is_invocation = |name: &&String| {
+            let word = self.records[0].word(name).map(plain);
+            word.is_some_and(|word| INVOCATIONS.iter().any(|it| word.starts_with(it)))
+        };
+        let mut types = Vec::from_iter(self.names.iter().filter(is_invocation));
+        if types.is_empty() {
+            if let Some(rows) = self.as_rows() {
+                return vec![self.mapping.clone(), rows];
+            }
+            let is_type = |name: &&String| role(name, &self.mapping) == Some(Field::Type);
+            types = self.names.iter().filter(is_type).chain(self.unknown()).collect();
+        }
+        let events = types.into_iter().flat_map(|name| self.as_events(name));
+        std::iter::once(self.mapping.clone()).chain(events).collect()
+    }
+
+    /// Maps the two fields that make the shortest operations, relative to the whole history.
+    fn as_rows(&self) -> Option<Mapping> {
+        let is_time =
+            |name: &&String| matches!(role(name, &self.mapping), None | Some(Field::Time));
+        let times = || self.names.iter().filter(is_time);
+        let pairs = times().flat_map(|start| times().map(move |end| (start, end)));
+        let scored = pairs.filter_map(|(start, end)| {
+            let span = |it: &Record| Some((None, it.time(start)?, it.time(end)?));
+            let spans = Vec::from_iter(self.operations().filter_map(span));
+            let seconds = |from: Timestamp, to: Timestamp| {
+                to.whole.saturating_sub(from.whole) as f64
+                    + (f64::from(to.billionths) - f64::from(from.billionths)) / 1e9
+            };
+            let whole =
+                seconds(spans.iter().map(|it| it.1).min()?, spans.iter().map(|it| it.2).max()?);
+            let busy: f64 = spans.iter().map(|it| seconds(it.1, it.2)).sum();
+            // Unlike keys and values, times rarely repeat.
+            let distinct = BTreeSet::from_iter(spans.iter().flat_map(|it| [it.1, it.2])).len();
+            let is_plausible = 2 * spans.len() > self.operations().count() && are_operations(spans);
+            is_plausible.then_some((distinct, -busy / whole, start, end))
+        });
+        let (.., start, end) = scored.max_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)))?;
+        let mut mapping = self.mapping.clone();
+        mapping.fields.insert(start.clone(), "call".to_owned());
+        mapping.fields.insert(end.clone(), "return".to_owned());
+        Some(mapping)
+    }
+
+    /// The mappings with this field as the type, one for each field that could be the process.
+    fn as_events(&self, name: &str) -> Vec<Mapping> {
+        let words = BTreeSet::from_iter(self.records.iter().filter_map(|it| it.word(name)));
+        let first = self.records[0].word(name).filter(|_| (2..=WORDS_MAX).contains(&words.len()));
+        let Some(first) = first else { return Vec::new() };
+        let mut mapping = self.mapping.clone();
+        if role(name, &mapping) != Some(Field::Type) {
+            mapping.fields.insert(name.to_owned(), "type".to_owned());
+        }
+        let has_invocations = words.iter().any(|word| kind_of(word) == Some(Kind::Invoke));
+        let fields = |word: &str| {
+            let records = self.records.iter().filter(|it| it.word(name) == Some(word));
+            BTreeSet::from_iter(records.flat_map(|it| &it.fields).map(|it| it.0.as_str()))
+        };
+        for word in words.iter().filter(|it| kind_of(it).is_none()) {
+            // A completion without a function has at least its process or value.
+            let is_shared = |it: &&str| *it != name && role(it, &self.mapping) != Some(Field::Time);
+            let has_operation = fields(word).intersection(&fields(first)).any(is_shared);
+            let kind = match status_of_word(word) {
+                _ if *word == first && !has_invocations => EventType::Invoke,
+                _ if !has_operation => EventType::Skip,
+                Some(Status::Fail | Status::Mismatch) => EventType::Fail,
+                Some(Status::Info) => EventType::Info,
+                _ => EventType::Ok,
+            };
+            mapping.types.entry((*word).to_owned()).or_insert(kind);
+        }
+        let mut others = Vec::from_iter(self.unknown().filter(|it| *it != name));
+        let invocations = || self.operations().filter(|it| it.word(name) == Some(first));
+        let is_read = |it: &Record| {
+            it.word(&self.function).is_some_and(|f| returns_value(self.mapping.function(f)))
+        };
+        let is_value = |name: &&String| {
+            invocations().any(is_read)
+                && invocations().all(|it| it.get(name).is_none() == is_read(it))
+        };
+        if let ([value], false) =
+            (&Vec::from_iter(others.iter().copied().filter(is_value))[..], self.has(Field::Value))
+        {
+            mapping.fields.insert((*value).clone(), "value".to_owned());
+            others.retain(|it| it != value);
+        }
+        // In a sequential history any field pairs the events, so a short name decides.
+        others.sort_by_key(|it| !is_like_process(it));
+        let with_process =
+            others.into_iter().filter(|_| !self.has(Field::Process)).map(|process| {
+                let mut mapping = mapping.clone();
+                mapping.fields.insert(process.clone(), "process".to_owned());
+                mapping
+            });
+        std::iter::once(mapping.clone()).chain(with_process).collect()
+    }
+}
+
+fn role(name: &str, mapping: &Mapping) -> Option<Field> {
+    field(mapping.field(name, &[])?).map(|(field, _)| field)
+}
+
+fn is_like_process(name: &str) -> bool {
+    let letters = plain(name);
+    is_among(name, &["p", "c", "w", "pid", "cid", "tid", "who", "actor", "user", "caller"])
+        || ["proc", "cli", "thr", "work", "sess"].iter().any(|it| letters.contains(it))
+}
+
+/// The records of JSON, EDN or CSV, and the first line that would be read as one.
+fn records(text: &[u8]) -> (Vec<Record>, Option<usize>) {
+    let mut records = Vec::new();
+    let mut add = |line, mut fields: Vec<(String, Value)>| {
+        fields.retain(|(_, value)| *value != Value::Nil);
+        records.push(Record { line, fields });
+    };
+    let lines = || text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
+    if !lines().take(table::HEAD).any(|line| line.starts_with(b"{") || line.starts_with(b"[{")) {
+        table::sample(text).into_iter().for_each(|(line, fields)| add(line, fields));
+        return (records, None);
+    }
+    each_object(text, None, &mut Chunk::default(), |rest, line, _| {
+        let object = &rest[..object_length(rest)?];
+        if let Ok(Json::Object(fields)) = serde_json::from_slice(object) {
+            add(line, fields.iter().map(|(name, value)| (name.clone(), scalar(value))).collect());
+        } else if let Ok(Edn::Map(fields)) = Reader::new(object).form() {
+            let field = |(name, form): (Edn, Edn)| (jepsen::plain(&name), super::value(form));
+            add(line, fields.into_iter().map(field).collect());
+        }
+        Some(object.len())
+    });
+    // The bracket of an array cannot be skipped.
+    let first =
+        lines().position(|line| !line.is_empty()).filter(|_| !text.trim_ascii().starts_with(b"["));
+    (records, first.map(|line| line + 1))
+}
