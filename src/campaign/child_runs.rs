@@ -9,11 +9,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use nix::errno::Errno;
 use nix::sys::memfd::{MFdFlags, memfd_create};
-use nix::sys::prctl::set_pdeathsig;
-use nix::sys::signal::Signal;
-use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
 use super::interrupt::Interrupt;
@@ -124,13 +120,6 @@ pub fn command(words: &[String]) -> Command {
         .process_group(0)
         .stdin(Stdio::null())
         .stdout(Stdio::piped());
-    let parent = Pid::this();
-    let end_with_the_parent = move || {
-        set_pdeathsig(Signal::SIGKILL)?;
-        // If it ended before that line the signal never comes.
-        if Pid::parent() == parent { Ok(()) } else { Err(Errno::ESRCH.into()) }
-    };
-    // SAFETY: two system calls. The run ends with this process, however that ends.
-    unsafe { command.pre_exec(end_with_the_parent) };
+    crate::support::orphans::kill_with_parent(&mut command);
     command
 }

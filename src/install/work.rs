@@ -74,6 +74,8 @@ impl Work {
 
     /// How a program ended, and what it wrote to standard output and standard error.
     fn watch(&self, command: &mut Command) -> io::Result<(ExitStatus, String, String)> {
+        // The lock of the installation ends with this process, so the program must too.
+        let command = crate::support::orphans::kill_with_parent(command);
         let mut child =
             command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let (output, errors) = (child.stdout.take(), child.stderr.take());

@@ -18,6 +18,7 @@ pub mod memory;
 pub(crate) mod moves;
 pub(crate) mod names;
 pub(crate) mod netns;
+pub(crate) mod orphans;
 pub(crate) mod process;
 pub(crate) mod progress;
 pub(crate) mod pulse;
