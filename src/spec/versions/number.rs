@@ -36,6 +36,21 @@ impl Version {
         &self.numbers
     }
 
+    /// Whether it is older. A pre-release such as `3.7.0-rc.1` comes before its release.
+    pub fn precedes(&self, other: &Version) -> bool {
+        (&self.numbers, self.stage()) < (&other.numbers, other.stage())
+    }
+
+    /// The rank and the number of a pre-release. A release has the highest rank.
+    fn stage(&self) -> (usize, u64) {
+        let (stages, text) = (["alpha", "beta", "rc"], self.text.to_lowercase());
+        let found = stages.iter().enumerate().find_map(|(rank, stage)| {
+            let (_, rest) = text.split_once(stage)?;
+            Some((rank, rest.trim_start_matches(['.', '-']).parse().unwrap_or(0)))
+        });
+        found.unwrap_or((stages.len(), 0))
+    }
+
     pub fn has_suffix(&self) -> bool {
         !self.text.chars().all(is_numeric)
     }

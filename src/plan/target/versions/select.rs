@@ -196,7 +196,7 @@ impl VersionsSection {
 
     fn check_upgrade(&self, name: &str, old: &Build, new: &Build) -> Result<(), Rejection> {
         let (from, to) = (&old.version, &new.version);
-        if old == new || to.numbers() < from.numbers() {
+        if old == new || to.precedes(from) {
             let message = format!("{from} to {to} is not an upgrade");
             return reject(message, "use `@OLD,NEW` with the older version first");
         }
