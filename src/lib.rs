@@ -26,6 +26,7 @@ pub mod backend;
 mod campaign;
 pub mod cli;
 mod compat;
+mod config;
 mod document;
 mod drivers;
 pub mod faults;

@@ -19,7 +19,7 @@ const COMMAND_HEADINGS: [(&str, &str); 5] = [
 /// Each heading with its flags. They are not set at the declarations, because released structs
 /// declare most of these flags.
 const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
-    ("Target", &["target", "set", "without", "control", "node", "node-count", "latency"]),
+    ("Target", &["target", "set", "config", "without", "control", "node", "node-count", "latency"]),
     ("Existing cluster", &["attach", "discover", "compose", "supporting", "yes"]),
     ("Kubernetes", &["kube", "context", "namespace", "container", "agent-image", "allow-delete"]),
     ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),

@@ -7,6 +7,9 @@ use std::sync::Arc;
 use crate::document::source::Source;
 use crate::spec::{Override, RunRequest, TargetRef};
 
+/// The name of the command line as a source.
+pub const COMMAND_LINE: &str = "command line";
+
 /// The command line as a source of its own, with the place of every argument.
 pub struct Arguments {
     pub source: Arc<Source>,
@@ -19,6 +22,8 @@ pub struct Arguments {
     pub time: Option<(String, Range<usize>)>,
     pub expect: Vec<(String, Range<usize>)>,
     pub fault: Vec<(String, Range<usize>)>,
+    pub config: Vec<(String, Range<usize>)>,
+    /// All but `--config`, which may be repeated.
     pub(crate) overrides: BTreeMap<Override, (String, Range<usize>)>,
 }
 
@@ -45,11 +50,13 @@ impl Arguments {
         let expect = expect.map(|value| (value.clone(), push("--expect ", value))).collect();
         let fault = request.fault.iter();
         let fault = fault.map(|value| (value.clone(), push("--fault ", value))).collect();
-        let overrides = request.overrides.given();
+        let config = request.overrides.config.iter();
+        let config = config.map(|value| (value.clone(), push("--config ", value))).collect();
+        let overrides = request.overrides.given().filter(|(flag, _)| *flag != Override::Config);
         let overrides = overrides
             .map(|(flag, it)| (flag, (it.into(), push(&format!("{flag} "), it))))
             .collect();
-        let source = Source::new("command line", text);
+        let source = Source::new(COMMAND_LINE, text);
         Arguments {
             source,
             target: target.as_ref().map_or(workload.clone(), |(_, bytes)| bytes.clone()),
@@ -59,6 +66,7 @@ impl Arguments {
             time,
             expect,
             fault,
+            config,
             overrides,
         }
     }

@@ -95,6 +95,7 @@ mod tests {
             load: Default::default(),
             await_recovery: false,
             network: Default::default(),
+            config: Vec::new(),
             sql: None,
             tolerance: Default::default(),
         }

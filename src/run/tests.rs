@@ -187,6 +187,7 @@ fn closed_loop() -> WorkloadSpec {
         load: Default::default(),
         await_recovery: false,
         network: Default::default(),
+        config: Vec::new(),
         sql: None,
         tolerance: Default::default(),
     }

@@ -33,6 +33,11 @@ pub(crate) struct Overrides {
     #[arg(long, value_name = "DURATION")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_partition: Option<String>,
+    /// An option of the server by the vendor's name, or its configuration file. `n3:` or `sentinel:` in
+    /// front selects a node or a service. Repeatable
+    #[arg(long, value_name = "NAME=VALUE|FILE")]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub config: Vec<String>,
 }
 
 /// A field of [`Overrides`].
@@ -43,6 +48,7 @@ pub(crate) enum Override {
     Concurrency,
     Routing,
     MaxPartition,
+    Config,
 }
 
 impl Override {
@@ -53,11 +59,12 @@ impl Override {
             Override::Concurrency => "--concurrency",
             Override::Routing => "--routing",
             Override::MaxPartition => "--max-partition",
+            Override::Config => "--config",
         }
     }
 
     pub fn needs_clients(self) -> bool {
-        self != Override::Latency
+        !matches!(self, Override::Latency | Override::Config)
     }
 }
 
@@ -74,7 +81,7 @@ impl Overrides {
 
     /// The flags that are given, with their values.
     pub fn given(&self) -> impl Iterator<Item = (Override, &str)> {
-        let Overrides { latency, rate, concurrency, routing, max_partition } = self;
+        let Overrides { latency, rate, concurrency, routing, max_partition, config } = self;
         let all = [
             (Override::Latency, latency),
             (Override::Rate, rate),
@@ -82,7 +89,8 @@ impl Overrides {
             (Override::Routing, routing),
             (Override::MaxPartition, max_partition),
         ];
-        all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)))
+        let single = all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)));
+        single.chain(config.iter().map(|value| (Override::Config, value.as_str())))
     }
 
     /// Those for which a workload file has no field.

@@ -64,11 +64,13 @@ impl RunSpec {
     }
 
     /// The command line that repeats the run from any directory. Files may change, so a run that used
-    /// one is repeated from its `directory`. So is a run that lowered its rate, and that of a hunt.
+    /// one is repeated from its `directory`. So is a run that lowered its rate, that of a hunt, and one with
+    /// `--config`, which may have secrets.
     pub fn again(&self, directory: &Path) -> String {
         let is_built_in = built_in::text(&self.request.workload).is_some();
         if is_built_in
             && !self.for_hunt
+            && self.workload.config.is_empty()
             && self.target.folder.is_none()
             && self.lowered_rate().is_none()
         {

@@ -56,6 +56,7 @@ pub(crate) struct TargetSpec {
     /// The admin operations that the workload uses.
     pub admin: admin::Commands,
     pub hooks: Hooks,
+    pub config: crate::config::Config,
     /// A shell command that prints the version, run once.
     pub version: Option<String>,
     pub versions: Versions,

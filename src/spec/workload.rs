@@ -51,6 +51,8 @@ pub(crate) struct WorkloadSpec {
     pub data: Data,
     /// `await-recovery`: whether each fault phase waits until the cluster has recovered from the last.
     pub await_recovery: bool,
+    /// The server's options from `config` and `--config`. Those of the target file are not among them.
+    pub config: Vec<crate::config::ServerOption>,
     /// The `setup`, `transactions` and `invariants` of `type: sql`.
     pub sql: Option<Script>,
 }

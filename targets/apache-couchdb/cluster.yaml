@@ -9,6 +9,9 @@ failover-allowance: 6s
 repair-time: 10s
 settings:
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 80s }
 claim:
   verdict: AP
   says: "AP: multi-master replication, revisions"
@@ -61,6 +64,21 @@ start: |
   mkdir -p {data}/databases
   HOME={data} COUCHDB_ARGS_FILE={data}/vm.args \
     COUCHDB_INI_FILES="$prefix/etc/default.ini {data}/couchdb.ini" exec "$launcher"
+options:
+  ini:
+    syntax: ini
+    file: couchdb.ini
+    reserved: ["admins.*", "*.bind_address", "*.port", "*_dir", "*.require_valid_user*", "*_auth.*",
+      "jwt_*", "ssl.*", couchdb.uuid, couchdb.default_security, couchdb.single_node, cluster.seedlist,
+      "log.*", "query_servers.*", "os_daemons.*"]
+    unknown: ignored
+  vm:
+    syntax: erlang
+    file: vm.args
+    names: ["kernel.*", "sasl.*", "crypto.*", "os_mon.*"]
+    reserved: ["-*", "*ssl*", "kernel.inet_dist_*", "eval.*", "run.*", "s.*"]
+    vendor: { kernel.prevent_overlapping_partitions: false }
+    timers: { kernel.net_ticktime: 60, kernel.net_setuptime: 7 }
 errors: ["^Crash dump is being written"]
 listens: 5984
 # The database is created once every node is connected, so that each gets a copy of its one shard.

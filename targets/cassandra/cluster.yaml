@@ -20,6 +20,7 @@ settings:
   gc-grace: [864000, 5, 0 to 8640000]  # gc_grace_seconds of the registers: how long tombstones are kept
   columns: ["1", "2"]                # 2: each write sets two columns to the same value
   times: [microseconds, milliseconds]     # precision of client timestamps; the latest wins
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
 when:
   - { setting: { hints: "false" }, diverges: true, repair-time: 0s }
   - { setting: { gc-grace: 0 to 5 }, diverges: true }  # hints expire with the tombstones
@@ -27,6 +28,7 @@ when:
   # Lightweight transactions are not ordered with plain writes.
   - { setting: { write: serial }, operations: [read, write, cas, delete], warm-up: 20s }
   - { setting: { read: serial }, requires: { write: serial } }
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 25s }
 claim:
   verdict: [AP, CP]
   says: "AP with last write wins; tunable to CP by consistency level"
@@ -163,6 +165,20 @@ start: >
   printf 'dc=dc%s\nrack=rack1\n' $(( ({index} - 1) % {datacenters} + 1 )) > {data}/cassandra-rackdc.properties;
   exec java @{data}/jvm.options -cp '{data}:{tools}/lib/cassandra-5.0.6/*'
   org.apache.cassandra.service.CassandraDaemon
+options:
+  cassandra:
+    syntax: yaml
+    file: cassandra.yaml
+    reserved: [cluster_name, partitioner, "*_directory", "*_directories", "*_address", "*_interface",
+      "*_port", "*_port_ssl", seed_provider, endpoint_snitch, auto_bootstrap, initial_token,
+      "allocate_tokens_*", "*authenticator*", "*authorizer*", "role_manager*", "*encryption_options.*",
+      crypto_provider, "*_logging_options.*"]
+    settings: { hinted_handoff_enabled: hints }
+    vendor: { num_tokens: 16, commitlog_sync: periodic, commitlog_sync_period: 10000ms, commitlog_segment_size: 32MiB,
+      commitlog_disk_access_mode: legacy, paxos_variant: v1, cas_contention_timeout: 1000ms, concurrent_reads: 32,
+      concurrent_writes: 32, auto_snapshot: true }
+    timers: { read_request_timeout: 5000ms, write_request_timeout: 2000ms, request_timeout: 10000ms,
+      hints_flush_period: 10000ms, phi_convict_threshold: 8 }
 errors:
   - "^# A fatal error has been detected by the Java Runtime"
   - "^java.lang.AssertionError"

@@ -9,6 +9,9 @@ max-value-size: 512KiB  # kv_max_value_size
 settings:
   read: [default, consistent, stale]   # default: served by the leader without a quorum check
   n: [3, 4, 5, 7, 3 to 9]              # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 20s }
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -44,15 +47,28 @@ sysctl:
 # forwarded requests and is retried only every 30 s, so suspicion_mult=30 delays that by half a
 # minute. Without a leader, requests hold their connections for 7 s, so the limit of 200 connections
 # per client is lifted.
+files:
+  consul.hcl: |
+    disable_update_check = true
+    leave_on_terminate = false
+    performance {{ raft_multiplier = 1 }}
+    gossip_lan {{ suspicion_mult = 30 }}
+    limits {{ http_max_conns_per_client = 0 }}
+    autopilot {{ cleanup_dead_servers = false }}
 start: >
   exec consul agent -server -bootstrap-expect={nodes} -node={node} -datacenter=dc1
   -bind={ip} -advertise={ip} -client={ip} -data-dir={data}/consul
-  {join} -retry-interval=1s
-  -hcl='disable_update_check=true' -hcl='leave_on_terminate=false'
-  -hcl='performance {{ raft_multiplier=1 }}'
-  -hcl='gossip_lan {{ suspicion_mult=30 }}'
-  -hcl='limits {{ http_max_conns_per_client=0 }}'
-  -hcl='autopilot {{ cleanup_dead_servers=false }}'
+  {join} -retry-interval=1s -config-file={data}/consul.hcl
+options:
+  consul:
+    syntax: blocks
+    file: consul.hcl
+    reserved: [server, "bootstrap*", node_name, node_id, "*datacenter", "*_dir", "*_file", "*_path",
+      "*_addr", "*_addr_*", "addresses.*", "ports.*", "*_join*", retry_interval, "encrypt*", "tls*",
+      "verify_*", "auto_*", "acl*", "connect.*", watches, "service*", check, checks,
+      "enable_*script_checks", enable_syslog, "telemetry.*", disable_update_check]
+    vendor: { leave_on_terminate: false, limits.http_max_conns_per_client: 200, autopilot.cleanup_dead_servers: true }
+    timers: { performance.raft_multiplier: 5, gossip_lan.suspicion_mult: 4 }
 errors: ["^panic: ", "^fatal error: "]
 # `consul leave` makes a server leave gracefully and exit, even the leader. With empty data it
 # returns as a new member, which the others discover by gossip.

@@ -10,6 +10,9 @@ failover-allowance: 1s
 warm-up: 3s                          # JIT warm-up
 settings:
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the kernel's default TCP timeouts
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: AP
   says: "AP: multi-master replication, revisions"

@@ -8,6 +8,9 @@ failover-allowance: 10s
 settings:
   read: [linearizable, best-effort]   # best-effort: served from the local replica
   n: [3, 5, 7]                        # nodes; Zero requires an odd number of replicas
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "CP: Raft, with linearizable reads"
@@ -44,6 +47,11 @@ start: >
   exec dgraph alpha --my={ip}:7080 --zero={zeros} --raft="idx={index}"
   --security="whitelist=0.0.0.0/0" --cache="size-mb=128" --telemetry="reports=false; sentry=false"
   --postings={data}/postings --wal={data}/alpha --tmp={data}/tmp
+options:
+  alpha:
+    syntax: flags
+    reserved: [my, zero, postings, wal, tmp, export, config, cwd, port_offset, bindall, tls, acl,
+      encryption, vault, audit, cdc, security, telemetry, custom_tokenizers, log_dir, raft]
 errors: ["^panic: ", "^fatal error: ", "^E*] panic: ", "^* * Assert failed"]
 # A zero has no vote until it has joined, so an early partition could leave no majority.
 ready:

@@ -12,6 +12,9 @@ keeps-data: false                    # in memory, for speed
 settings:
   read: [own, primary]          # own: query the client's node; primary: query the zone's primary
   n: [3, 4, 5, 7, 3 to 9]       # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: AP
   says: "AP, eventual: an old address is better than none"
@@ -84,6 +87,14 @@ start: >
   [ {index} = 1 ] && role=primary || role=secondary;
   mkdir memory; exec unshare --mount sh -c "mount -t tmpfs memory memory && cp zone memory &&
   install -D /usr/sbin/named memory/named && exec memory/named -g -n 1 -c {data}/$role.conf{flags}"
+options:
+  bind:
+    syntax: bind
+    file: common.conf
+    reserved: [directory, "*-directory", "*-file", "*keyfile", "listen-on*", "*-source", "*-source-v6",
+      port, "allow-*", also-notify, "forward*", recursion, dnssec-validation, "tkey-*", "tls-*", "http*"]
+    vendor: { tcp-clients: 150, notify-rate: 20, serial-query-rate: 20 }
+    timers: { notify-delay: 5, min-refresh-time: 300, min-retry-time: 500 }
 errors:
   - ": REQUIRE("
   - ": ENSURE("

@@ -14,11 +14,13 @@ settings:
   compaction-batch: ["1000", "10", 1 to 1000000]  # revisions that a compaction deletes at a time
   election-timeout: ["1000", "500", 500 to 10000]  # milliseconds
   n: [3, 4, 5, 7, 1 to 9]                    # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
 when:
   - { setting: { election-timeout: 2001 to 4000 }, failover-allowance: 12s }
   - { setting: { election-timeout: 4001 to 10000 }, failover-allowance: 30s }
   - setting: { snapshot-count: 10 to 1000000 }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "CP: linearizable reads, refuses without a majority"
@@ -56,6 +58,12 @@ start: >
   --heartbeat-interval 100 --election-timeout {election-timeout}
   --snapshot-catchup-entries {catch-up-entries} --compaction-batch-limit {compaction-batch}
   --log-outputs stderr
+options:
+  etcd:
+    like: etcd
+    settings: { election-timeout: election-timeout, snapshot-count: snapshot-count,
+      snapshot-catchup-entries: catch-up-entries, compaction-batch-limit: compaction-batch }
+    vendor: { heartbeat-interval: 100 }
 errors: ["^panic: ", "^fatal error: "]
 admin:
   transfer-leader: >

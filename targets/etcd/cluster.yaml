@@ -13,11 +13,24 @@ settings:
   n: [3, 5, 2, 1, 1 to 9]        # nodes
   snapshot-count: [default, "1000", "100", 10 to 1000000]  # log entries between two Raft snapshots
   election-timeout: ["1000", "500", 500 to 10000]  # milliseconds
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+  learners: ["0", "1"]           # 1: the last node is a learner, which does not vote
 when:
   - { setting: { election-timeout: 2001 to 4000 }, failover-allowance: 12s }
   - { setting: { election-timeout: 4001 to 10000 }, failover-allowance: 30s }
   - setting: { snapshot-count: 10 to 1000000 }
     environment: { ETCD_SNAPSHOT_COUNT: "{snapshot-count}" }
+  - { setting: { timers: vendor }, sysctl: {} }
+  - setting: { learners: "1" }
+    requires: { n: 2 to 9 }
+    needs: [{ program: curl, debian: curl }]
+    start: >
+      if [ "$STATE" ]; then :;
+      elif [ {index} != {nodes} ]; then MEMBERS=$(echo {members} | cut -d , -f 1-{followers});
+      else STATE=existing; until [ -d {data}/etcd ] ||
+      curl -s http://{first-ip}:2379/v3/cluster/member/add -d '{{"peerURLs": ["http://{ip}:2380"], "isLearner": true}}' |
+      grep -Eq '"member"|already exist'; do sleep 0.5; done; fi;
+      {inherited}
 claim:
   verdict: CP
   says: "CP: linearizable reads, refuses without a majority"
@@ -76,6 +89,16 @@ start: >
   --initial-cluster ${{MEMBERS:-{members}}} --initial-cluster-state ${{STATE:-new}}
   --heartbeat-interval 100 --election-timeout {election-timeout} --pre-vote={pre-vote}
   --log-outputs stderr --logger zap
+options:
+  etcd:
+    syntax: flags
+    reserved: [name, data-dir, wal-dir, config-file, "listen-*", "advertise-*", "initial-advertise-*",
+      "initial-cluster*", force-new-cluster, "discovery*", "proxy*", cors, host-whitelist,
+      enable-grpc-gateway, "*cert-*", "*-file", "*auto-tls", "tls-*", cipher-suites,
+      "*-transport-security.*", auth-token, logger, log-format, log-outputs, "*log-rotation*",
+      "*distributed-tracing*"]
+    settings: { election-timeout: election-timeout, snapshot-count: snapshot-count, pre-vote: pre-vote }
+    vendor: { heartbeat-interval: 100, pre-vote: false before 3.5 }
 errors: ["^panic: ", "^fatal error: "]
 members:
   remove: >

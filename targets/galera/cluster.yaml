@@ -12,6 +12,9 @@ settings:
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   flush: ["1", "0", 0 to 2]      # innodb-flush-log-at-trx-commit; 0: once a second
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "replicated synchronously CP (PC/EC)"
@@ -90,6 +93,18 @@ start: >
   set -- --wsrep-new-cluster;
   fi && exec unshare --user --map-user=1000 --map-group=1000
   $server --defaults-file={data}/my.cnf $provider "$@"
+options:
+  mariadb:
+    like: mariadb
+    file: my.cnf
+    settings: { wsrep-sync-wait: wsrep-sync-wait, innodb-flush-log-at-trx-commit: flush }
+    vendor: { max-connections: 151, innodb-buffer-pool-size: 128M, innodb-log-file-size: 96M,
+      log-bin-trust-function-creators: "OFF" }
+    timers: { innodb-lock-wait-timeout: 50 }
+    # The server rounds or renames the values of the omitted options.
+    read-back: >
+      mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE
+      variable_name NOT REGEXP '^(character_set|collation|open_files|table_open_cache|innodb_buffer_pool_(size|inst))'"
 errors:
   - "^*[ERROR] * got signal "
   - "^* * *  InnoDB: Assertion failure in file"

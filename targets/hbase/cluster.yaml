@@ -9,6 +9,9 @@ failover-allowance: 30s
 warm-up: 15s                         # JIT warm-up
 settings:
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 120s }
 claim:
   verdict: CP
   says: "CP: one region server for each region, unavailable while it is down"
@@ -165,6 +168,26 @@ beside:
     exec sh {data}/program 256 org.apache.hadoop.hbase.master.HMaster start; fi; sleep 6;
     exec sh {data}/program 256 org.apache.hadoop.hbase.regionserver.HRegionServer start
 start: RETRIES=0 exec sh {data}/program 512 org.apache.hadoop.hbase.rest.RESTServer start
+options:
+  hbase:
+    syntax: xml
+    file: hbase-site.xml
+    reserved: [hbase.cluster.distributed, "*dir", "*port", "*.host", "*hostname*", "*.bindAddress",
+      hbase.zookeeper.quorum, "hbase.master.wait.on.*", "*security*", "*kerberos*", "*keytab*", "*ssl*",
+      "*.classes", hbase.client.retries.number]
+    timers: { zookeeper.session.timeout: 90000, hbase.rpc.timeout: 60000 }
+    unknown: ignored
+  hdfs:
+    syntax: xml
+    file: hdfs-site.xml
+    names: ["dfs.*", "fs.*", "hadoop.*", "io.*", "ipc.*"]
+    reserved: ["*.dir", "*address*", "*hostname*", dfs.nameservices, "dfs.ha.*", "dfs.hosts*",
+      "dfs.permissions.*", "*kerberos*", "*keytab*", "*.path", "dfs.namenode.safemode.*"]
+    vendor: { dfs.replication: 3 }
+    timers: { dfs.heartbeat.interval: 3, dfs.namenode.heartbeat.recheck-interval: 300000,
+      dfs.namenode.stale.datanode.interval: 30000, dfs.client.socket-timeout: 60000,
+      dfs.datanode.socket.write.timeout: 480000 }
+    unknown: ignored
 # Not `ABORTING`: a region server aborts by design when its ZooKeeper session expires.
 errors: ["A fatal error has been detected by the Java Runtime", "java.lang.AssertionError"]
 # The table can be created once all region servers have registered.

@@ -14,8 +14,11 @@ settings:
   unclean-leader-election: ["false", "true"]     # true: an out-of-sync replica may become leader
   n: [4, 5, 6, 4 to 9]                # nodes: the brokers and the controller
   replicas: [all, "3"]                # brokers that store each topic
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+  features: [default, none]           # none: no feature of `kafka-storage format`, such as eligible leader replicas
 when:
   - { setting: { replicas: "3" }, requires: { n: 5 to 9 } }
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 45s }
 claim:
   verdict: [CP, AP]
   says: "messages on all in-sync replicas are never lost; with acks=1 they may be"
@@ -38,6 +41,8 @@ versions:
   replaces: "{tools}/lib/kafka-3.9.1"
   # https://kafka.apache.org/43/getting-started/upgrade/
   upgrades: { "3.3..4": "3.3..4" }
+  when:
+    - { range: "4..", needs: [{ program: java@17-99, debian: default-jre-headless }] }
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
@@ -52,8 +57,6 @@ files:
     process.roles=broker
     listeners=PLAINTEXT://{ip}:9092
     default.replication.factor={followers}
-    replica.lag.time.max.ms=4000
-    replica.socket.timeout.ms=2000
   common.properties: |
     node.id={index}
     log.dirs={data}/log
@@ -61,20 +64,40 @@ files:
     listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
     min.insync.replicas={min-insync-replicas}
     unclean.leader.election.enable={unclean-leader-election}
+    replica.lag.time.max.ms=4000
+    replica.socket.timeout.ms=2000
   jvm.options: |
     -Xms64m -Xmx256m
     -XX:+UseSerialGC
     -XX:TieredStopAtLevel=1
     -Dorg.slf4j.simpleLogger.showDateTime=true
 start: >
-  [ -e {data}/log ] || {{ mkdir {data}/log &&
-  printf 'version=1\ncluster.id=splitbrain\nnode.id={index}\n' > {data}/log/meta.properties; }};
   set -- {addresses}; controller=${nodes};
   [ {index} = {nodes} ] && role=controller || role=broker;
   cat {data}/$role.properties {data}/common.properties > {data}/server.properties;
   echo controller.quorum.voters={nodes}@$controller:9093 >> {data}/server.properties;
   set -- -cp '{tools}/lib/kafka-3.9.1/*'; [ -z "$SPLITBRAIN_BUILD" ] || set -- -cp "$SPLITBRAIN_BUILD/*";
+  if [ -e {data}/log/meta.properties ]; then :;
+  elif [ {features} = none ]; then mkdir -p {data}/log;
+  printf 'version=1\ncluster.id=splitbrain\nnode.id={index}\n' > {data}/log/meta.properties;
+  else java @{data}/jvm.options "$@" kafka.tools.StorageTool format --config {data}/server.properties
+  --cluster-id c3BsaXRicmFpbi1rYWZrYQ > {data}/format.log 2>&1 || {{ cat {data}/format.log; exit 1; }}; fi;
   exec java @{data}/jvm.options "$@" kafka.Kafka {data}/server.properties
+options:
+  kafka:
+    syntax: properties
+    file: common.properties
+    reserved: [process.roles, node.id, broker.id, "broker.id.*", "*listeners", "listener.*",
+      "*.listener.name", "*.listener.names", controller.quorum.voters, controller.quorum.bootstrap.servers,
+      log.dir, log.dirs, metadata.log.dir, "zookeeper.*", "security.*", "ssl.*", "sasl.*",
+      "delegation.token.*", super.users, "allow.everyone.*", "*.class", "*.class.name", "*reporters",
+      "remote.log.*", "config.providers*"]
+    settings: { min.insync.replicas: min-insync-replicas, unclean.leader.election.enable: unclean-leader-election }
+    sets: { default.replication.factor: "{followers}" }
+    vendor: { default.replication.factor: 1 }
+    timers: { replica.lag.time.max.ms: 30000, replica.socket.timeout.ms: 30000 }
+    read-back: { log: KafkaConfig values }    # the controller does not log them
+    unknown: unreported
 errors:
   - "A fatal error has been detected by the Java Runtime"
   - "java.lang.AssertionError"

@@ -14,7 +14,10 @@ settings:
   isolation: [repeatable-read, read-committed, serializable]     # transaction isolation level
   queue: [skip-locked, compare-and-set]  # skip-locked: dequeue with SELECT ... SKIP LOCKED
   snapshot-isolation: ["OFF", "ON"]      # innodb_snapshot_isolation; on by default from 11.6.2
-  n: [3, 4, 5, 7, 3 to 9]        # nodes
+  n: [3, 4, 5, 7, 2 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 12s }
 claim:
   verdict: [AP, CP]
   says: "replicated asynchronously AP (PA/EL), synchronously CP (PC/EC)"
@@ -71,6 +74,7 @@ files:
     # By default a replica takes a minute to notice a dead connection.
     slave-net-timeout = 2
     rpl-semi-sync-slave-enabled = ON
+    rpl-semi-sync-master-timeout = 2000
   # Replicas get the accounts and the table through replication.
   primary.sql: |
     CREATE USER replica IDENTIFIED BY 'replica';
@@ -81,8 +85,8 @@ files:
     GRANT REPLICATION MASTER ADMIN, REPLICA MONITOR ON *.* TO splitbrain;
     CREATE DATABASE splitbrain;
     CREATE TABLE splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
-    SET GLOBAL rpl_semi_sync_master_timeout = IF('{replication}' = 'semi-sync', 2000, 4294967295);
-    SET GLOBAL rpl_semi_sync_master_enabled = ('{replication}' <> 'async');
+    SET GLOBAL rpl_semi_sync_master_timeout = IF('{replication}' = 'semi-sync-strict', 4294967295, @@rpl_semi_sync_master_timeout);
+    SET GLOBAL rpl_semi_sync_master_enabled = ('{replication}' <> 'async' OR @@rpl_semi_sync_master_enabled);
   replica.sql: |
     SET GLOBAL read_only = ON;
     CHANGE MASTER TO MASTER_HOST = 'PRIMARY', MASTER_USER = 'replica', MASTER_PASSWORD = 'replica', MASTER_CONNECT_RETRY = 1, MASTER_USE_GTID = slave_pos;
@@ -96,6 +100,25 @@ start: >
   set -- {addresses} && sed -i "s/PRIMARY/$1/" {data}/replica.sql &&
   if [ {ip} = $1 ]; then role=primary; else role=replica; fi &&
   exec $server --defaults-file={data}/my.cnf --init-file={data}/$role.sql
+options:
+  mariadb:
+    syntax: mysql
+    file: my.cnf
+    reserved: [user, port, socket, bind-address, skip-networking, skip-name-resolve, skip-grant-tables,
+      chroot, "*dir", "*-file", "*-path", log-error, log-bin, log-bin-index, log-basename, relay-log,
+      relay-log-index, lc-messages, secure-file-priv, server-id, "report-*", read-only, super-read-only,
+      "init-*", "*plugin*", "provider-*", "mysqlx*", mysql-native-password, authentication-policy, "*ssl*",
+      "tls-*", require-secure-transport, "*encrypt*", "file-key-management*", wsrep-on, wsrep-provider,
+      "wsrep-cluster-*", "wsrep-node-*", "wsrep-sst-*", wsrep-notify-cmd]
+    repeatable: ["replicate-*-db", "replicate-*-table", "binlog-*-db"]
+    settings: { innodb-snapshot-isolation: snapshot-isolation }
+    vendor: { max-connections: 151, innodb-buffer-pool-size: 128M, innodb-log-file-size: 96M, binlog-format: MIXED,
+      log-bin-trust-function-creators: "OFF", rpl-semi-sync-slave-enabled: "OFF", sync-binlog: 0 }
+    timers: { slave-net-timeout: 60, rpl-semi-sync-master-timeout: 10000, innodb-lock-wait-timeout: 50 }
+    # The server rounds or renames the values of the omitted options.
+    read-back: >
+      mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE
+      variable_name NOT REGEXP '^(character_set|collation|open_files|table_open_cache|innodb_buffer_pool_(size|inst))'"
 errors: ["^*[ERROR] * got signal ", "^* * *  InnoDB: Assertion failure in file", "^*[ERROR] [FATAL] InnoDB"]
 # A replica has the account and the table once it has caught up.
 ready:

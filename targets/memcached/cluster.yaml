@@ -11,6 +11,9 @@ keeps-data: false               # in memory only
 primary: false                  # the servers are independent
 settings:
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: AP
   says: "availability, as a cache"
@@ -24,6 +27,12 @@ sysctl:
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 start: exec memcached -u root -l {ip} -m 64      # running as root requires -u root
+options:
+  memcached:
+    syntax: flags
+    reserved: [d, daemon, u, user, l, listen, p, port, U, udp-port, s, unix-socket, a, unix-mask, P,
+      pidfile, logfile, S, enable-sasl, Y, auth-file, Z, enable-ssl, e, memory-file]
+    vendor: { m: 64 }
 errors: ["Assertion `", "double free", "stack smashing detected"]
 ready:
   command: >

@@ -14,8 +14,11 @@ settings:
   isolation: [local, snapshot]             # read concern of multi-statement transactions
   session: [none, causal]                  # causal: a client's requests form a causally consistent session
   n: [3, 4, 5, 7, 3 to 7]                  # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+  arbiters: ["0", "1"]                     # 1: the last node votes, but holds no data
 when:
   - { setting: { read-concern: linearizable }, requires: { read-preference: primary, cas: command, session: none } }
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "CP (PC/EC): refuses without a majority; some add that it depends on settings"
@@ -59,14 +62,28 @@ versions:
   upgrades: { "5.0": "6.0", "6.0": "7.0", "7.0": "8.0", "8.0": "8.2..8.3", "8.2": "8.3" }
 lists:
   addresses: { each: "{ip}", join: " " }
-  members: { each: "{{ _id: {index}, host: '{ip}:27017' }}", join: ", " }
+  members: { each: "{{ _id: {index}, host: '{ip}:27017', arbiterOnly: {index} > {nodes} - {arbiters} }}", join: ", " }
 sysctl:
   # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
   net.ipv4.tcp_syn_retries: 1
 start: >
   mkdir -p {data}/db && exec mongod --replSet splitbrain --bind_ip {ip} --port 27017
-  --dbpath {data}/db --nounixsocket --wiredTigerCacheSizeGB 0.25
+  --dbpath {data}/db --nounixsocket $([ ! -s {data}/mongod.conf ] || echo --config {data}/mongod.conf)
+  $(grep -q cacheSize {data}/mongod.conf || echo --wiredTigerCacheSizeGB 0.25)
+options:
+  mongod:
+    syntax: yaml
+    file: mongod.conf
+    reserved: [net.port, "net.bindIp*", net.ipv6, "net.unixDomainSocket.*", "net.tls.*", "net.ssl.*",
+      storage.dbPath, systemLog.path, systemLog.destination, "processManagement.*", "security.*",
+      "auditLog.*", "sharding.*", "replication.replSet*", "setParameter.*auth*", "*.__exec", "*.__rest"]
+    sets: { storage.wiredTiger.engineConfig.cacheSizeGB: 0.25 }
+  replica-set:
+    syntax: yaml
+    apply: sh {data}/admin/configure
+    names: [electionTimeoutMillis, heartbeatIntervalMillis, heartbeatTimeoutSecs, catchUpTimeoutMillis,
+      catchUpTakeoverDelayMillis, chainingAllowed]
 errors: ['^*,"s":"F",**Invariant failure', '^*,"s":"F",**Fatal assertion', '^*,"s":"F",**Got signal: ']
 listens: 27017
 # mongosh writes a log to the home directory.
@@ -79,6 +96,17 @@ admin:
   snapshot: node {data}/admin/command.js admin fsync=1
   compact: node {data}/admin/command.js splitbrain compact=registers force=true
 files:
+  mongod.conf: ""
+  # Sets a field of the replica set's `settings`, if this node is the primary.
+  admin/configure: |
+    HOME={data}/admin NAME=$1 VALUE=$2 exec mongosh --quiet --host {ip} --eval '
+      let hello
+      while (!(hello = db.hello()).primary || hello.primary == hello.me && !hello.isWritablePrimary) sleep(200)
+      if (hello.isWritablePrimary) {{
+        const config = rs.conf()
+        config.settings[process.env.NAME] = JSON.parse(process.env.VALUE)
+        rs.reconfig(config)
+      }}'
   # Sends one command as an OP_MSG. mongosh takes seconds to start, which would delay the fault.
   admin/command.js: |
     const [database, ...fields] = process.argv.slice(2)

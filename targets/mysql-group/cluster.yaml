@@ -11,6 +11,9 @@ settings:
   consistency: [BEFORE_ON_PRIMARY_FAILOVER, BEFORE]    # BEFORE: wait for all earlier transactions
   isolation: [repeatable-read, read-committed]
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts
+when:
+  - { setting: { timers: vendor }, failover-allowance: 20s }
 claim:
   verdict: CP
   says: "CP: a majority orders every transaction"
@@ -110,13 +113,31 @@ files:
 start: |
   PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v ibd2sdi)")")}}":$PATH
   PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v mysql_config_editor)")")}}":$PATH
-  set -- unshare --user --map-user=1000 --map-group=1000 mysqld --defaults-file={data}/my.cnf
+  set -- unshare --user --map-user=1000 --map-group=1000 mysqld
   if [ -d {data}/mysql ]; then
     until mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -e 'START GROUP_REPLICATION'; do sleep 1; done &
   else
-    "$@" --initialize-insecure || exit
+    # The plugin is not loaded yet, so its options are unknown.
+    sed 's/^group.replication/loose-&/' {data}/my.cnf > {data}/initialize.cnf
+    "$@" --defaults-file={data}/initialize.cnf --initialize-insecure || exit
   fi
-  exec "$@" --init-file={data}/init.sql
+  exec "$@" --defaults-file={data}/my.cnf --init-file={data}/init.sql
+options:
+  mysql:
+    like: mariadb
+    file: my.cnf
+    reserved: [gtid-mode, enforce-gtid-consistency, "group-replication-group-*",
+      group-replication-local-address, "group-replication-ip-*", group-replication-start-on-boot,
+      group-replication-bootstrap-group, group-replication-recovery-get-public-key]
+    settings: { group-replication-consistency: consistency }
+    vendor: { max-connections: 151, innodb-buffer-pool-size: 128M, innodb-redo-log-capacity: 100M }
+    timers: { group-replication-member-expel-timeout: 5, group-replication-unreachable-majority-timeout: 0,
+      innodb-lock-wait-timeout: 50 }
+    # The server rounds or renames the values of the omitted options.
+    read-back: >
+      PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v mysql_config_editor)")")}}":$PATH
+      mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE
+      variable_name NOT REGEXP '^(character_set|collation|open_files|table_open_cache|innodb_buffer_pool_(size|inst))'"
 errors: ["^* UTC - mysqld got signal ", "^*[ERROR] [*] [InnoDB] Assertion failure: "]
 listens: 3306
 prepare: |

@@ -11,6 +11,9 @@ settings:
   read: [direct, leader]        # direct: any replica serves reads, as in the client libraries
   sync-interval: ["2m", always, 10ms to 24h]  # fsync interval; 2m is the default
   n: [3, 4, 5]                  # nodes; a stream has at most five replicas
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -44,9 +47,21 @@ files:
   nats.conf: |
     server_name: {node}
     listen: "{ip}:4222"
-    jetstream {{ store_dir: "{data}/store", max_mem: 64M, max_file: 1G, sync_interval: {sync-interval} }}
+    jetstream {{ store_dir: "{data}/store", max_mem: 64M, max_file: 1G, sync_interval: "{sync-interval}" }}
     cluster {{ name: splitbrain, listen: "{ip}:6222", routes: [{routes}] }}
 start: exec nats-server --config {data}/nats.conf
+options:
+  nats:
+    syntax: blocks
+    file: nats.conf
+    reserved: [server_name, listen, host, net, port, "*_port", http, https, "*advertise", "*_file",
+      "logfile*", syslog, remote_syslog, ports_file_dir, include, "*tls*", "*authorization.*", "accounts.*",
+      system_account, no_auth_user, operator, "resolver*", "gateway.*", "leafnodes.*", "leaf.*",
+      "websocket.*", "mqtt.*", cluster.name, cluster.listen, cluster.host, cluster.port, cluster.routes,
+      jetstream, jetstream.store_dir, jetstream.domain, "jetstream.*key", jetstream.cipher,
+      "jetstream.max_*_store"]
+    settings: { jetstream.sync_interval: sync-interval }
+    vendor: { jetstream.max_mem: 75% of the memory, jetstream.max_file: 75% of the disk }
 errors: ["^panic: ", "^fatal error: "]
 # Creates the bucket `registers`, as the NATS CLI would, and the stream `splitbrain-logs`, using
 # the text protocol.

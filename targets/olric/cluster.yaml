@@ -13,8 +13,10 @@ primary: false                  # each member owns some of the keys
 settings:
   quorum: ["1", "2", "3", "4"]  # read and write quorum
   n: [3, 4, 5, 7, 3 to 9]       # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
 when:
   - { setting: { quorum: "4" }, requires: { n: 4 to 9 } }
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: AP
   says: "AP: a cache shared by its members; the last write wins"
@@ -30,7 +32,7 @@ needs:
       package: github.com/buraksezer/olric/cmd/olricd
   - { program: redis-cli, debian: redis-tools }     # for the readiness check
 lists:
-  peers: { each: "- {ip}:3322", join: "\n    " }
+  peers: { each: "- {ip}:3322", join: "\n    ", except: self }
 sysctl:
   # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
@@ -77,8 +79,17 @@ files:
 # Members start in sequence, or each might form its own cluster. A member must not list itself as a
 # peer.
 start: >
-  sleep $((2 * ({index} - 1))); sed -i '/- {ip}:3322/d' {data}/olricd.yaml;
-  exec olricd -c {data}/olricd.yaml
+  sleep $((2 * ({index} - 1))); exec olricd -c {data}/olricd.yaml
+options:
+  olric:
+    syntax: yaml
+    file: olricd.yaml
+    reserved: ["*.bindAddr", "*.bindPort", "*.interface", "*.advertise*", memberlist.peers, "logging.*",
+      "serviceDiscovery.*"]
+    vendor: { olricd.replicaCount: 1, olricd.readRepair: false, olricd.partitionCount: 271, olricd.replicationMode: 0,
+      olricd.memberCountQuorum: 1 }
+    timers: { client.dialTimeout: 5s, client.readTimeout: 3s, client.writeTimeout: 3s, olricd.routingTablePushInterval: 1m }
+    unknown: ignored
 errors: ["^panic: ", "^fatal error: "]
 ready:
   command: redis-cli -h {ip} -p 3320 cluster.members | grep -c :3320

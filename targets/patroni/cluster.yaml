@@ -8,7 +8,10 @@ failover-allowance: 40s          # Patroni's defaults: 30 s lease, checked every
 settings:
   synchronous-mode: ["false", "true"]    # true: commits wait for a standby, and only it can be promoted
   isolation: [read-committed, repeatable-read, serializable]
-  n: [3, 4, 5, 7, 3 to 9]                # nodes
+  n: [3, 4, 5, 7, 2 to 9]                # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "CP with synchronous replication"
@@ -58,6 +61,7 @@ files:
           use_pg_rewind: true
           parameters:
             max_connections: 1000
+            shared_buffers: 32MB
             wal_log_hints: on
             wal_sender_timeout: 3s
             wal_receiver_timeout: 3s
@@ -78,7 +82,6 @@ files:
           username: postgres
       parameters:
         unix_socket_directories: ''
-        shared_buffers: 32MB
         dynamic_shared_memory_type: mmap
   start.sh: |
     # Debian has a directory for each major version. Use the newest.
@@ -94,6 +97,44 @@ beside:
     --log-outputs stderr --logger zap
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
+options:
+  patroni:
+    syntax: yaml
+    file: patroni.yml
+    under: bootstrap.dcs
+    names: [ttl, loop_wait, retry_timeout, maximum_lag_on_failover, maximum_lag_on_syncnode,
+      max_timelines_history, primary_start_timeout, primary_stop_timeout, master_start_timeout,
+      master_stop_timeout, synchronous_mode, synchronous_mode_strict, synchronous_node_count, failsafe_mode,
+      check_timeline, member_slots_ttl, postgresql.use_pg_rewind, postgresql.use_slots,
+      "postgresql.remove_data_directory_on_*"]
+    reserved: [scope, namespace, name, "log.*", "restapi.*", "ctl.*", "etcd*", "consul.*", "zookeeper.*",
+      "exhibitor.*", "kubernetes.*", "raft.*", "citus.*", "watchdog.*", "bootstrap.*", "standby_cluster.*",
+      "slots.*", ignore_slots, postgresql.listen, "postgresql.*_address", "postgresql.*_dir",
+      "postgresql.bin_name.*", postgresql.pgpass, postgresql.pg_hba, postgresql.pg_ident,
+      "postgresql.authentication.*", "postgresql.callbacks.*", postgresql.pre_promote,
+      postgresql.before_stop, postgresql.custom_conf, "postgresql.recovery_conf.*",
+      "postgresql.use_unix_socket*", "postgresql.create_replica_method*", "postgresql.basebackup*",
+      "postgresql.pgbackrest.*", "postgresql.wal_e.*", "postgresql.parameters.*"]
+    settings: { synchronous_mode: synchronous-mode }
+    vendor: { postgresql.use_pg_rewind: false }
+    read-back: >
+      bash -c 'exec 3<>/dev/tcp/{ip}/8008 && printf "GET /config HTTP/1.0\r\n\r\n" >&3 && tail -n 1 <&3'
+  postgres:
+    like: postgres
+    file: patroni.yml
+    under: bootstrap.dcs.postgresql.parameters
+    vendor: { max_connections: 100, shared_buffers: 128MB, wal_log_hints: "on", synchronous_commit: "on", fsync: "on" }
+    timers: { wal_sender_timeout: 60s, wal_receiver_timeout: 60s, wal_retrieve_retry_interval: 5s }
+    # The server rewrites the values of the omitted options.
+    read-back: >
+      psql --host {ip} --username postgres --no-align --tuples-only --field-separator = --command
+      "SELECT name, unnest(ARRAY[setting, current_setting(name)]) FROM pg_settings
+      WHERE source <> 'client' AND name !~ '^wal_(level|buffers|compression)$|^password_encryption$'"
+  tags:
+    syntax: yaml
+    file: patroni.yml
+    under: tags
+    names: [nofailover, nosync, nostream, noloadbalance, clonefrom, replicatefrom, failover_priority, sync_priority]
 errors:
   - "^*] PANIC: "
   - "^TRAP: "

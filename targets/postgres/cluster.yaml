@@ -12,7 +12,12 @@ settings:
   isolation: [read-committed, repeatable-read, serializable]
   queue: [skip-locked, compare-and-set]      # how clients dequeue
   waits: [all, half]             # half: half of the clients commit without waiting for standbys
-  n: [3, 4, 5, 7, 3 to 9]                                              # nodes
+  n: [3, 4, 5, 7, 2 to 9]                                              # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+  upstream: [primary, previous]  # previous: cascading replication; each standby streams from the node before it
+when:
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 65s }
+  - { setting: { upstream: previous }, requires: { replication: async } }
 claim:
   verdict: CP
   says: "CP with synchronous replication"
@@ -84,12 +89,16 @@ files:
     # Debian has a directory for each major version. Use the newest.
     [ "$SPLITBRAIN_BUILD" ] || PATH=$(ls -v /usr/lib/postgresql/*/bin/postgres 2> /dev/null | sed -n '$s,/postgres$,:,p')$PATH
     primary=$(echo {addresses} | cut -d ' ' -f 1)
+    upstream=$primary
+    if [ {upstream} = previous ] && [ {index} != 1 ]; then
+      upstream=$(echo {addresses} | cut -d ' ' -f $(({index} - 1)))
+    fi
     if [ -s database/PG_VERSION ]; then
       :  # A restart keeps the existing data.
     elif [ {ip} = $primary ]; then
       initdb --username postgres --no-locale --encoding UTF8 database
     else
-      until pg_basebackup --host $primary --username postgres --checkpoint fast \
+      until pg_basebackup --host $upstream --username postgres --checkpoint fast \
         --write-recovery-conf --pgdata database
       do sleep 0.2; done
     fi
@@ -100,6 +109,24 @@ files:
     exec postgres -D database -c config_file={data}/postgresql.conf{flags}
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
+options:
+  postgres:
+    syntax: postgres
+    file: postgresql.conf
+    reserved: [listen_addresses, port, "unix_socket_*", cluster_name, data_directory, "*_file",
+      "*_directory", dynamic_library_path, extension_control_path,
+      "include*", primary_conninfo, primary_slot_name, "ssl*", "krb_*", "bonjour*",
+      "*_libraries", "*_library", "*_command", archive_mode, "recovery_target*", promote_trigger_file,
+      logging_collector, log_destination, log_filename, log_line_prefix, "lc_*", dynamic_shared_memory_type,
+      "*.*"]
+    sets: { wal_keep_size: 128MB }
+    vendor: { max_connections: 100, shared_buffers: 128MB, wal_keep_size: 0, synchronous_commit: "on", fsync: "on" }
+    timers: { wal_sender_timeout: 60s, wal_receiver_timeout: 60s, wal_retrieve_retry_interval: 5s, deadlock_timeout: 1s }
+    # The server rewrites the values of the omitted options.
+    read-back: >
+      psql --host {ip} --username postgres --no-align --tuples-only --field-separator = --command
+      "SELECT name, unnest(ARRAY[setting, current_setting(name)]) FROM pg_settings
+      WHERE source <> 'client' AND name !~ '^wal_(level|buffers|compression)$|^password_encryption$'"
 # The postmaster survives a crashed backend, so only the log shows it. Signal 9 comes from faults.
 errors:
   - "^*] PANIC: "
@@ -116,7 +143,8 @@ members:
 ready:
   command: >
     psql --host {ip} --username postgres --no-align --tuples-only --command
-    "SELECT 'streams' WHERE {followers} = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
+    "SELECT 'streams' WHERE NOT pg_is_in_recovery() AND CASE '{upstream}' WHEN 'previous' THEN 1 ELSE {followers} END
+    = (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming')
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams
   within: 60s

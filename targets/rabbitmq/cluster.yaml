@@ -11,6 +11,7 @@ settings:
   confirms: ["true", "false"]         # publisher confirms
   partition-handling: [ignore, pause_minority, autoheal]   # cluster_partition_handling
   n: [3, 4, 5, 7, 3 to 9]             # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
 when:
   - setting: { queue: quorum }
     admin:
@@ -25,6 +26,7 @@ when:
     needs:
       - program: /usr/lib/rabbitmq/lib/rabbitmq_server-3.*
         install: "queue=mirrored requires RabbitMQ 3, because 4.0 removed mirrored queues"
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 80s }
 claim:
   verdict: [CP, AP]
   says: "quorum queues are CP; mirrored queues depend on partition handling"
@@ -64,6 +66,8 @@ versions:
     - range: "3.13.."
       files: { rabbitmq.conf: "{inherited}\ncluster_formation.discovery_retry_limit = 1\n" }
     - { range: "4..", requires: { queue: [quorum, classic] } }
+    # Partition handling belongs to Mnesia, which new clusters no longer use.
+    - { range: "4.2..", requires: { partition-handling: ignore } }
 lists:
   peers: { each: "cluster_formation.classic_config.nodes.{index} = rabbit@{node}", join: "\n    " }
   addresses: { each: "{ip}", join: " " }
@@ -96,6 +100,18 @@ start: >
   RABBITMQ_ENABLED_PLUGINS_FILE={data}/plugins
   RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+S 1:1 +sbwt none';
   PATH=${{SPLITBRAIN_BUILD:-/usr/lib/rabbitmq/bin}}:$PATH; exec rabbitmq-server
+options:
+  rabbitmq:
+    syntax: properties
+    file: rabbitmq.conf
+    reserved: ["listeners*", "*.listeners.*", "*ssl*", "management.tcp.*", management.path_prefix,
+      "management.*_dir", "prometheus.*", "distribution.*", "cluster_formation.*", cluster_name,
+      "loopback_users*", "default_user*", default_pass, default_vhost, "default_permissions.*", "auth_*",
+      "*load_definitions", "definitions.*", log.console, "log.file*", log.dir, "log.syslog*", "mqtt.*",
+      "stomp.*", "stream.*", "web_*"]
+    settings: { cluster_partition_handling: partition-handling }
+    vendor: { disk_free_limit.absolute: 50MB }
+    timers: { net_ticktime: 60 }
 # Not `crasher` or `BOOT FAILED`: partitions and simultaneous restarts cause those in normal operation.
 errors: ["^*(): Internal error: ", "^Segmentation fault", "leader_saw_append_entries_rpc_in_same_term"]
 # Ready when the node has joined all earlier nodes. With `ignore`, they still count as down after a

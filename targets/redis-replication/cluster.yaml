@@ -12,7 +12,12 @@ settings:
   min-replicas: ["0", "1", 0 to 8]  # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
-  n: [3, 4, 5, 7, 3 to 9]        # nodes
+  n: [3, 4, 5, 7, 2 to 9]        # nodes
+  save: [default, "off"]         # off: no snapshots (RDB), not even at a clean shutdown
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { save: "off" }, flags: [--save, ""] }
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: AP
   says: "availability, as a cache"
@@ -22,13 +27,16 @@ matrix:
     vendor-default: true
     audit: true
     note: "single primary, no failover"
-    counterexample: lost writes when the primary restarts
+    counterexample: lost writes when the primary crashes
   - { set: { read: replica }, expect: mixed }
 hunt:
   exclude:
-    - faults: [kill, stop, restart, power-cut]
+    - faults: [kill, power-cut]
       setting: { appendonly: "no" }
-      because: with appendonly=no, a restarted node is empty
+      because: with appendonly=no, a crashed node loses all writes since its last snapshot
+    - faults: [stop, restart]
+      setting: { appendonly: "no", save: "off" }
+      because: with appendonly=no and save=off, a restarted node is empty
     - faults: [power-cut]
       setting: { appendfsync: everysec }
       because: with appendfsync=everysec, the last second of writes is not synced
@@ -40,7 +48,7 @@ versions:
   supported: "7.0.0.."           # for `bind-source-addr`
   programs: [redis-server, redis-cli]
   # https://redis.io/docs/latest/operate/oss_and_stack/install/upgrade/cluster
-  upgrades: { "7..8": "8" }
+  upgrades: { "7..8": "7..8" }
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
@@ -59,15 +67,22 @@ files:
     repl-diskless-sync-delay 0
     appendonly {appendonly}
     appendfsync {appendfsync}
-    save ""
 # The first node is the primary.
 start: >
   set -- {addresses}; primary=$1; set --; [ {ip} = $primary ] || set -- --replicaof $primary 6379;
   exec redis-server {data}/redis.conf "$@"
+options:
+  redis:
+    like: redis
+    file: redis.conf
+    settings: { min-replicas-to-write: min-replicas, appendonly: appendonly, appendfsync: appendfsync }
+    timers: { min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
+    read-back: redis-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 ready:
   command: >
-    redis-cli -h {ip} info replication | grep -Eq 'slave1:.*state=online|master_link_status:up' &&
+    redis-cli -h {ip} info replication |
+    grep -Eq "slave$(({followers} - 1)):.*state=online|master_link_status:up" &&
     echo replicated
   contains: replicated
   within: 60s

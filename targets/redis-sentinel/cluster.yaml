@@ -13,6 +13,11 @@ settings:
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  save: [default, "off"]         # off: no snapshots (RDB), not even at a clean shutdown
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { save: "off" }, flags: [--save, ""] }
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 40s }
 claim:
   verdict: AP
   says: "availability, as a cache"
@@ -25,9 +30,12 @@ matrix:
   - { set: { read: replica }, expect: neither, workload: register-replica-first }
 hunt:
   exclude:
-    - faults: [kill, stop, restart, power-cut]
+    - faults: [kill, power-cut]
       setting: { appendonly: "no" }
-      because: with appendonly=no, a restarted node is empty
+      because: with appendonly=no, a crashed node loses all writes since its last snapshot
+    - faults: [stop, restart]
+      setting: { appendonly: "no", save: "off" }
+      because: with appendonly=no and save=off, a restarted node is empty
     - faults: [power-cut]
       setting: { appendfsync: everysec }
       because: with appendfsync=everysec, the last second of writes is not synced
@@ -39,7 +47,7 @@ versions:
   supported: "7.0.0.."           # for `bind-source-addr`
   programs: [redis-server, redis-cli]
   # https://redis.io/docs/latest/operate/oss_and_stack/install/upgrade/cluster
-  upgrades: { "7..8": "8" }
+  upgrades: { "7..8": "7..8" }
 lists:
   addresses: { each: "{ip}", join: " " }
 sysctl:
@@ -58,7 +66,6 @@ files:
     repl-diskless-sync-delay 0
     appendonly {appendonly}
     appendfsync {appendfsync}
-    save ""
   # Sentinel rewrites this file.
   sentinel.conf: |
     port 26379
@@ -70,6 +77,22 @@ files:
 start: >
   setpriv --pdeathsig KILL redis-server {data}/sentinel.conf --sentinel &
   exec redis-server {data}/redis.conf
+options:
+  redis:
+    like: redis
+    file: redis.conf
+    settings: { min-replicas-to-write: min-replicas, appendonly: appendonly, appendfsync: appendfsync }
+    timers: { min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
+    read-back: redis-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
+  sentinel:
+    syntax: sentinel
+    apply: redis-cli -e -h {ip} -p 26379 sentinel set main
+    names: [down-after-milliseconds, failover-timeout, parallel-syncs, quorum, master-reboot-down-after-period]
+    reserved: [monitor, myid, "known-*", "*-epoch", "auth-*", "sentinel-*", "*-script",
+      deny-scripts-reconfig, "announce-*", resolve-hostnames, rename-command]
+    sets: { down-after-milliseconds: 2000, failover-timeout: 2000 }
+    timers: { down-after-milliseconds: 30000, failover-timeout: 180000 }
+    read-back: redis-cli -e -h {ip} -p 26379 sentinel master main | paste - -
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 # The first node starts as the primary. Sentinels start monitoring after the replicas have
 # connected, or they would discover them only ten seconds later.

@@ -11,8 +11,10 @@ settings:
   snapshot-interval: [10s, 500ms, 100ms to 1h]  # how often that is checked
   election-timeout: [1s, 500ms, 500ms to 5s]
   n: [3, 4, 5, 7, 3 to 9]                    # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
 when:
   - { setting: { election-timeout: 1001ms to 5s }, failover-allowance: 25s }
+  - { setting: { timers: vendor }, sysctl: {} }
 claim:
   verdict: CP
   says: "CP: Raft"
@@ -56,6 +58,13 @@ start: >
   -raft-snap {snapshot-entries} -raft-snap-int {snapshot-interval}
   $heartbeat {election-timeout} -raft-election-timeout {election-timeout}
   -bootstrap-expect {nodes} -join {join}{flags} {data}/rqlite
+options:
+  rqlite:
+    syntax: flags
+    reserved: ["node-*", "http-*", "*-addr", "bootstrap-*", "join*", "disco-*", auth, auto-backup,
+      auto-restore, extensions-path, on-disk-path, cdc-config, "*-profile"]
+    settings: { raft-snap: snapshot-entries, raft-snap-int: snapshot-interval }
+    vendor: { raft-election-timeout: 1s }
 errors: ["^panic: ", "^fatal error: "]
 admin:
   transfer-leader: >

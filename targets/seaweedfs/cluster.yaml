@@ -27,7 +27,12 @@ files:
       "credentials": [{{"accessKey": "splitbrain", "secretKey": "splitbrain-secret"}}]}}]}}
 start: >
   exec weed server -dir {data} -ip {ip} -master.peers none -master.volumeSizeLimitMB 64 -volume.max 32
-  -volume.preStopSeconds 0 -s3 -s3.config {data}/s3.json
+  -volume.preStopSeconds 0 -s3 -s3.config {data}/s3.json -master.telemetry=false
+options:
+  seaweedfs:
+    syntax: flags
+    reserved: [dir, "*.dir", ip, "ip.*", "*port", "*port.*", master.peers, s3, s3.config, "*.file",
+      "*telemetry*", options, whiteList, "*profile"]
 errors: ["^panic: ", "^fatal error: "]
 listens: 8333
 # A new master assigns no volumes for 15 s, while it waits for volume servers.
@@ -62,7 +67,7 @@ http:
     url: http://{address}/{table}/{key}
     headers: { If-Match: "{etag}" }
     body: "{new}"
-    outdated: [412, { status: 404, contains: NoSuchKey }]
+    outdated: [412, { status: 404, contains: NoSuchKey }, { status: 409, contains: ConditionalRequestConflict }]
   types:
     names:
       claim:
@@ -71,3 +76,4 @@ http:
         headers: { If-None-Match: "*" }
         body: claimed
         mismatch: 412
+        fail: { status: 409, contains: ConditionalRequestConflict }

@@ -14,6 +14,11 @@ settings:
   aof-rewrite-size: [64mb, 16kb, 1kb to 1gb]  # the least size at which the AOF is rewritten
   lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
   n: [6, 8, 10]                  # nodes; half are primaries, and a cluster requires three
+  save: [default, "off"]         # off: no snapshots (RDB), not even at a clean shutdown
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+when:
+  - { setting: { save: "off" }, flags: [--save, ""] }
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 25s }
 claim:
   verdict: [CP, AP]
   says: "as Redis Cluster, of which it is a fork"
@@ -23,9 +28,12 @@ matrix:
 hunt:
   stress: { aof-rewrite-size: 16kb }
   exclude:
-    - faults: [kill, stop, restart, power-cut]
+    - faults: [kill, power-cut]
       setting: { appendonly: "no" }
-      because: with appendonly=no, a restarted node is empty
+      because: with appendonly=no, a crashed node loses all writes since its last snapshot
+    - faults: [stop, restart]
+      setting: { appendonly: "no", save: "off" }
+      because: with appendonly=no and save=off, a restarted node is empty
     - faults: [power-cut]
       setting: { appendfsync: everysec }
       because: with appendfsync=everysec, the last second of writes is not synced
@@ -71,8 +79,15 @@ files:
     appendonly {appendonly}
     appendfsync {appendfsync}
     auto-aof-rewrite-min-size {aof-rewrite-size}
-    save ""
 start: exec valkey-server {data}/valkey.conf
+options:
+  valkey:
+    like: redis
+    file: valkey.conf
+    settings: { min-replicas-to-write: min-replicas, appendonly: appendonly, appendfsync: appendfsync,
+      auto-aof-rewrite-min-size: aof-rewrite-size }
+    timers: { cluster-node-timeout: 15000, min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
+    read-back: valkey-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do
@@ -89,7 +104,7 @@ members:
     until valkey-cli -h {ip} role | grep -q slave; do sleep 0.1; done;
     fi && valkey-cli --cluster del-node {at}:6379 $id
   start: >
-    rm -rf {data}/nodes.conf {data}/appendonlydir;
+    rm -rf {data}/nodes.conf {data}/appendonlydir {data}/dump.rdb;
     (until valkey-cli -h {ip} ping | grep -q PONG; do sleep 0.1; done;
     for ip in {addresses}; do [ $ip = {ip} ] || break; done;
     exec valkey-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave) & {start}

@@ -12,6 +12,16 @@ settings:
   snap-count: ["100000", "100", 10 to 1000000]  # transactions between two snapshots, and per log file
   preallocation: ["65536", "64", 16 to 65536]  # KiB by which a log file grows
   n: [3, 4, 5, 7, 3 to 9]        # nodes
+  timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+  observers: ["0", "1", "2"]     # how many of the last nodes are observers, which do not vote
+when:
+  - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 45s }
+  - { setting: { observers: "2" }, requires: { n: 4 to 9 } }
+  - setting: { observers: ["1", "2"] }
+    start: >
+      for id in $(seq $(({nodes} - {observers} + 1)) {nodes});
+      do sed -i "/^server.$id=.*:3888$/s/$/:observer/" {data}/zoo.cfg; done;
+      {inherited}
 claim:
   verdict: CP
   says: "CP: linearizable, one leader"
@@ -43,7 +53,9 @@ versions:
   programs: zookeeper-*.jar
   replaces: zkServer.sh
   # https://cwiki.apache.org/confluence/display/ZOOKEEPER/ReleaseManagement
-  upgrades: { "3.6": "3.7", "3.7": "3.8", "3.8": "3.9", "3.9": "3.10" }
+  upgrades: { "3.6": "3.7..3.8", "3.7": "3.8..3.9", "3.8": "3.9", "3.9": "3.10" }
+  when:
+    - { range: "3.10..", needs: [{ program: java@17-99, debian: default-jre-headless }] }
 lists:
   servers: { each: "server.{index}={ip}:2888:3888", join: "\n" }
 sysctl:
@@ -62,7 +74,7 @@ files:
     snapCount={snap-count}
     preAllocSize={preallocation}
     maxClientCnxns=0
-    4lw.commands.whitelist=srvr
+    4lw.commands.whitelist=srvr,conf
     admin.enableServer=false
     {servers}
   zookeeper/myid: |
@@ -81,6 +93,20 @@ start: >
   then echo /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar;
   else home=$(dirname "$(realpath "$(command -v zkServer.sh)")")/..; echo "$home/lib/*:$home/conf"; fi)"
   org.apache.zookeeper.server.quorum.QuorumPeerMain {data}/zoo.cfg
+options:
+  zookeeper:
+    syntax: properties
+    file: zoo.cfg
+    reserved: [dataDir, dataLogDir, "*Port", "*PortAddress", "server.*", "group.*", "weight.*", peerType,
+      dynamicConfigFile, oraclePath, quorumListenOnAllIPs, "4lw.*", "admin.*", "metricsProvider.*", "ssl*",
+      "*portUnification", serverCnxnFactory, "authProvider.*", "*sasl*", "quorum.auth.*", "kerberos.*",
+      jaasLoginRenew, requireClientAuthScheme, "enforce.auth.*"]
+    settings: { snapCount: snap-count, preAllocSize: preallocation }
+    sets: { cnxTimeout: 1000, fastleader.maxNotificationInterval: 1000 }
+    vendor: { maxClientCnxns: 60, forceSync: "yes" }
+    timers: { tickTime: 2000, initLimit: 10, syncLimit: 5, cnxTimeout: 5000, fastleader.maxNotificationInterval: 60000 }
+    read-back: bash -c 'exec 3<>/dev/tcp/{ip}/2181 && printf conf >&3 && cat <&3'
+    unknown: ignored
 # Not `Severe unrecoverable error`: a server can log it when it loses its leader, and then recover.
 errors:
   - "A fatal error has been detected by the Java Runtime"

@@ -2,7 +2,7 @@
 # A Redis primary without persistence restarts empty before Sentinel notices, and
 # its replicas copy the empty data set (redis/redis#1297).
 target: redis-sentinel
-set: { appendonly: "no" }
+set: { appendonly: "no", save: "off" }
 control: { set: { appendonly: "yes", appendfsync: always } }
 
 type: register

@@ -18,6 +18,7 @@ mod node;
 mod order;
 mod post_start;
 mod process;
+mod read_back;
 mod ready;
 pub(crate) mod references;
 mod server;
@@ -113,6 +114,7 @@ impl RunningCluster {
                 .await?;
         }
         startup.all_ready().await?;
+        read_back::verify(&target.config, &cluster.nodes).await?;
         Ok(cluster)
     }
 

@@ -35,7 +35,7 @@ impl Expanded {
     /// # Errors
     /// If a file or a variable that the plan relies on is missing now.
     pub fn of(target: &TargetSpec) -> Result<Expanded, String> {
-        let (mut servers, mut secrets) = (BTreeMap::new(), Secrets::default());
+        let (mut servers, mut secrets) = (BTreeMap::new(), target.config.secrets());
         for node in target.nodes.all() {
             if let Site::Sandbox(server) = &node.site
                 && node.site.container().is_some_and(|it| it.references.is_some())

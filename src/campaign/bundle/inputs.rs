@@ -153,6 +153,10 @@ impl Bundle {
     fn add_target(&mut self, plan: &RunSpec, root: &Root) -> Result<()> {
         let (file, compose_files) =
             (PathBuf::from(&self.target.base), &plan.target.stack.compose_files);
+        for (path, options) in &plan.target.config.files {
+            // The original has the logins and paths of production.
+            self.files.add(root.to.join(root.below(path)?), options.clone());
+        }
         for path in [&file].into_iter().chain(compose_files).filter(|it| !it.is_dir()) {
             self.files.copy(root, root.below(path)?)?;
             let directory = if compose_files.contains(path) { "./" } else { "{target-dir}/" };

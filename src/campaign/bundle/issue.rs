@@ -104,6 +104,7 @@ fn environment(bundle: &Bundle, RunData { scope, plan, .. }: &RunData) -> Vec<St
     let settings =
         Vec::from_iter(scope.settings.iter().map(|(name, value)| format!("{name}={value}")));
     rows.extend((!settings.is_empty()).then(|| ("settings", settings.join(", "))));
+    rows.extend(plan.target.config.rows());
     rows.push((
         "host",
         format!("Linux {}, {}", machine.kernel, text::count(machine.cores, "CPU", "CPUs")),

@@ -40,6 +40,8 @@ impl From<&Plan> for RunSpec {
             stack: _,
             errors: _,
             hooks: _,
+            config: _,
+            options,
             versions: _,
         } = Extras::of(target).unwrap_or_default();
         let mut workload = WorkloadSpec::from(workload);
@@ -56,6 +58,7 @@ impl From<&Plan> for RunSpec {
                 load,
                 network,
                 await_recovery,
+                config: options,
                 sql,
                 tolerance,
                 ..workload
@@ -146,6 +149,7 @@ impl From<&Workload> for WorkloadSpec {
             load: Default::default(),
             await_recovery: false,
             network: Default::default(),
+            config: Vec::new(),
             sql: None,
             tolerance: Default::default(),
         }
@@ -178,6 +182,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
         data,
         load,
         await_recovery,
+        config,
         sql,
         network,
         tolerance,
@@ -205,6 +210,7 @@ fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
             load: StoredLoad::new(load, spec.phase_rates()),
             network,
             await_recovery,
+            options: config,
             tolerance,
             sql,
             ..Extras::default()
@@ -224,6 +230,7 @@ impl From<&Target> for TargetSpec {
             stack,
             errors,
             hooks,
+            config,
             versions,
             replication,
             traits,
@@ -285,6 +292,7 @@ impl From<&Target> for TargetSpec {
             stack,
             errors,
             hooks,
+            config,
             versions,
             replication,
             traits,
@@ -331,6 +339,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
         stack,
         errors,
         hooks,
+        config,
         versions,
         replication,
         traits,
@@ -363,6 +372,7 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
             stack,
             errors,
             hooks,
+            config,
             versions,
             replication,
             traits,

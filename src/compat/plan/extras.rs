@@ -11,6 +11,7 @@ use splitbrain_targets::members::Roles;
 use super::Target;
 use super::load::StoredLoad;
 use super::model::is_default;
+use crate::config::{Config, ServerOption};
 use crate::faults::BaselineNetwork;
 use crate::spec::admin::Commands;
 use crate::spec::command::UserCommand;
@@ -73,6 +74,11 @@ pub(super) struct Extras {
     pub errors: LogErrors,
     #[serde(skip_serializing_if = "is_default")]
     pub hooks: Hooks,
+    #[serde(skip_serializing_if = "is_default")]
+    pub config: Config,
+    /// The workload's `config`.
+    #[serde(skip_serializing_if = "is_default")]
+    pub options: Vec<ServerOption>,
     #[serde(skip_serializing_if = "is_default")]
     pub versions: Versions,
     #[serde(skip_serializing_if = "is_default")]

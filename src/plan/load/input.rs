@@ -7,15 +7,13 @@ use super::kinds::Kind;
 use crate::document::mistakes::Mistake;
 use crate::document::source::Source;
 use crate::document::{self, Node};
-use crate::plan::arguments::Arguments;
+use crate::plan::arguments::{Arguments, COMMAND_LINE};
 use crate::plan::registry::Registry;
 use crate::plan::target::maelstrom::use_program;
 use crate::plan::target::recipe::{self, Recipe};
 use crate::plan::target::{attached, compose, login};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{NodeSpec, RunRequest, TargetRef, TargetSource};
-
-const COMMAND_LINE: &str = "command line";
 
 /// A file that was found and parsed.
 #[derive(Clone)]

@@ -69,7 +69,8 @@ pub(crate) fn load_faults(
 ) -> Result<RunSpec, Mistakes> {
     let RunRequest { workload, target, set, .. } = running.request.clone();
     let (fault, seed, nodes) = (faults.to_vec(), Some(seed), running.target.nodes.all());
-    let request = RunRequest { workload, target, set, fault, seed, ..RunRequest::default() };
+    let mut request = RunRequest { workload, target, set, fault, seed, ..RunRequest::default() };
+    request.overrides.config = crate::config::as_flags(&running.workload.config);
     let load = |registry: &Registry| load_for(&request, registry, Purpose::Faults(nodes.to_vec()));
     with_nodes(nodes, registry, load).map(|loaded| loaded.plan)
 }
@@ -189,7 +190,7 @@ pub(crate) fn load_target_spec(
         let settings = recipe.choose([(line, &arguments.named.set[..])]);
         recipe.refuse_combinations(line, arguments, &settings);
         recipe.ask_driver(reader, registry, &settings);
-        recipe.validate_roles(reader, &settings);
+        recipe.validate_nodes(reader, &settings);
         let mut target = recipe.resolve(&name, settings)?;
         target.forget_members();
         Some(target)

@@ -14,6 +14,7 @@ use crate::faults::restart::Settings;
 use crate::plan::arguments::Arguments;
 use crate::plan::registry::Registry;
 use crate::plan::rules::{Cluster, Subject};
+use crate::plan::target::config;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::target::versions::rebase;
 use crate::plan::workload::adapt::decisions::{Feature, features};
@@ -137,8 +138,15 @@ pub fn files<'a>(
         // The cluster that the command line names was started with settings of its own.
         own.omit_settings(&recipe.value.1.decided_at_start);
     }
-    if let Some((workload, recipe)) = workload.as_mut().zip(recipe.as_ref()) {
-        let (name, recipe) = &recipe.value;
+    if let Some((workload, recipe)) = workload.as_mut().zip(recipe.as_mut()) {
+        let (name, recipe) = &mut recipe.value;
+        let draft = &workload.value;
+        let is_for_target = arguments.control.is_none() || !draft.own_targets.control_is_other();
+        let field = draft.entry(config::FIELD.0).filter(|_| is_for_target);
+        workload.value.workload.config = recipe.add_config(
+            (&workload.reader, field, &draft.workload.config),
+            (&line, &arguments.config),
+        );
         // Settings change the number of nodes, but not their names.
         let nodes = recipe.cluster(name, &recipe.choose([])).nodes;
         workload.value.resolve_selectors(nodes.unwrap_or_default());
@@ -191,11 +199,14 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
     recipe.refuse_combinations(line, arguments, &settings);
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
-    recipe.validate_roles(reader, &settings);
+    recipe.validate_nodes(reader, &settings);
     let cluster = recipe.cluster(name, &settings);
     if let Some((workload, topology)) = inputs.workload.as_mut().zip(cluster.nodes.as_ref()) {
         node_count::verify(workload, &cluster);
         workload::regions::place(&workload.reader, &mut workload.value, topology);
     }
-    Configured { cluster, target: recipe.resolve(name, settings), unasked }
+    let warning = recipe.timer_warning(&settings);
+    let mut target = recipe.resolve(name, settings);
+    target.iter_mut().for_each(|target| target.stack.warnings.extend(warning.clone()));
+    Configured { cluster, target, unasked }
 }

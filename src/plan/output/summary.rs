@@ -59,6 +59,7 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     for (name, value) in &target.settings {
         line(&mut page, "", &format!("--set {name}={value}"));
     }
+    config(&mut page, target);
     for (label, build) in ["version", "upgrade to"].into_iter().zip(&target.versions.builds) {
         line(&mut page, label, &build.to_string());
     }
@@ -100,7 +101,27 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
         node_lines(&mut page, node, deployment);
         deployment.iter().for_each(|deployment| deployment_lines(&mut page, deployment));
     }
-    page.text
+    target.config.secrets().mask_text(&page.text)
+}
+
+/// The user's options, the lines of their files that do not apply, and the recipe's own choices.
+fn config(page: &mut Page, target: &TargetSpec) {
+    let config = &target.config;
+    let applied =
+        config.applied.iter().zip(config.options()).map(|(it, option)| match &it.replaces {
+            Some(own) => format!("{option}, instead of the recipe's {own}"),
+            None => option,
+        });
+    let groups = [
+        ("config", Vec::from_iter(applied)),
+        ("not applied", config.omitted.iter().map(ToString::to_string).collect()),
+        ("recipe sets", config.deviations.iter().map(ToString::to_string).collect()),
+    ];
+    for (label, lines) in groups {
+        for (position, words) in lines.iter().enumerate() {
+            line(page, if position == 0 { label } else { "" }, &text::plain(words));
+        }
+    }
 }
 
 /// Start, length and content of every phase.

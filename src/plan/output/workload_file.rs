@@ -74,10 +74,14 @@ pub fn workload_yaml(
         tolerance,
         data,
         await_recovery,
+        config,
         sql,
     } = workload;
     let mut text: String = about.lines().map(|line| format!("# {line}\n")).collect();
     text += &format!("\n{}", target_fields(target, set));
+    if !config.is_empty() {
+        text += &format!("config: {}\n", crate::config::as_field(config));
+    }
     text += &format!("\ntype: {}\n", data_type.name);
     if let Some(promise) = promise {
         text += &format!("promise: {}\n", in_yaml(promise));

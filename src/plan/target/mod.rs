@@ -3,6 +3,7 @@
 pub mod admin;
 pub mod attached;
 pub mod compose;
+pub mod config;
 pub mod container;
 pub mod fault_options;
 pub mod layer;

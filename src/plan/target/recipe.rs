@@ -12,19 +12,20 @@ pub mod range;
 pub mod section;
 mod settings;
 mod warnings;
+mod when;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::PathBuf;
 
 use super::attached::Attached;
-use super::layer::{LAYER, Layer, NodeCount};
+use super::layer::{INHERITED, LAYER, Layer, NodeCount};
 use super::matrix::{Claim, Labels, Row};
 use super::roles::{self, StatedRoles};
 use super::services::Services;
 use super::template::{Scope, Template};
 use super::versions::{self, VersionsSection};
-use super::{attached, compose, container, layer, login, matrix, needs, services, storage};
+use super::{attached, compose, config, container, layer, login, matrix, needs, services, storage};
 use crate::document;
 use crate::document::source::{Place, Source};
 use crate::document::{Entry, Node};
@@ -35,14 +36,15 @@ use crate::spec::{NativeTypes, Need};
 pub use driver::{does_without_settings, inherited};
 pub use lists::{List, Omitted};
 pub use settings::{Condition, choices, condition, texts};
+pub use when::When;
 
-const NEEDS: Field = (
+pub const NEEDS: Field = (
     "needs",
     "[{ program: etcd, debian: etcd-server }]",
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 25] = [
+pub const OTHERS: [Field; 27] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -56,7 +58,7 @@ pub const OTHERS: [Field; 25] = [
     (
         "when",
         "[{ setting: { mode: single }, nodes: 1 }]",
-        Shape::List(&Shape::Joined(&[&CONDITIONS, &LAYER])),
+        Shape::List(&Shape::Joined(&[&when::CONDITIONS, &LAYER])),
     ),
     NEEDS,
     (
@@ -72,6 +74,8 @@ pub const OTHERS: [Field; 25] = [
         Shape::List(&Shape::Fields(&matrix::ROW)),
     ),
     versions::FIELD,
+    config::FIELD,
+    config::OPTIONS,
     hunt::FIELD,
     storage::FIELD,
     roles::FIELD,
@@ -84,13 +88,6 @@ pub const OTHERS: [Field; 25] = [
     services::FIELDS[3],
     services::FIELDS[4],
     services::WITHOUT,
-];
-
-/// The fields of an entry of `when`, beside those that it changes.
-const CONDITIONS: [Field; 3] = [
-    ("setting", "{ mode: single }", Shape::Named(&Shape::List(&Shape::Text))),
-    ("requires", "{ n: [5] }", Shape::Named(&Shape::List(&Shape::Text))),
-    NEEDS,
 ];
 
 /// A target file as far as it could be read. It is complete if its reader has no mistakes.
@@ -124,6 +121,9 @@ pub struct Recipe {
     pub(crate) needs: Vec<Need>,
     pub version: Option<Template>,
     pub(crate) versions: VersionsSection,
+    /// How its servers take options.
+    pub(crate) options: Vec<config::Service>,
+    pub(crate) config: config::Given,
     pub claim: Option<Claim>,
     /// What `splitbrain matrix` measures.
     pub matrix: Vec<Row>,
@@ -135,21 +135,6 @@ pub struct Recipe {
     pub decided_at_start: Vec<String>,
     /// About what is valid, but probably a mistake.
     pub warnings: Vec<String>,
-}
-
-/// An entry of `when`.
-#[derive(Debug, Clone, Default)]
-pub struct When {
-    /// The values of each setting with which the entry counts.
-    pub settings: Condition,
-    /// With these settings, the values that others have to have.
-    pub requires: Condition,
-    /// Programs that these settings need in addition to the recipe's.
-    pub(crate) needs: Vec<Need>,
-    pub layer: Layer,
-    /// Whether it is from a file with `extends`, and so [extends](Layer::extend) what is below it. The top
-    /// level of that file is an entry without settings.
-    pub is_extension: bool,
 }
 
 /// The names of the fields beside the sections of the drivers.
@@ -183,6 +168,18 @@ fn read_fields(
     without: &[(String, Place)],
 ) -> Recipe {
     if attached::is_attached(root) {
+        if let (Some(_), Some(nodes), None) =
+            (root.entry("extends"), root.entry("nodes"), root.entry("access"))
+        {
+            let accepted = "a number. To change one node, use `config: { n3: { NAME: VALUE } }` or \
+                            `when: [{ node: n3, flags: ... }]`. For an existing cluster, use `driver`";
+            reader.refuse(
+                &nodes.key_bytes,
+                "with `extends`, `nodes` is the number of nodes",
+                accepted,
+            );
+            return Recipe::default();
+        }
         return attached::read(reader, root, registry);
     }
     if compose::is_compose(&reader.source.name, root) {
@@ -244,7 +241,7 @@ fn read_fields(
         let message = "a command in `primary` requires a driver";
         reader.refuse(&entry.key_bytes, message, "add `driver`, or remove `primary`");
     }
-    recipe.when.extend(when(reader, &fields, &recipe.settings, &names, has_image, has_services));
+    recipe.read_when(reader, &fields, &names, has_image, has_services);
     recipe.read_rest(reader, &fields, &names);
     recipe
 }
@@ -286,6 +283,32 @@ pub fn built_in(name: &str, text: &str, registry: &Registry) -> Recipe {
 }
 
 impl Recipe {
+    /// Reads `when` in a file without `extends`. There only `start` has `{inherited}`.
+    fn read_when(
+        &mut self,
+        reader: &Reader,
+        fields: &Fields,
+        names: &[String],
+        has_image: bool,
+        has_services: bool,
+    ) {
+        let Some(entry) = fields.get("when") else { return };
+        let mut names = names.to_vec();
+        if !names.iter().any(|name| name == INHERITED) {
+            let below = Layer { start: self.base.start.clone(), ..Layer::default() };
+            extends::reject_uninherited(reader, std::slice::from_ref(entry), &below, &below);
+            names.push(INHERITED.into());
+        }
+        self.when.extend(when::read(
+            reader,
+            fields,
+            &self.settings,
+            &names,
+            has_image,
+            has_services,
+        ));
+    }
+
     /// Reads the fields that settings cannot change.
     fn read_rest(&mut self, reader: &Reader, fields: &Fields, names: &[String]) {
         if let Some(entry) = fields.get("needs") {
@@ -299,6 +322,7 @@ impl Recipe {
         if let Some(entry) = fields.get("hunt") {
             self.hunt = hunt::read(reader, entry, &self.settings);
         }
+        self.read_config(reader, fields, names);
         self.read_measured(reader, fields);
     }
 
@@ -311,48 +335,4 @@ impl Recipe {
             self.matrix = matrix::rows(reader, entry, &self.settings, &mut self.labels);
         }
     }
-}
-
-fn when(
-    reader: &Reader,
-    fields: &Fields,
-    settings: &BTreeMap<String, Vec<String>>,
-    names: &[String],
-    has_image: bool,
-    has_services: bool,
-) -> Vec<When> {
-    let Some(entry) = fields.get("when") else { return Vec::new() };
-    let known: Vec<Field> = CONDITIONS.into_iter().chain(LAYER).collect();
-    let schema = Schema { what: "an entry of `when`", fields: &known };
-    let example = "[{ setting: { mode: single }, nodes: 1 }]";
-    let mut entries = Vec::new();
-    for item in reader.list(&entry.value, "when", example).unwrap_or(&[]) {
-        let Some(fields) = reader.fields(item, &item.bytes, &schema) else { continue };
-        let setting =
-            fields.require("setting").and_then(|entry| condition(reader, entry, settings));
-        let requires = fields.get("requires").and_then(|entry| condition(reader, entry, settings));
-        if fields.all().len() == 1 {
-            let names: Vec<&str> = schema.names().filter(|name| *name != "setting").collect();
-            let accepted = format!("add one of: {}", names.join(", "));
-            reader.refuse(&item.bytes, "this entry of `when` changes nothing", accepted);
-        }
-        let layer = layer::read(reader, &fields, names);
-        NodeCount::validate(reader, &fields, settings);
-        match has_services {
-            true => services::refuse_fields_of_nodes(reader, &fields, false),
-            false => {
-                container::reject_unused(reader, &fields, has_image || layer.container.has_image())
-            }
-        }
-        let requires = requires.unwrap_or_default();
-        let needs = fields.get("needs").map(|entry| needs::read(reader, entry)).unwrap_or_default();
-        entries.extend(setting.map(|settings| When {
-            settings,
-            requires,
-            needs,
-            layer,
-            is_extension: false,
-        }));
-    }
-    entries
 }

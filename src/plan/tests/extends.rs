@@ -92,7 +92,7 @@ fn inherited_text_keeps_the_meaning_of_its_placeholders() {
     let text = "extends: redis-sentinel\nnodes: 5\nsettings: { majority: [mine] }\n\
                 files: { redis.conf: \"{inherited}\\nx {majority}\" }\nprepare: '{inherited}; y'";
     let target = extended(text, &[]);
-    assert!(first(&target).files["redis.conf"].ends_with("save \"\"\nx mine"));
+    assert!(first(&target).files["redis.conf"].ends_with("appendfsync everysec\nx mine"));
     assert!(first(&target).files.contains_key("sentinel.conf"));
     let prepare = target.prepare.as_deref().unwrap();
     assert!(prepare.contains("$primary 6379 3;") && prepare.ends_with("done; y"), "{prepare}");

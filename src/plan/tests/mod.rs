@@ -5,6 +5,7 @@ mod admin;
 mod attached;
 mod bootstrap;
 mod command;
+mod config;
 mod copies;
 mod data;
 mod enough;

@@ -88,7 +88,16 @@ fn every_top_level_field_has_an_effect() {
         // Other commands read them.
         &["about", "claim", "matrix", "hunt"],
         // They take effect through the workload, a flag or another field.
-        &["max-value-size", "keeps-data", "names", "members", "admin", "lists", "versions"],
+        &[
+            "max-value-size",
+            "keeps-data",
+            "names",
+            "members",
+            "admin",
+            "lists",
+            "versions",
+            "options",
+        ],
     ]
     .concat();
     // Where the schema's example is the default.

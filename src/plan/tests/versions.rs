@@ -76,6 +76,8 @@ fn a_selection_that_cannot_run_gets_one_error() {
         ("upgrade", "etcd@3.6.4", "requires two versions"),
         ("upgrade", "etcd@3.6.4,3.6.4", "not an upgrade"),
         ("upgrade", "etcd@3.6.10,3.6.9", "not an upgrade"),
+        ("upgrade", "etcd@3.7.0,3.7.0-rc.0", "not an upgrade"),
+        ("upgrade", "etcd@3.7.0-rc.0,3.7.0-beta.2", "not an upgrade"),
         ("upgrade", "etcd@3.6.1,3.6.2,3.6.3", "at most two"),
         ("upgrade", "etcd@3.5.32,3.7.0", "not supported"),
         ("upgrade", "etcd@3.5.21,3.6.4", "3.5.32 or a later 3.5 → 3.6"),
@@ -84,7 +86,24 @@ fn a_selection_that_cannot_run_gets_one_error() {
         let errors = plan(workload, target).expect_err(target);
         assert!(errors.contains(expected) && errors.lines().count() == 1, "{target}: {errors}");
     }
-    plan("upgrade", "postgres@18.1,18.6").unwrap();
+    for target in [
+        "postgres@18.1,18.6",
+        "etcd@3.7.0-rc.0,3.7.0",
+        "redis@7.2.11,7.4.7",
+        "redis-sentinel@7.0.12,7.2.3",
+        "zookeeper@3.6.4,3.8.4",
+        "zookeeper@3.7.2,3.9.3",
+    ] {
+        plan("upgrade", target).unwrap();
+    }
+}
+
+#[test]
+fn a_version_can_need_a_newer_runtime() {
+    for (target, expected) in [("zookeeper@3.9.3", false), ("zookeeper@3.9.3,3.10.0", true)] {
+        let needs = plan("register", target).unwrap().target.needs;
+        assert_eq!(needs.iter().any(|need| need.program.starts_with("java@17")), expected);
+    }
 }
 
 #[test]

@@ -64,7 +64,7 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 34] = [
+pub const FIELDS: [Field; 35] = [
     ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -97,6 +97,7 @@ pub const FIELDS: [Field; 34] = [
     replication::DIVERGES,
     ("target", "etcd", Shape::Text),
     ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
+    crate::plan::target::config::FIELD,
     ("control", "{ set: { read: linearizable } }", Shape::Fields(&CONTROL)),
     sql::SETUP,
     sql::TRANSACTIONS,
@@ -171,6 +172,7 @@ impl Draft {
                 load: Default::default(),
                 await_recovery: false,
                 network: Default::default(),
+                config: Vec::new(),
                 sql: None,
                 tolerance: Default::default(),
             },

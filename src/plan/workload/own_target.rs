@@ -30,6 +30,11 @@ impl OwnTargets {
     pub fn has_target(&self) -> bool {
         self.usual.target.is_some()
     }
+
+    /// Whether the control runs another target, to which the workload's `config` does not apply.
+    pub fn control_is_other(&self) -> bool {
+        self.control.as_ref().is_some_and(|control| self.usual.is_of_another_than(control))
+    }
 }
 
 /// Reads `target`, `set` and `control`; mistakes are with the reader.

@@ -154,6 +154,8 @@ impl Inputs {
             data,
             await_recovery,
             network,
+            // The target has them, with those of its own file.
+            config: _,
             sql,
             tolerance,
         } = workload;
@@ -225,6 +227,7 @@ impl Inputs {
             types,
             admin,
             hooks,
+            config,
             in_turn,
             prepare,
             listens,
@@ -240,6 +243,14 @@ impl Inputs {
             folder: _,
             needs: _,
         } = target;
+        let secrets = config.secrets();
+        for option in &config.applied {
+            self.add(
+                Source::Target,
+                &format!("config {}", option.label),
+                secrets.mask_text(&option.value),
+            );
+        }
         self.add(Source::Workload, "admin", Some(admin).filter(|it| !it.is_empty()));
         self.add(Source::Workload, "no-primary", no_primary.then_some(true));
         let fields = json!({
@@ -317,9 +328,11 @@ fn json(value: impl Serialize) -> Value {
 /// With `{target-dir}` for the target's directory, so that two checkouts of one file are equal.
 fn portable(target: &TargetSpec, value: impl Serialize) -> Value {
     let value = json(value);
+    let mut text = target.config.secrets().mask_text(&value.to_string());
     let folder = target.folder.as_deref().filter(|it| it.parent().is_some());
-    let Some(folder) = folder.and_then(|it| it.to_str()) else { return value };
-    let text = value.to_string().replace(&format!("{folder}/"), "{target-dir}/");
+    if let Some(folder) = folder.and_then(|it| it.to_str()) {
+        text = text.replace(&format!("{folder}/"), "{target-dir}/");
+    }
     serde_json::from_str(&text).unwrap_or(value)
 }
 

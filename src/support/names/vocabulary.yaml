@@ -43,7 +43,7 @@
     - { words: ops-per-key max-writes-per-key per-key-limit, means: writes-per-key }
     - { words: max-txn-length min-txn-length txn, means: transaction }
     - { words: db database cluster store system sut, means: target }
-    - { words: setting config param parameter, aliases: settings, means: set }
+    - { words: setting param parameter, aliases: settings, means: set }
     - { words: recovery-time final-read quiesce cooldown graceful-stop, advice: "add `- settle: 10s` as the last phase" }
     - { words: warm-up ramp-up, advice: "add `- healthy: 5s` as the first phase, or `warm-up` to the target file" }
     - { words: payload size, aliases: payload-size, means: value-size }
@@ -240,7 +240,7 @@
     - { words: pre-start before-start, means: setup }
     - { words: peer, means: lists }
     - { words: sidecar, means: beside }
-    - { words: config, means: files settings }
+    - { words: configuration conf, means: config }
     - { words: variable var param parameter option set, means: settings }
     - { words: host address endpoint, advice: "use `access` and `nodes: { n1: HOST:PORT }` for an existing cluster" }
     - { words: port expose, advice: "move it into the driver's section, as in `http: { port: 8080 }`" }
@@ -366,7 +366,7 @@
     - { words: threshold assert availability, means: --expect }
     - { words: out output o dir output-dir store-dir, means: --results }
     - { words: format, means: --json }
-    - { words: env e option config param, means: --set }
+    - { words: env e option param, means: --set }
     - { words: file f, means: --target --compose }
     - { words: dry-run, means: --plan }
     - { words: dry-run, means: --fault, advice: use `splitbrain plan` with the same arguments }

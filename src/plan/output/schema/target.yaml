@@ -38,6 +38,8 @@ recipe when services:
   flags: Further arguments of the server, as a list or a string. Appended to `start`, unless the recipe has {flags}.
   setup: Shell command run once outside the nodes, before any starts. It can leave files in {shared}.
   after-start: Shell command run on each node after its first start, and retried until it succeeds.
+  config: "The server's own options by the vendor's names, or the path of its configuration file. A key that names a node or a service of `options` holds the options of that."
+  options: How each server of the recipe takes options, so that `config` works.
   hunt: Stress settings that `splitbrain hunt` draws, and faults that it leaves out.
   services: Different kinds of node by name, in place of `nodes` and `start`. `driver` is then optional.
   compose: >-
@@ -91,6 +93,7 @@ services:
 
 when:
   setting: The values of settings with which this entry applies.
+  node: The nodes to which this entry applies. It may then have `start`, `flags`, `files`, `environment` and `ready`.
   requires: The values that other settings must then have.
   range: "The versions with which this entry applies, such as `3.6` or `3.5.8..`. Default: all."
 
@@ -224,3 +227,22 @@ kubernetes:
 
 docker:
   socket: Path of the Docker or Podman socket.
+
+options:
+  syntax: The syntax of the server's configuration files.
+  like: A built-in target whose first service supplies `syntax`, `reserved` and `repeatable`.
+  file: The entry of `files` that gets the options. Without it and `apply`, they are appended to `flags`.
+  under: The path of the options in a nested file.
+  apply: A shell command that sets an option at run time. The name and the value are appended.
+  names: The only options that the service has. `config` sends these to it without naming it.
+  reserved: The options that stay the recipe's. `*` stands for any text.
+  repeatable: The options that may occur on several lines.
+  settings: Options, each with the setting that controls it.
+  sets: The values that the recipe gives to options outside `file` and `start`.
+  vendor: The vendor's defaults of the options that the recipe sets.
+  timers: The vendor's defaults of the timers that the recipe shortens. `--set timers=vendor` restores them.
+  read-back: A shell command that prints the running server's options as JSON or NAME=VALUE lines.
+  unknown: "What happens to an option that the server does not know. Default: rejected."
+
+read-back:
+  log: The text in a node's log after which the server lists its options.

@@ -33,6 +33,7 @@ workload:
   diverges: "`true`, or the faults after which replicas stay different by design. It overrides the target's."
   target: "The target to use without `--target`: a built-in name or a relative path."
   set: Settings of the target, as with `--set`.
+  config: "The server's own options by the vendor's names, or the path of its configuration file. A key that names a node or a service holds the options of that."
   control: The target or settings with which the workload should pass, for `--control`.
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."

@@ -56,6 +56,12 @@ pub fn report(
                 false
             }
             "errors" => !has_logs,
+            "config" => {
+                let message =
+                    format!("`config` cannot be applied to the existing cluster of `{flag}`");
+                reader.refuse(key_bytes, message, "remove it, and configure the servers yourself");
+                false
+            }
             "settings" => {
                 let names = value.as_map().unwrap_or_default().iter().map(|it| &it.key);
                 let of_servers = names.filter(|name| recipe.decided_at_start.contains(name));

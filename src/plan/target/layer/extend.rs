@@ -34,6 +34,12 @@ impl Layer {
         }
     }
 
+    /// As [`Layer::over`], but `{inherited}` in `start` is filled in.
+    pub fn wrap(mut self, below: Layer) -> Layer {
+        self.start = self.start.map(|start| inherit(start, below.start.as_ref()));
+        self.over(below)
+    }
+
     /// Whether `{inherited}` has a value in this field, or in the entry `key` of it.
     pub fn passes_on(&self, field: &str, key: Option<&str>) -> bool {
         let has = |map: &Option<BTreeMap<String, Template>>, key| {

@@ -186,6 +186,7 @@ impl Recipe {
     pub fn leave_out_start(&mut self, registry: &Registry) {
         let when = std::mem::take(&mut self.when);
         let lists = std::mem::take(&mut self.lists);
+        self.options.clear();
         for entry in when.iter().filter(|entry| entry.is_extension && entry.settings.is_empty()) {
             self.base = entry.layer.clone().extend(std::mem::take(&mut self.base));
         }

@@ -66,7 +66,7 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
     super::require_ready(reader, fields, &merged);
     reject_uninherited(reader, fields.all(), &recipe.base, &merged);
     let mut entries = vec![When { layer: own, ..When::default() }];
-    entries.extend(super::when(reader, fields, &recipe.settings, &names, has_image, false));
+    entries.extend(super::when::read(reader, fields, &recipe.settings, &names, has_image, false));
     if entries.iter().any(|entry| entry.layer.container.has_image()) {
         // It would report the version on the host.
         recipe.version = None;
@@ -215,7 +215,7 @@ fn merge_driver(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &
 }
 
 /// Rejects `{inherited}` where it has no value. An entry of `when` inherits from `merged`.
-fn reject_uninherited(reader: &Reader, fields: &[Entry], below: &Layer, merged: &Layer) {
+pub(super) fn reject_uninherited(reader: &Reader, fields: &[Entry], below: &Layer, merged: &Layer) {
     for Entry { key: field, value, .. } in fields {
         match &value.kind {
             Kind::List(items) if field == "when" => {
@@ -243,7 +243,8 @@ fn reject_in(reader: &Reader, node: &Node) {
             let message = format!("`{{{INHERITED}}}` has no value here");
             let accepted = "replace it with the whole text. It is available in `start`, `setup`, \
                             `after-start`, `prepare`, `recover` and entries of `files`, \
-                            `environment`, `sysctl` and `beside` that the built-in recipe has";
+                            `environment`, `sysctl` and `beside` that the built-in recipe has. \
+                            Without `extends`, it is available only in a `start` under `when`";
             reader.refuse(&node.bytes, message, accepted);
         }
         Kind::List(items) => items.iter().for_each(|item| reject_in(reader, item)),

@@ -15,7 +15,7 @@ use crate::support::names::instead_of;
 pub const FIELD: Field = ("programs", "{ etcd: ./bin/etcd }", Shape::Named(&Shape::Text));
 
 /// The fields whose text calls programs, at the top level and in `when`.
-const COMMANDS: [&str; 13] = [
+const COMMANDS: [&str; 14] = [
     "start",
     "beside",
     "files",
@@ -29,6 +29,7 @@ const COMMANDS: [&str; 13] = [
     "admin",
     "primary",
     "version",
+    "options",
 ];
 
 /// An entry of `programs`.

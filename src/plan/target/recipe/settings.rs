@@ -21,6 +21,18 @@ pub fn read(reader: &Reader, entry: &Entry) -> BTreeMap<String, Vec<String>> {
             continue;
         }
         let what = format!("the value list of the setting `{}`", setting.key);
+        let is_empty = |item: &&Node| item.as_text() == Some("");
+        if let Some(item) = setting.value.one_or_many().iter().find(is_empty) {
+            let message = format!("the setting `{}` has an empty value", setting.key);
+            reader.refuse(
+                &item.bytes,
+                message,
+                "use a word such as `none`, and test for it in `when`",
+            );
+            let words = setting.value.one_or_many().iter().filter_map(Node::as_text);
+            settings.insert(setting.key.clone(), words.map(String::from).collect());
+            continue;
+        }
         let values = texts(reader, &setting.value, &what, "[linearizable, serializable]");
         for (position, (value, bytes)) in values.iter().enumerate() {
             if let Some([least, _]) = range::bounds(value) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use crate::document::mistakes::Mistake;
 use crate::faults::restart::Settings;
 use crate::plan::arguments::Arguments;
 use crate::plan::target::recipe::{Condition, Recipe, range};
@@ -44,16 +45,20 @@ impl Recipe {
                 continue;
             }
             let Some(known) = offered.get(name) else {
-                reader.refuse(
-                    bytes,
-                    format!("unknown setting `{name}`"),
-                    match offered.is_empty() {
-                        _ if name == "n" => NODE_COUNT_HINT.into(),
-                        _ if name == "version" => "use `--target NAME@VERSION`".into(),
-                        true => self.settings_accepted(),
-                        false => instead_of(name, offered.keys().map(String::as_str)),
-                    },
-                );
+                let message = format!("unknown setting `{name}`");
+                let usual = match offered.is_empty() {
+                    _ if name == "n" => NODE_COUNT_HINT.into(),
+                    _ if name == "version" => "use `--target NAME@VERSION`".into(),
+                    true => self.settings_accepted(),
+                    false => instead_of(name, offered.keys().map(String::as_str)),
+                };
+                if self.options.is_empty() || ["n", "version"].contains(&name) {
+                    reader.refuse(bytes, message, usual);
+                } else {
+                    // Without the field's example, which has the settings of another target.
+                    let accepted = self.unknown_setting_hint(reader, (name, value), usual);
+                    reader.note(Mistake { place: reader.place(bytes), message, accepted });
+                }
                 continue;
             };
             if !range::allows(known, value) {

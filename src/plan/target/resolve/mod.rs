@@ -9,10 +9,13 @@ mod placeholders;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::layer::Layer;
+use splitbrain_checkers::history::Name;
+
+use super::layer::{INHERITED, Layer};
 use super::recipe::{Recipe, When};
 use super::services::Launch;
-use super::template::{SECOND_IP, TARGET_DIR, Template};
+use super::template::{SECOND_IP, TARGET_DIR, Template, Values};
+use crate::document::mistakes::Mistake;
 use crate::drivers::{kube_secret, password};
 use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
@@ -24,6 +27,7 @@ use crate::spec::versions::{Build, Versions};
 use crate::spec::{
     Clients, LogErrors, Need, NodeRole, NodeSpec, Nodes, Stack, TargetSpec, Topology,
 };
+use crate::support::names::instead_of;
 use crate::support::text::assignments;
 pub use choice::holds;
 use placeholders::{Member, fill_all};
@@ -55,10 +59,23 @@ impl Recipe {
     /// What counts with these settings: the base with every entry of `when` that applies, later
     /// ones over earlier ones.
     fn effective(&self, settings: &BTreeMap<String, String>) -> Layer {
-        let apply = |below: Layer, entry: &When| match entry.is_extension {
-            _ if !holds(&entry.settings, settings) => below,
-            true => entry.layer.clone().extend(below),
-            false => entry.layer.clone().over(below),
+        self.effective_on(None, settings)
+    }
+
+    /// The same with the entries for one node, which add to the rest.
+    pub(super) fn effective_on(&self, node: Option<&str>, settings: &Settings) -> Layer {
+        let has_own_inherited =
+            settings.contains_key(INHERITED) || self.lists.contains_key(INHERITED);
+        let apply = |below: Layer, entry: &When| {
+            let is_for_node = entry.nodes.iter().any(|(name, _)| Some(&**name) == node);
+            if !holds(&entry.settings, settings) || !(entry.nodes.is_empty() || is_for_node) {
+                return below;
+            }
+            match entry.is_extension || is_for_node {
+                true => entry.layer.clone().extend(below),
+                false if has_own_inherited => entry.layer.clone().over(below),
+                false => entry.layer.clone().wrap(below),
+            }
         };
         let inherited = self.when.iter().take_while(|entry| !entry.is_extension).count();
         let (inherited, extension) = self.when.split_at(inherited);
@@ -97,11 +114,29 @@ impl Recipe {
         Some(topology.with_roles(stated))
     }
 
-    /// Checks `roles` against the nodes that these settings give.
-    pub(crate) fn validate_roles(&self, reader: &Reader, settings: &Settings) {
-        if let Some(topology) = self.topology(&self.effective(settings), settings) {
+    /// Checks `roles`, `when` and `config` against the nodes that these settings give.
+    pub(crate) fn validate_nodes(&self, reader: &Reader, settings: &Settings) {
+        let layer = self.effective(settings);
+        if let Some(topology) = self.topology(&layer, settings) {
             self.roles.validate(reader, &topology);
         }
+        let Some(members) = self.members(&layer, settings) else { return };
+        let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));
+        let of_when = entries.flat_map(|it| &it.nodes).map(|(name, place)| (&**name, place));
+        for (name, place) in of_when.chain(self.config.nodes()) {
+            if members.iter().all(|member| *member.name != *name) {
+                let accepted = instead_of(name, members.iter().map(|member| &*member.name));
+                let message = format!("unknown node `{name}`");
+                reader.note(Mistake { place: place.clone(), message, accepted });
+            }
+        }
+        if !self.options.is_empty() {
+            self.check_files(reader, &self.named_values(settings, &members), settings);
+        }
+    }
+
+    fn named_values(&self, settings: &Settings, members: &[Member]) -> Vec<(Name, Values)> {
+        members.iter().map(|it| it.name.clone()).zip(self.node_values(settings, members)).collect()
     }
 
     fn with_stated_roles(&self, nodes: Vec<NodeSpec>) -> Nodes {
@@ -160,6 +195,7 @@ impl Recipe {
             adopts_table: false,
             admin: Commands::new(),
             hooks: Hooks::default(),
+            config: Default::default(),
             nodes: Nodes::new(Vec::new()),
             survey: Default::default(),
             applications: self.applications.clone(),
@@ -199,7 +235,7 @@ impl Recipe {
     /// Adds what starts the cluster in the sandbox.
     fn with_start(&self, target: TargetSpec, layer: &Layer) -> Option<TargetSpec> {
         let members = self.members(layer, &target.settings)?;
-        let (nodes, stack) = self.nodes(layer, &target.settings, &members)?;
+        let (nodes, stack) = self.nodes(&target.settings, &members)?;
         let listed =
             members.iter().filter(|it| it.role == NodeRole::Database || target.driver.is_none());
         let values = self.shared_values(&target.settings, listed, None);
@@ -211,8 +247,17 @@ impl Recipe {
         Some(TargetSpec {
             nodes: self.with_stated_roles(nodes),
             stack,
+            config: self.resolve_config(
+                layer,
+                &self.named_values(&target.settings, &members),
+                &target.settings,
+            ),
             hooks: self.hooks(layer, &target.settings, &members, &values),
             second_ip: of_services.chain([layer]).any(|layer| layer.start_needs(SECOND_IP))
+                || self
+                    .when
+                    .iter()
+                    .any(|it| !it.nodes.is_empty() && it.layer.start_needs(SECOND_IP))
                 || self.lists.values().any(|list| list.each.uses(SECOND_IP)),
             version: fill(&self.version),
             versions: self.resolve_versions(&target.settings, &members),
@@ -248,7 +293,8 @@ impl Recipe {
     /// The recipe's `needs`, and those of every entry of `when` that applies.
     fn needs_with(&self, settings: &BTreeMap<String, String>) -> Vec<Need> {
         let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));
-        self.needs.iter().chain(entries.flat_map(|entry| &entry.needs)).cloned().collect()
+        let optional = entries.flat_map(|entry| &entry.needs).chain(self.versions.needs());
+        self.needs.iter().chain(optional).cloned().collect()
     }
 
     fn driver(&self) -> Option<String> {

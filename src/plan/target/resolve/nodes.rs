@@ -2,6 +2,8 @@
 
 use std::net::Ipv4Addr;
 
+use splitbrain_checkers::history::Name;
+
 use super::hooks::membership;
 use super::placeholders::{Member, fill_all};
 use crate::faults::restart::Settings;
@@ -58,7 +60,6 @@ impl Recipe {
     /// `None` if a node has nothing to start.
     pub(super) fn nodes(
         &self,
-        layer: &Layer,
         settings: &Settings,
         members: &[Member],
     ) -> Option<(Vec<NodeSpec>, Stack)> {
@@ -71,8 +72,11 @@ impl Recipe {
         for (number, (member, values)) in (1..).zip(all) {
             let recipe = self.service_of(member);
             let server = match recipe.map(|recipe| &recipe.launch) {
-                None => self.server(layer, &values)?,
-                Some(Launch::Layer(own)) => self.server(own, &values)?,
+                None => {
+                    let own = self.effective_on(Some(&*member.name), settings);
+                    self.server(&own, &member.name, &values, settings)?
+                }
+                Some(Launch::Layer(own)) => self.server(own, &member.name, &values, settings)?,
                 Some(Launch::Compose(server)) => (**server).clone(),
             };
             let port = recipe.and_then(|recipe| match member.role {
@@ -102,8 +106,15 @@ impl Recipe {
         self.services.all.iter().find(|service| Some(&service.name) == member.service_name())
     }
 
-    fn server(&self, layer: &Layer, values: &Values) -> Option<ServerSpec> {
-        let flags: Vec<String> = layer.flags.iter().flatten().map(|it| it.fill(values)).collect();
+    fn server(
+        &self,
+        layer: &Layer,
+        node: &Name,
+        values: &Values,
+        settings: &Settings,
+    ) -> Option<ServerSpec> {
+        let mut flags = Vec::from_iter(layer.flags.iter().flatten().map(|it| it.fill(values)));
+        flags.extend(self.config_flags(node, settings));
         let mut values = values.clone();
         values
             .derived
@@ -135,6 +146,8 @@ impl Recipe {
             name: name.clone(),
             start: as_user(start.fill(values)),
         };
+        let mut files = fill_all(&layer.files, values);
+        self.edit_files(&mut files, node, settings).ok()?;
         Some(ServerSpec {
             members,
             start: as_user(start),
@@ -144,7 +157,7 @@ impl Recipe {
             restart: layer.restart == Some(true),
             errors: layer.errors.clone().unwrap_or_default(),
             environment: fill_all(&layer.environment, values),
-            files: fill_all(&layer.files, values),
+            files,
             ready: layer.ready.as_ref().map(|probe| ready(probe, values)),
         })
     }

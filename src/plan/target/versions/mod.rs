@@ -9,8 +9,8 @@ use super::layer::Layer;
 use super::recipe::{Condition, range};
 use super::template::Template;
 use crate::faults::restart::Settings;
-use crate::spec::quoted;
 use crate::spec::versions::{Build, PackageRegistry, ReleaseSource, VersionRange};
+use crate::spec::{Need, quoted};
 pub use read::FIELD;
 pub use select::rebase;
 
@@ -40,6 +40,7 @@ struct Change {
     /// `None`: every selected version.
     versions: Option<VersionRange>,
     requires: Condition,
+    needs: Vec<Need>,
     layer: Layer,
     /// Whether it is from a file with `extends`.
     is_extension: bool,
@@ -78,6 +79,16 @@ impl VersionsSection {
         let mut command = self.reported.clone()?;
         command.prepend(prelude(&self.builds.first()?.directory));
         Some(command)
+    }
+
+    /// The further programs that the selected versions need.
+    pub fn needs(&self) -> impl Iterator<Item = &Need> {
+        let is_selected = |change: &&Change| {
+            self.builds
+                .iter()
+                .any(|build| change.versions.iter().all(|it| it.contains(&build.version)))
+        };
+        self.changes.iter().filter(is_selected).flat_map(|change| &change.needs)
     }
 
     /// The values that settings must have, each with the version that requires them.

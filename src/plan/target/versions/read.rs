@@ -5,6 +5,8 @@ use std::ops::Range;
 use super::{Change, VersionsSection};
 use crate::document::{Entry, Node};
 use crate::plan::target::layer::{self, INHERITED, LAYER};
+use crate::plan::target::needs;
+use crate::plan::target::recipe::NEEDS;
 use crate::plan::target::recipe::{Recipe, condition, texts};
 use crate::plan::target::template::{Scope, Template};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
@@ -45,9 +47,10 @@ const SECTION: Schema = Schema {
     ],
 };
 
-const CONDITIONS: [Field; 2] = [
+const CONDITIONS: [Field; 3] = [
     ("range", "\"4..\"", Shape::Text),
     ("requires", "{ queue: [quorum] }", Shape::Named(&Shape::List(&Shape::Text))),
+    NEEDS,
 ];
 
 impl Recipe {
@@ -84,6 +87,7 @@ impl Recipe {
             self.versions.changes.push(Change {
                 versions: fields.get("range").and_then(|entry| range(reader, &entry.value)),
                 requires: requires.unwrap_or_default(),
+                needs: fields.get("needs").map(|it| needs::read(reader, it)).unwrap_or_default(),
                 layer: layer::read(reader, &fields, &names),
                 is_extension: file.get("extends").is_some(),
             });

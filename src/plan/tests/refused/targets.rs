@@ -23,7 +23,7 @@ pub const TARGETS: &[Case] = &[
     ("{ mode: single }", "{ mode: sngle }", 10, 24, "unknown value `sngle`", "`single`"),
     (", nodes: 1", "", 10, 5, "entry of `when` changes nothing", "nodes, operations"),
     ("setting: { mode: single }, ", "", 10, 5, "missing field `setting`", "mode: single"),
-    (", nodes: 1", ", node: 1", 10, 34, "unknown field `node`", "did you mean `nodes`?"),
+    (", nodes: 1", ", node: 1", 10, 34, "`node` takes names", "did you mean `nodes`?"),
     (", nodes: 1", ", requires: { red: x }", 10, 46, "unknown setting `red`", "`read`"),
     ("nodes: 3", "nodes: 3\nprimary: n1", 4, 10, "`primary` must be", "command: COMMAND"),
     // Placeholders

@@ -1,0 +1,169 @@
+//! Sets the options that a server takes at run time, and verifies that the user's options are in effect.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use serde_json::Value;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::node::RunningNode;
+use crate::config::syntax::tree;
+use crate::config::{Config, ReadBack, Step, Unknown, key, value};
+use crate::support::error::HarnessFault;
+use crate::support::screen::say;
+use crate::support::text::{excerpt, list};
+
+const COMMAND_WITHIN: Duration = Duration::from_secs(60);
+/// Some servers are ready shortly before they have applied or logged everything.
+const SETTLES_WITHIN: Duration = Duration::from_secs(3);
+const PAUSE: Duration = Duration::from_millis(300);
+
+/// How a server's report compares with the expected options.
+#[derive(Debug, Default, PartialEq)]
+struct Comparison {
+    errors: Vec<String>,
+    /// The names of the options that may have been ignored.
+    unconfirmed: Vec<String>,
+}
+
+pub async fn verify(config: &Config, nodes: &[Arc<RunningNode>]) -> Result<(), HarnessFault> {
+    let each = nodes.iter().map(async |node| {
+        let mut unconfirmed: Vec<String> = Vec::new();
+        for step in config.steps.iter().filter(|step| step.node == *node.name()) {
+            unconfirmed.extend(run(step, node).await.map_err(|problem| {
+                let problem = node.secrets().mask_text(&problem);
+                HarnessFault::Sandbox(format!("{}: {problem}", node.name()))
+            })?);
+        }
+        Ok::<_, HarnessFault>(unconfirmed)
+    });
+    let unconfirmed = try_join_all(each).await?.concat();
+    // One node that confirms an option shows that the server knows it.
+    let is_unconfirmed_everywhere = |name: &&String| {
+        let expected = config.steps.iter().flat_map(|step| &step.expected).map(|(name, _)| name);
+        expected.filter(|it| it == name).count()
+            == unconfirmed.iter().filter(|it| it == name).count()
+    };
+    let unconfirmed = BTreeSet::from_iter(unconfirmed.iter().filter(is_unconfirmed_everywhere));
+    if !unconfirmed.is_empty() {
+        say(format!(
+            "splitbrain: warning: the server does not report {}, and ignores options that it does \
+             not know. Check the spelling",
+            list(&Vec::from_iter(unconfirmed.iter().map(|name| format!("`{name}`"))))
+        ));
+    }
+    Ok(())
+}
+
+/// Returns the names of the unconfirmed options.
+async fn run(step: &Step, node: &RunningNode) -> Result<Vec<String>, String> {
+    for command in &step.commands {
+        output(command, node).await.map_err(|it| format!("the server rejected an option: {it}"))?;
+    }
+    let deadline = Instant::now() + SETTLES_WITHIN;
+    loop {
+        let report = match step.read_back.as_ref().filter(|_| !step.expected.is_empty()) {
+            Some(ReadBack::Command(command)) => output(command, node).await,
+            Some(ReadBack::Log(heading)) => {
+                let log = std::fs::read(node.last_words().log).unwrap_or_default();
+                match String::from_utf8_lossy(&log).split_once(heading.as_str()) {
+                    Some((_, options)) => Ok(options.to_string()),
+                    None => return Ok(step.expected.iter().map(|it| it.0.clone()).collect()),
+                }
+            }
+            None => return Ok(compare(step, "").unconfirmed),
+        };
+        let problem = match report.map(|report| compare(step, &report)) {
+            Ok(Comparison { errors, unconfirmed }) if errors.is_empty() => return Ok(unconfirmed),
+            Ok(Comparison { errors, .. }) => format!(
+                "`config` had no effect: {}\nCorrect or remove each of these options",
+                errors.join("; ")
+            ),
+            Err(problem) => format!("cannot read the server's options back: {problem}"),
+        };
+        if Instant::now() >= deadline {
+            return Err(problem);
+        }
+        sleep(PAUSE).await;
+    }
+}
+
+async fn output(command: &str, node: &RunningNode) -> Result<String, String> {
+    let command = command.trim();
+    let output = timeout(COMMAND_WITHIN, node.run(command))
+        .await
+        .map_err(|_| format!("{command}: it did not finish within {COMMAND_WITHIN:?}"))?
+        .map_err(|error| format!("{command}: {error}"))?;
+    let [printed, errors] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+    match output.status.success() {
+        true => Ok(printed.into_owned()),
+        false => Err(format!("{command}: {}", excerpt(&format!("{errors}{printed}")))),
+    }
+}
+
+/// A report is a JSON object, or has a line `NAME=VALUE` or `NAME<tab>VALUE` for each option.
+fn reported(report: &str) -> Vec<(String, String)> {
+    if let Ok(object @ Value::Object(_)) = serde_json::from_str::<Value>(report) {
+        return tree::leaves(&object).iter().map(|it| (key(&it.0), value::text(&it.1))).collect();
+    }
+    let pairs = report.lines().filter_map(|line| line.trim_start().split_once(['=', '\t']));
+    pairs.map(|(name, value)| (key(name.trim()), value.trim().into())).collect()
+}
+
+fn compare(step: &Step, report: &str) -> Comparison {
+    let (reported, mut comparison) = (reported(report), Comparison::default());
+    for (name, written) in &step.expected {
+        let wanted = key(name);
+        let values = Vec::from_iter(reported.iter().filter(|it| it.0 == wanted).map(|it| &*it.1));
+        let is_masked = |it: &str| it.contains("***") || it == "[hidden]";
+        match (values.last(), step.unknown) {
+            _ if values.iter().any(|it| is_masked(it) || value::confirms(it, written)) => {}
+            (Some(value), _) => {
+                comparison.errors.push(format!("`{name}` is `{value}`, not `{written}`"));
+            }
+            (None, Unknown::Unreported) => {
+                comparison.errors.push(format!("the server has no option `{name}`"));
+            }
+            (None, Unknown::Ignored) => comparison.unconfirmed.push(name.clone()),
+            (None, Unknown::Rejected) => {}
+        }
+    }
+    comparison
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn compared(unknown: Unknown, report: &str) -> Comparison {
+        let expected = [("max-size", "1kb"), ("log.sync", "true")];
+        let expected = expected.map(|(name, value)| (name.to_string(), value.to_string())).into();
+        let step =
+            Step { node: "n1".into(), commands: Vec::new(), read_back: None, expected, unknown };
+        compare(&step, report)
+    }
+
+    #[test]
+    fn lines_and_json_confirm_options() {
+        for report in [
+            "max_size\t1024\nlog.sync\tON\n",
+            "values:\n\tmax-size = 1\n\tmax-size = 1kB\n\tlog.sync = yes\n",
+            r#"{"max_size": 1024, "log": {"sync": true}}"#,
+        ] {
+            assert_eq!(compared(Unknown::Unreported, report), Comparison::default(), "{report}");
+        }
+    }
+
+    #[test]
+    fn another_value_is_an_error_and_a_missing_one_depends_on_the_server() {
+        let differs = "`max-size` is `512`, not `1kb`";
+        assert_eq!(compared(Unknown::Rejected, "max-size=512").errors, [differs]);
+        assert_eq!(
+            compared(Unknown::Unreported, "max-size=512").errors,
+            [differs, "the server has no option `log.sync`"]
+        );
+        assert_eq!(compared(Unknown::Ignored, "max-size=1024").unconfirmed, ["log.sync"]);
+    }
+}

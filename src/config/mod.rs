@@ -1,0 +1,197 @@
+//! The server's own options: the syntaxes of vendors' files, and what a plan records about them.
+//!
+//! `plan::target::config` applies them to a recipe, and `backend::cluster::read_back` verifies them.
+
+pub(crate) mod syntax;
+pub(crate) mod value;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use splitbrain_checkers::history::Name;
+
+use crate::support::secrets::Secrets;
+
+/// An option that the user gives to a server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ServerOption {
+    /// `None`: every node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<Name>,
+    /// Its entry in the recipe's `options`.
+    pub service: String,
+    /// Nested names are joined with dots.
+    pub name: String,
+    pub value: Value,
+}
+
+/// How the servers of a target are configured, for people and for the read-back.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Config {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub applied: Vec<Applied>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub omitted: Vec<Omitted>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub deviations: Vec<Deviation>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<Step>,
+    /// The files that the target names, with only their applied options. A bundle has these instead.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub files: BTreeMap<PathBuf, String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Applied {
+    /// The name, after its node and service where those matter: `n3: sentinel: quorum`.
+    pub label: String,
+    pub value: String,
+    /// The recipe's own value.
+    pub replaces: Option<String>,
+}
+
+/// An option of the user that does not reach the server. Its value may be a secret, and is not kept.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Omitted {
+    /// Such as `redis.conf:12: port`.
+    pub label: String,
+    pub reason: Omission,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Omission {
+    /// It is reserved, and the recipe has its own value.
+    Replaced,
+    /// It is reserved, and the recipe has no value.
+    Dropped,
+    /// This `NAME=VALUE` of `set` controls the same option.
+    Setting(String),
+}
+
+/// An option for which the recipe does not keep the vendor's default.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Deviation {
+    pub label: String,
+    pub value: String,
+    /// The default, if the recipe states it.
+    pub vendor: Option<String>,
+}
+
+/// What remains to be done for one service of a node once the cluster is ready.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Step {
+    pub node: Name,
+    /// Shell commands that set options at run time.
+    pub commands: Vec<String>,
+    pub read_back: Option<ReadBack>,
+    /// The names and values that it must report.
+    pub expected: Vec<(String, String)>,
+    pub unknown: Unknown,
+}
+
+/// Where a running server reports its options.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ReadBack {
+    Command(String),
+    /// The lines of its log that follow this text.
+    Log(String),
+}
+
+/// What happens to an option that the server does not know.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Unknown {
+    /// The server does not start.
+    #[default]
+    Rejected,
+    /// It is missing from the read-back, which has all others.
+    Unreported,
+    /// Nothing shows it.
+    Ignored,
+}
+
+impl Config {
+    pub fn secrets(&self) -> Secrets {
+        let mut secrets = Secrets::default();
+        for Applied { label, value, .. } in &self.applied {
+            // `num_tokens` and `key_cache_size` only sound like secrets.
+            let is_password = ["password", "secret"].iter().any(|it| key(label).ends_with(it));
+            if is_password || !value::is_quantity(value) {
+                secrets.add_variable(label, value::unquoted(value));
+            }
+        }
+        secrets
+    }
+
+    /// `NAME=VALUE` of the user's options, with secrets masked.
+    pub fn options(&self) -> Vec<String> {
+        let secrets = self.secrets();
+        let line = |it: &Applied| format!("{}={}", it.label, secrets.mask_text(&it.value));
+        self.applied.iter().map(line).collect()
+    }
+
+    /// The rows `config` and `recipe sets` of a report, if they have anything.
+    pub fn rows(&self) -> Vec<(&'static str, String)> {
+        let deviations = Vec::from_iter(self.deviations.iter().map(ToString::to_string));
+        let rows = [("config", self.options()), ("recipe sets", deviations)].into_iter();
+        rows.filter(|(_, all)| !all.is_empty()).map(|(name, all)| (name, all.join(", "))).collect()
+    }
+}
+
+impl fmt::Display for Omitted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.reason {
+            Omission::Replaced => write!(f, "{} is replaced by the recipe's", self.label),
+            Omission::Dropped => write!(f, "{} is dropped", self.label),
+            Omission::Setting(set) => write!(f, "{} is replaced by the setting {set}", self.label),
+        }
+    }
+}
+
+impl fmt::Display for Deviation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}={}", self.label, self.value)?;
+        self.vendor.iter().try_for_each(|vendor| write!(f, " (vendor: {vendor})"))
+    }
+}
+
+/// The form in which names are compared. Servers accept several spellings of a name, and report one.
+pub(crate) fn key(name: &str) -> String {
+    // `-m` and `-M` are different flags.
+    if name.len() == 1 {
+        return name.into();
+    }
+    let name = name.to_lowercase().replace('_', "-");
+    name.strip_prefix("loose-").unwrap_or(&name).into()
+}
+
+/// The value of a field `config` that gives these options, in YAML's flow style.
+pub(crate) fn as_field(options: &[ServerOption]) -> String {
+    let mut field = Value::Object(Map::new());
+    for ServerOption { node, service, name, value } in options {
+        let scope = node.iter().fold(&mut field, |all, node| &mut all[&**node]);
+        scope[service][name] = value.clone();
+    }
+    field.to_string()
+}
+
+/// The values of `--config` that give these options.
+pub(crate) fn as_flags(options: &[ServerOption]) -> Vec<String> {
+    let flag = |ServerOption { node, service, name, value }: &ServerOption| {
+        let node = node.as_ref().map(|node| format!("{node}:")).unwrap_or_default();
+        let value = value.as_str().map_or_else(|| value.to_string(), String::from);
+        format!("{node}{service}:{name}={value}")
+    };
+    options.iter().map(flag).collect()
+}

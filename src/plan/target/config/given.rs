@@ -1,0 +1,330 @@
+//! Reads the user's `config`: maps, files and flags.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use serde_json::Value;
+use splitbrain_checkers::history::Name;
+
+use super::Service;
+use crate::config::syntax::{Item, tree};
+use crate::config::{ServerOption, key, value};
+use crate::document::mistakes::Mistake;
+use crate::document::source::{Place, Source};
+use crate::document::{Entry, Kind, Node, encoding};
+use crate::plan::target::recipe::{Recipe, range};
+use crate::plan::target::template::TARGET_DIR;
+use crate::plan::yaml::fields::Reader;
+use crate::support::names::instead_of;
+use crate::variables::host_path;
+
+const LONGEST_FILE: u64 = 1 << 20;
+
+/// The options of the target file, the workload and the command line, in this order.
+#[derive(Debug, Clone, Default)]
+pub struct Given {
+    pub(super) options: Vec<Written>,
+    /// The reserved options of files, each with its file and line.
+    pub(super) reserved: Vec<(String, ServerOption)>,
+    /// Each file that was read, without its reserved options.
+    files: BTreeMap<PathBuf, String>,
+    /// Those that the target file names.
+    pub(super) target_files: BTreeMap<PathBuf, String>,
+    /// Counts the fields and files so far. An option can be repeated only within one.
+    origin: usize,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Written {
+    pub option: ServerOption,
+    pub place: Place,
+    origin: usize,
+}
+
+/// The node and the service that options are for, as far as the user has named them.
+#[derive(Clone, Default)]
+struct Address {
+    node: Option<Name>,
+    service: Option<usize>,
+}
+
+impl Given {
+    /// The nodes that options name, and where.
+    pub fn nodes(&self) -> impl Iterator<Item = (&str, &Place)> {
+        self.options.iter().filter_map(|it| Some((&**it.option.node.as_ref()?, &it.place)))
+    }
+
+    pub(super) fn keep_files(&mut self) {
+        self.target_files = std::mem::take(&mut self.files);
+    }
+}
+
+impl Recipe {
+    /// Adds a workload's options, those of its field `config` and each `--config`. Returns them all.
+    pub(crate) fn add_config(
+        &mut self,
+        (reader, field, stored): (&Reader, Option<&Entry>, &[ServerOption]),
+        (line, flags): (&Reader, &[(String, Range<usize>)]),
+    ) -> Vec<ServerOption> {
+        self.config.origin += 1;
+        let first = self.config.origin;
+        stored.iter().for_each(|option| self.add_option(option.clone(), reader.place(&(0..0))));
+        field.into_iter().for_each(|entry| self.add_config_field(reader, entry));
+        self.config.origin += 1;
+        for (flag, bytes) in flags {
+            if self.takes_config(line, bytes) {
+                self.add_flag(line, flag, bytes);
+            }
+        }
+        let own = self.config.options.iter().filter(|it| it.origin >= first);
+        own.map(|it| it.option.clone()).collect()
+    }
+
+    pub(super) fn add_config_field(&mut self, reader: &Reader, entry: &Entry) {
+        // The field's example has an option of another server.
+        if matches!(entry.value.kind, Kind::Text(_) | Kind::Map(_)) {
+            reader.set_example(entry, "");
+        }
+        if self.takes_config(reader, &entry.key_bytes) {
+            self.add_value(reader, &entry.value, &Address::default());
+        }
+    }
+
+    /// Rejects `config` if the target cannot apply it.
+    fn takes_config(&self, reader: &Reader, bytes: &Range<usize>) -> bool {
+        let (message, accepted) = match &self.attached {
+            Some(_) => (
+                "`config` cannot be applied to an existing cluster",
+                "remove it, and configure the servers yourself",
+            ),
+            None if self.options.is_empty() => (
+                "`config` cannot be applied: the target declares no `options`",
+                "remove it, or add `options` to the target file",
+            ),
+            None => return true,
+        };
+        reader.refuse(bytes, message, accepted);
+        false
+    }
+
+    /// The narrower address, if the word names a node or a service.
+    fn narrow(&self, address: &Address, word: &str) -> Option<Address> {
+        let is_node = word.strip_prefix('n').is_some_and(|number| number.parse::<u8>().is_ok());
+        match self.options.iter().position(|service| service.name == word) {
+            service @ Some(_) if address.service.is_none() => {
+                Some(Address { service, ..address.clone() })
+            }
+            _ if is_node && address.node.is_none() => {
+                Some(Address { node: Some(word.into()), ..address.clone() })
+            }
+            _ => None,
+        }
+    }
+
+    fn add_value(&mut self, reader: &Reader, node: &Node, address: &Address) {
+        if let Kind::Text(path) = &node.kind {
+            let path = path.strip_prefix(&format!("{{{TARGET_DIR}}}/")).unwrap_or(path);
+            let path = Path::new(&reader.source.name).with_file_name(path);
+            return self.add_file(reader, &node.bytes, &path, address);
+        }
+        let names = ["OPTION: VALUE, or the path of a file"];
+        for entry in reader.entries(node, "`config`", &names).unwrap_or_default() {
+            match self.narrow(address, &entry.key) {
+                Some(address) => self.add_value(reader, &entry.value, &address),
+                None => {
+                    for item in tree::items(entry, &reader.source.text) {
+                        self.add_inline(reader, item, address);
+                    }
+                }
+            }
+        }
+    }
+
+    /// `[NODE:][SERVICE:]NAME=VALUE` or `[NODE:][SERVICE:]FILE`.
+    fn add_flag(&mut self, line: &Reader, mut flag: &str, bytes: &Range<usize>) {
+        let mut address = Address::default();
+        while let Some((word, rest)) = flag.split_once(':')
+            && let Some(narrower) = self.narrow(&address, word)
+        {
+            (address, flag) = (narrower, rest);
+        }
+        match flag.split_once('=').filter(|_| !Path::new(flag).is_file()) {
+            Some((name, text)) => {
+                let (name, value) = (name.trim().into(), value::typed(text.trim()));
+                self.add_inline(line, Item { name, value, bytes: bytes.clone() }, &address);
+            }
+            None => self.add_file(line, bytes, flag.as_ref(), &address),
+        }
+    }
+
+    /// An option that the user wrote for this run must apply, so a reserved one is an error.
+    fn add_inline(&mut self, reader: &Reader, item: Item, address: &Address) {
+        let listing = self.options.iter().position(|service| service.lists(&item.name));
+        let index = address.service.or(listing).unwrap_or(self.default_service());
+        let (service, option) = self.route(index, &item, address);
+        let place = reader.place(&item.bytes);
+        if service.reserves(&option.name) {
+            let message = format!("`{}` is reserved by the recipe", item.name);
+            let accepted = "remove it. The recipe decides ports, paths, peers, logins, TLS, \
+                            modules and commands; a target with `extends` can replace its `files`";
+            return reader.note(Mistake { place, message, accepted: accepted.into() });
+        }
+        match check(service, &option, &place) {
+            Some(mistake) => reader.note(mistake),
+            None => self.add_option(option, place),
+        }
+    }
+
+    fn add_file(&mut self, reader: &Reader, bytes: &Range<usize>, path: &Path, address: &Address) {
+        let text = match read(path) {
+            Ok(text) => text,
+            Err(error) => {
+                let message = format!("cannot read `{}`: {error}", path.display());
+                return reader.refuse(
+                    bytes,
+                    message,
+                    "the server's configuration file, or options",
+                );
+            }
+        };
+        let source = Source::new(path.display().to_string(), text);
+        let file_name = path.file_name().unwrap_or_default().to_string_lossy();
+        let named = self.options.iter().rposition(|service| file_name.contains(&service.name));
+        let index = address.service.or(named).unwrap_or(self.default_service());
+        let syntax = self.options[index].syntax;
+        let items = match syntax.parse(&source.text) {
+            Ok(items) => items,
+            Err(error) => {
+                let accepted = format!("a configuration file of `{}`", self.options[index].name);
+                let place = Place::new(&source, error.bytes);
+                return reader.note(Mistake { place, message: error.message, accepted });
+            }
+        };
+        if items.is_empty() {
+            let message = format!("`{}` has no options", path.display());
+            return reader.refuse(bytes, message, "remove it, or name another file");
+        }
+        self.config.origin += 1;
+        let mut kept = Vec::new();
+        for item in items {
+            let (service, option) = self.route(index, &item, address);
+            let place = Place::new(&source, item.bytes.clone());
+            if service.reserves(&option.name) {
+                let label =
+                    format!("{file_name}:{}: {}", place.line(), tree::unescaped(&item.name));
+                self.config.reserved.push((label, ServerOption { value: Value::Null, ..option }));
+            } else if let Some(mistake) = check(service, &option, &place) {
+                reader.note(mistake);
+            } else {
+                self.add_option(option, place);
+                kept.push((item.name, item.value));
+            }
+        }
+        self.config.origin += 1;
+        let path = env::current_dir().map(|here| host_path(&here, &path.to_string_lossy()));
+        self.config.files.extend(path.ok().zip(syntax.write(&kept).ok()));
+    }
+
+    /// The first service that takes any option.
+    fn default_service(&self) -> usize {
+        self.options.iter().position(|service| service.names.is_empty()).unwrap_or_default()
+    }
+
+    /// An option for the service at `index`. If several services share a file, it belongs to the one with
+    /// the longest prefix, and its name may be relative to the service or to the file.
+    fn route(&self, index: usize, item: &Item, address: &Address) -> (&Service, ServerOption) {
+        let given = &self.options[index];
+        let owner = given.place().and_then(|(path, prefix)| {
+            let names = [item.name.clone(), format!("{prefix}{}", item.name)];
+            names.into_iter().find_map(|name| self.owner(path, &name))
+        });
+        let (service, name) = owner.unwrap_or((given, item.name.clone()));
+        let name = if service.syntax.is_nested() { name } else { tree::unescaped(&name) };
+        let (node, value) = (address.node.clone(), item.value.clone());
+        (service, ServerOption { node, service: service.name.clone(), name, value })
+    }
+
+    /// The service that has this name of a file, and the name without its prefix.
+    pub(super) fn owner(&self, file: &str, name: &str) -> Option<(&Service, String)> {
+        let owners = self.options.iter().filter_map(|service| {
+            let (_, prefix) = service.place().filter(|(path, _)| *path == file)?;
+            Some((service, name.strip_prefix(prefix)?.to_string()))
+        });
+        owners.min_by_key(|(_, rest)| rest.len())
+    }
+
+    /// Replaces an earlier option of the same name. If a setting controls it, the value becomes the
+    /// default of that, because `when`, `ready` and hunts depend on settings.
+    fn add_option(&mut self, mut option: ServerOption, place: Place) {
+        let Some(service) = self.options.iter().find(|it| it.name == option.service) else {
+            return;
+        };
+        let Given { options, origin, .. } = &mut self.config;
+        let is_same = |it: &Written| {
+            (&it.option.node, &it.option.service, key(&it.option.name))
+                == (&option.node, &option.service, key(&option.name))
+        };
+        if let Some(earlier) = options.iter().position(is_same).map(|at| options.remove(at))
+            && earlier.origin == *origin
+            && service.repeats(&option.name)
+        {
+            option.value =
+                [repetitions(&earlier.option.value), repetitions(&option.value)].concat().into();
+        }
+        if let Some(name) = service.setting_of(&option.name).filter(|_| option.node.is_none())
+            && let Some(values) = self.settings.get_mut(name)
+        {
+            if let Some(value) = as_setting(values, &option.value) {
+                values.retain(|other| *other != value);
+                values.insert(0, value);
+            }
+            self.hunt.stress.remove(name);
+        }
+        options.push(Written { option, place, origin: *origin });
+    }
+}
+
+/// The values of a repeatable option.
+pub(super) fn repetitions(value: &Value) -> Vec<Value> {
+    value.as_array().cloned().unwrap_or_else(|| vec![value.clone()])
+}
+
+/// The value as a setting with these values spells it, if it is one of them.
+pub(super) fn as_setting(values: &[String], value: &Value) -> Option<String> {
+    let text = value::text(value);
+    let listed = values.iter().find(|it| value::is_same(it, value::unquoted(&text))).cloned();
+    listed.or_else(|| range::allows(values, &text).then_some(text))
+}
+
+fn check(service: &Service, option: &ServerOption, place: &Place) -> Option<Mistake> {
+    let ServerOption { name, value, .. } = option;
+    let is_in_name = |c: char| c.is_alphanumeric() || "-_.\\/$".contains(c);
+    let (message, accepted) =
+        if name.is_empty() || name.starts_with('-') || !name.chars().all(is_in_name) {
+            (
+                format!("invalid option name `{name}`"),
+                "the server's name for it, without dashes in front".into(),
+            )
+        } else if !service.syntax.is_nested() && value::text(value).contains(['\n', '\r', '\0']) {
+            (format!("the value of `{name}` has several lines"), "a value on one line".into())
+        } else if !service.names.is_empty() && !service.lists(name) {
+            let accepted = instead_of(name, service.names.iter().map(String::as_str));
+            (format!("unknown option `{name}` of `{}`", service.name), accepted)
+        } else {
+            return None;
+        };
+    Some(Mistake { place: place.clone(), message, accepted })
+}
+
+fn read(path: &Path) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    fs::File::open(path)?.take(LONGEST_FILE + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > LONGEST_FILE {
+        return Err(io::Error::other("it is larger than 1 MiB"));
+    }
+    // Old files have comments in other encodings.
+    Ok(encoding::decode(&bytes).unwrap_or_else(|unreadable| unreadable.text))
+}

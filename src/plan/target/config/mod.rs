@@ -1,0 +1,59 @@
+//! The fields `options` and `config`: how a recipe's servers take options, and those that the user gives.
+//!
+//! The reference is `docs/config.md`.
+
+mod apply;
+mod given;
+mod service;
+
+use super::recipe::Recipe;
+use crate::plan::yaml::fields::{Field, Fields, Reader};
+use crate::plan::yaml::shape::Shape;
+pub use given::Given;
+pub use service::{FIELD as OPTIONS, Service};
+
+pub const FIELD: Field =
+    ("config", "{ appendfsync: always }", Shape::Either(&[Shape::Text, Shape::Named(&Shape::Any)]));
+
+/// The setting whose value `vendor` restores the `timers` of every service.
+const TIMERS: (&str, &str) = ("timers", "vendor");
+
+impl Recipe {
+    /// Reads both fields of a target file. Its services replace inherited ones of the same name.
+    pub(super) fn read_config(&mut self, reader: &Reader, fields: &Fields, names: &[String]) {
+        if let Some(entry) = fields.get(OPTIONS.0) {
+            if !self.services.all.is_empty() {
+                let message = "`options` cannot be combined with `services` or `compose`".into();
+                return reader.refuse_field(entry, message, "configure each service itself");
+            }
+            for service in service::read(reader, entry, self, names) {
+                match self.options.iter_mut().find(|it| it.name == service.name) {
+                    Some(inherited) => *inherited = service,
+                    None => self.options.push(service),
+                }
+            }
+        }
+        if let Some(entry) = fields.get(FIELD.0) {
+            self.add_config_field(reader, entry);
+            self.config.keep_files();
+        }
+    }
+
+    /// The advice for a name under `set` that is no setting. `usual` names the nearest setting.
+    pub(super) fn unknown_setting_hint(
+        &self,
+        reader: &Reader,
+        (name, value): (&str, &str),
+        usual: String,
+    ) -> String {
+        let line = match reader.source.name == crate::plan::arguments::COMMAND_LINE {
+            true => format!("--config {}", crate::spec::quoted(&format!("{name}={value}"))),
+            false => format!("config: {{ {name}: {value} }}"),
+        };
+        if self.options.iter().any(|service| service.knows(name)) {
+            return format!("it is an option of the server: use `{line}`");
+        }
+        let stop = if usual.ends_with('?') { "" } else { "." };
+        format!("{usual}{stop} For an option of the server, use `{line}`")
+    }
+}

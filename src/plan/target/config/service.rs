@@ -1,0 +1,272 @@
+//! An entry of a recipe's `options`: how one of its servers takes options.
+
+use serde_json::Value;
+
+use crate::config::syntax::{SYNTAXES, Syntax, tree};
+use crate::config::{Unknown, key};
+use crate::document::source::Source;
+use crate::document::{self, Entry};
+use crate::plan::target::recipe::{Recipe, texts};
+use crate::plan::target::template::{Scope, Template};
+use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
+use crate::plan::yaml::shape::{Shape, names};
+use crate::support::names::instead_of;
+
+pub const FIELD: Field = (
+    "options",
+    "{ store: { syntax: properties, file: store.conf, reserved: [port] } }",
+    Shape::Named(&Shape::Fields(&SERVICE)),
+);
+
+const SERVICE: Schema = Schema {
+    what: "an entry of `options`",
+    fields: &[
+        ("syntax", "properties", Shape::Word(|| names(&SYNTAXES))),
+        ("like", "redis", Shape::Text),
+        ("file", "store.conf", Shape::Text),
+        ("under", "bootstrap.dcs", Shape::Text),
+        ("apply", "storectl --at {ip} set", Shape::Text),
+        ("names", "[ttl, loop_wait]", Shape::List(&Shape::Text)),
+        ("reserved", "[port, \"tls-*\"]", Shape::List(&Shape::Text)),
+        ("repeatable", "[save]", Shape::List(&Shape::Text)),
+        ("settings", "{ min-replicas-to-write: min-replicas }", Shape::Named(&Shape::Text)),
+        ("sets", "{ failover-timeout: 2000 }", Shape::Named(&Shape::Text)),
+        ("vendor", "{ max_connections: 100 }", Shape::Named(&Shape::Text)),
+        ("timers", "{ cluster-node-timeout: 15000 }", Shape::Named(&Shape::Text)),
+        (
+            "read-back",
+            "storectl --at {ip} show-config",
+            Shape::Either(&[Shape::Text, Shape::Fields(&LOG)]),
+        ),
+        ("unknown", "ignored", Shape::Word(|| names(&UNKNOWN))),
+    ],
+};
+
+const UNKNOWN: [(&str, Unknown); 3] = [
+    ("rejected", Unknown::Rejected),
+    ("unreported", Unknown::Unreported),
+    ("ignored", Unknown::Ignored),
+];
+
+/// `read-back` for a server that logs its options.
+const LOG: Schema =
+    Schema { what: "`read-back`", fields: &[("log", "Options in effect", Shape::Text)] };
+
+#[derive(Debug, Clone)]
+pub struct Service {
+    pub(super) name: String,
+    /// Of the user's files. The first service that names a `file` also gives the syntax of that.
+    pub(super) syntax: Syntax,
+    pub(super) destination: Destination,
+    /// If not empty, the only options that it has.
+    pub(super) names: Vec<String>,
+    reserved: Vec<String>,
+    repeatable: Vec<String>,
+    /// Options, each with the setting that controls it.
+    settings: Vec<(String, String)>,
+    /// The recipe's values that are not in the destination.
+    pub(super) sets: Vec<(String, Template)>,
+    pub(super) vendor: Vec<(String, Value)>,
+    pub(super) timers: Vec<(String, Value)>,
+    pub(super) read_back: Option<Report>,
+    pub(super) unknown: Unknown,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Destination {
+    Arguments,
+    /// An entry of `files`. `prefix` is empty, or a path that ends with a dot.
+    File {
+        path: String,
+        prefix: String,
+    },
+    /// A command that takes a name and a value.
+    Command(Template),
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Report {
+    Command(Template),
+    Log(String),
+}
+
+impl Service {
+    /// Directives for other programs, such as `[client] user`, are always reserved.
+    pub(super) fn reserves(&self, name: &str) -> bool {
+        name.starts_with(['[', '!', '+']) || matches_any(&self.reserved, name)
+    }
+
+    pub(super) fn lists(&self, name: &str) -> bool {
+        matches_any(&self.names, name)
+    }
+
+    pub(super) fn repeats(&self, name: &str) -> bool {
+        matches_any(&self.repeatable, name)
+    }
+
+    pub(super) fn setting_of(&self, name: &str) -> Option<&String> {
+        self.settings.iter().find(|it| key(&it.0) == key(name)).map(|(_, setting)| setting)
+    }
+
+    pub(super) fn default_of(&self, name: &str) -> Option<&Value> {
+        let mut defaults = self.timers.iter().chain(&self.vendor);
+        defaults.find(|it| key(&it.0) == key(name)).map(|(_, value)| value)
+    }
+
+    /// Whether the recipe names this option.
+    pub(super) fn knows(&self, name: &str) -> bool {
+        self.lists(name) || self.setting_of(name).is_some() || self.default_of(name).is_some()
+    }
+
+    /// Its file, and the prefix of its names there.
+    pub(super) fn place(&self) -> Option<(&str, &str)> {
+        match &self.destination {
+            Destination::File { path, prefix } => Some((path, prefix)),
+            _ => None,
+        }
+    }
+}
+
+/// In a pattern, `*` stands for any text.
+fn matches_any(patterns: &[String], name: &str) -> bool {
+    let name = key(name);
+    patterns.iter().any(|pattern| {
+        let pattern = key(pattern);
+        let Some((first, others)) = pattern.split_once('*') else { return pattern == name };
+        let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
+        let inside = name.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
+        middle.split('*').fold(inside, |rest, part| Some(rest?.split_once(part)?.1)).is_some()
+    })
+}
+
+pub fn read(reader: &Reader, field: &Entry, recipe: &Recipe, names: &[String]) -> Vec<Service> {
+    let entries = reader.entries(&field.value, "`options`", &["SERVICE: { syntax, file }"]);
+    entries.into_iter().flatten().filter_map(|it| service(reader, it, recipe, names)).collect()
+}
+
+fn service(reader: &Reader, entry: &Entry, recipe: &Recipe, names: &[String]) -> Option<Service> {
+    let fields = reader.fields(&entry.value, &entry.key_bytes, &SERVICE)?;
+    let entries = |name: &str| {
+        let all =
+            fields.get(name).and_then(|it| reader.entries(&it.value, name, &["OPTION: VALUE"]));
+        all.unwrap_or_default().iter()
+    };
+    let defaults = |name: &str| {
+        let default = |it: &Entry| (it.key.clone(), tree::value_of(&it.value, &reader.source.text));
+        Vec::from_iter(entries(name).map(default))
+    };
+    let template = |it: &Entry| Template::read(reader, &it.value, &it.key, Scope::Node, names);
+    let setting = |it: &Entry| {
+        let name = reader.text(&it.value, "a setting", "min-replicas")?;
+        if !recipe.settings.contains_key(&name) {
+            let accepted = instead_of(&name, recipe.settings.keys().map(String::as_str));
+            reader.refuse(&it.value.bytes, format!("unknown setting `{name}`"), accepted);
+        }
+        Some((it.key.clone(), name))
+    };
+    let read_back = fields.get("read-back").and_then(|it| {
+        if it.value.as_map().is_none() {
+            return template(it).map(Report::Command);
+        }
+        let fields = reader.fields(&it.value, &it.key_bytes, &LOG)?;
+        reader.text(&fields.require("log")?.value, "log", fields.example("log")).map(Report::Log)
+    });
+    let unknown = fields.get("unknown").and_then(|it| reader.word(&it.value, "policy", &UNKNOWN));
+    let (syntax, reserved, repeatable) = language(reader, &fields)?;
+    Some(Service {
+        name: entry.key.clone(),
+        syntax,
+        destination: destination(reader, &fields, entry, syntax, names)?,
+        names: patterns(reader, &fields, "names"),
+        reserved,
+        repeatable,
+        settings: entries("settings").filter_map(setting).collect(),
+        sets: entries("sets").filter_map(|it| Some((it.key.clone(), template(it)?))).collect(),
+        vendor: defaults("vendor"),
+        timers: defaults("timers"),
+        read_back,
+        unknown: unknown.unwrap_or_default(),
+    })
+}
+
+fn patterns(reader: &Reader, fields: &Fields, name: &str) -> Vec<String> {
+    let all = fields.get(name).map(|it| texts(reader, &it.value, name, fields.example(name)));
+    all.into_iter().flatten().map(|(pattern, _)| pattern).collect()
+}
+
+/// `syntax`, `reserved` and `repeatable`, including those of the target in `like`.
+fn language(reader: &Reader, fields: &Fields) -> Option<(Syntax, Vec<String>, Vec<String>)> {
+    let (syntax, mut reserved, mut repeatable) = match (fields.get("like"), fields.get("syntax")) {
+        (Some(like), None) => inherited_language(reader, like)?,
+        (Some(like), Some(_)) => {
+            let message = "`like` cannot be combined with `syntax`".into();
+            reader.refuse_field(like, message, "remove one of them");
+            return None;
+        }
+        (None, _) => {
+            let syntax = reader.word(&fields.require("syntax")?.value, "syntax", &SYNTAXES)?;
+            (syntax, Vec::new(), Vec::new())
+        }
+    };
+    reserved.extend(patterns(reader, fields, "reserved"));
+    repeatable.extend(patterns(reader, fields, "repeatable"));
+    Some((syntax, reserved, repeatable))
+}
+
+fn inherited_language(reader: &Reader, like: &Entry) -> Option<(Syntax, Vec<String>, Vec<String>)> {
+    let name = reader.text(&like.value, "like", "redis")?;
+    let inherited = splitbrain_targets::target(&name).and_then(|target| {
+        let source = Source::built_in("target", &name, target.recipe);
+        let (root, other) = (document::parse(&source).ok()?, Reader::new(&source));
+        let first = root.entry(FIELD.0)?.value.as_map()?.first()?;
+        language(&other, &other.fields(&first.value, &first.key_bytes, &SERVICE)?)
+    });
+    if inherited.is_none() {
+        let message = format!("`{name}` is not a built-in target with `options`");
+        reader.refuse(&like.value.bytes, message, "use `syntax` instead");
+    }
+    inherited
+}
+
+fn destination(
+    reader: &Reader,
+    fields: &Fields,
+    service: &Entry,
+    syntax: Syntax,
+    names: &[String],
+) -> Option<Destination> {
+    let text = |entry: &Entry| reader.text(&entry.value, &entry.key, fields.example(&entry.key));
+    match (fields.get("file"), fields.get("under"), fields.get("apply")) {
+        (Some(file), under, None) => {
+            let prefix = under.and_then(text).map(|path| path + ".").unwrap_or_default();
+            Some(Destination::File { path: text(file)?, prefix })
+        }
+        (None, None, Some(apply)) => {
+            Template::read(reader, &apply.value, "apply", Scope::Node, names)
+                .map(Destination::Command)
+        }
+        (None, None, None) if syntax == Syntax::Flags => Some(Destination::Arguments),
+        _ => {
+            let message = format!("the options of `{}` need exactly one destination", service.key);
+            let accepted = "use `file` (optionally with `under`), `apply`, or `syntax: flags`";
+            reader.refuse(&service.key_bytes, message, accepted);
+            None
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_match_every_spelling_of_a_name() {
+        let patterns = ["port", "tls-*", "*_command", "*ssl*", "P"].map(String::from);
+        for name in ["Port", "loose_port", "tls_key", "archive-command", "a.ssl.b", "ssl", "P"] {
+            assert!(matches_any(&patterns, name), "{name}");
+        }
+        for name in ["ports", "report", "command", "p"] {
+            assert!(!matches_any(&patterns, name), "{name}");
+        }
+    }
+}
