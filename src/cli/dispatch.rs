@@ -47,7 +47,8 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Bundle(arguments) => commands::bundle::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
         CommandArgs::Plan(WithTarget { target, arguments }) => {
-            commands::plan::execute(&target, &arguments.plan, &arguments.options, arguments.rules)
+            let super::PlanArgs { plan, options, rules, commands } = &arguments;
+            commands::plan::execute(&target, plan, options, *rules, *commands)
         }
         CommandArgs::List(arguments) => commands::list::execute(&arguments),
         CommandArgs::Show(arguments) => commands::show::execute(&arguments),

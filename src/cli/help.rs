@@ -27,7 +27,7 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     ("Clients", &["rate", "concurrency", "routing", "command-timeout", "after-recovery"]),
     ("Checks", &["expect", "assume", "diverges", "fail-fast", "for-hunt"]),
     ("Parallel runs", &["at-once", "plan", "image", "parts", "part", "collect"]),
-    ("Output", &["results", "json", "cuts-per-year", "rules"]),
+    ("Output", &["results", "json", "cuts-per-year", "rules", "commands"]),
 ];
 
 /// Puts a flag under its heading.

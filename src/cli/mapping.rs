@@ -6,6 +6,9 @@ use clap::Args;
 use serde::de::{DeserializeOwned, IntoDeserializer, value};
 use splitbrain_checkers::format::{EventType, Mapping, Order, Status};
 
+use crate::document::does_not_parse;
+use crate::document::mistakes::Mistake;
+use crate::document::source::Source;
 use crate::variables::read_text;
 
 const HEADING: &str = "Reading the history";
@@ -72,7 +75,16 @@ impl MappingFlags {
 }
 
 fn read(file: &Path) -> anyhow::Result<Mapping> {
-    Ok(serde_yaml::from_str(&read_text(file)?)?)
+    let source = Source::new(file.display().to_string(), read_text(file)?);
+    serde_yaml::from_str(&source.text).map_err(|error| {
+        let Mistake { place, message, accepted } = does_not_parse(&source, &error, "mapping");
+        match error.without_snippet() {
+            serde_yaml::Error::DuplicateMappingKey { .. } => {
+                anyhow::anyhow!("line {}: {message}; {accepted}", place.line())
+            }
+            _ => error.into(),
+        }
+    })
 }
 
 fn word<T: DeserializeOwned>(text: &str) -> Result<T, String> {
@@ -84,4 +96,18 @@ fn entry<T: DeserializeOwned>(text: &str) -> Result<(String, T), String> {
     let parts = text.rsplit_once('=').filter(|(from, to)| !from.is_empty() && !to.is_empty());
     let (from, to) = parts.ok_or("expected two names joined by `=`")?;
     Ok((from.to_owned(), word(to)?))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_duplicate_key_is_named_with_its_line() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "fields:\n  a: value\n  a: key\n").unwrap();
+        let error = super::read(file.path()).unwrap_err().to_string();
+        assert!(
+            error.starts_with("line 3: ") && error.ends_with("remove one of the two"),
+            "{error}"
+        );
+    }
 }

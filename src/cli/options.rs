@@ -30,6 +30,9 @@ pub(crate) struct PlanArgs {
     /// Also print the firewall rules, and the commands that run as root on an existing cluster
     #[arg(long)]
     pub rules: bool,
+    /// Also print the commands that start and probe the nodes, with their files and environment
+    #[arg(long)]
+    pub commands: bool,
     #[command(flatten)]
     pub options: RunOptions,
 }

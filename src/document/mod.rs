@@ -255,6 +255,10 @@ pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error, what: &st
         format!("use straight quotes: YAML does not treat `{quote}` as a quote")
     } else if place.line_text().starts_with("```") {
         "remove the lines of the Markdown code fence".to_string()
+    } else if message.starts_with("duplicate mapping key") {
+        "remove one of the two".to_string()
+    } else if let Some(hint) = unquoted::indicator(&place) {
+        hint
     } else if message.starts_with("tabs ") {
         "use spaces: YAML does not allow tabs in indentation".to_string()
     } else {
@@ -331,6 +335,20 @@ mod tests {
         assert_eq!(find(&["http", "read"]), "read");
         assert_eq!(find(&["http", "read", "absent"]), "read");
         assert_eq!(find(&["http", "codes", "1"]), "404");
+    }
+
+    #[test]
+    fn a_value_that_starts_with_an_indicator_is_shown_with_quotes() {
+        for value in ["*.log", "**/*.snap", "*", "*wal*", "@daily", "%d"] {
+            for text in [
+                format!("when: {{ file: {value} }}"),
+                format!("a: [{value}, b]"),
+                format!("file: {value}\n"),
+            ] {
+                let hint = parse(&Source::new("file", &*text)).expect_err(&text).accepted;
+                assert!(hint.contains(&format!("`\"{value}\"`")), "{text}: {hint}");
+            }
+        }
     }
 
     #[test]

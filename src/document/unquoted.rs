@@ -1,4 +1,4 @@
-//! Placeholders that were written without quotes, which YAML takes for maps.
+//! Strings that need quotes in YAML: placeholders, which it takes for maps, and patterns.
 
 use super::mistakes::Mistake;
 use super::source::Place;
@@ -61,4 +61,13 @@ pub fn unquoted_start(place: &Place) -> Option<Mistake> {
         message: format!("`{{{name}}}` without quotes is a map in YAML"),
         accepted: format!("quote the whole string: `\"{text}\"`"),
     })
+}
+
+/// The hint for an error at a value such as `*.log`, whose first character has a meaning in YAML.
+pub fn indicator(place: &Place) -> Option<String> {
+    let rest = &place.source.text[place.bytes.start..];
+    let value = rest.split(|it: char| it.is_whitespace() || ",]}".contains(it)).next()?;
+    let first = value.chars().next().filter(|it| "*@%".contains(*it))?;
+    let alias = if first == '*' { ", or define the anchor before its alias" } else { "" };
+    Some(format!("quote a string that starts with `{first}`: `\"{value}\"`{alias}"))
 }

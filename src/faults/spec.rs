@@ -97,6 +97,12 @@ impl FaultSpec {
         self.kind().is_some_and(|kind| kind.is_brief(&self.options))
     }
 
+    /// Whether it keeps the servers of its nodes from responding.
+    pub(crate) fn stops_servers(&self) -> bool {
+        self.kind().is_some_and(|kind| kind.leaves != super::NodeState::Up)
+            && super::process::of(&self.options).is_none_or(|name| name == super::SERVER)
+    }
+
     /// Whether it restarts nodes with other settings or on another version.
     pub(crate) fn reconfigures(&self) -> bool {
         matches!(self.options.rendered(), Some(Rendered::Configurations(_)))

@@ -58,6 +58,7 @@ pub use output::workload_file::in_yaml;
 pub(crate) use output::workload_file::{name_drawn_nodes, target_fields, workload_yaml};
 pub(crate) use output::{plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
+pub(crate) use rules::warnings::warnings as limit_warnings;
 #[cfg(test)]
 pub(crate) use target::attached::kube::tests::plan_on_pods;
 pub(crate) use target::attached::{project_containers, stopped_containers};

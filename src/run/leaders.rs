@@ -17,8 +17,7 @@ use tokio::time::{sleep, timeout};
 use super::feed::Feed;
 use crate::drivers;
 use crate::faults::TriggerEvent;
-use crate::spec::RunSpec;
-use crate::spec::expect::Quantity;
+use crate::spec::{RunSpec, expect};
 use crate::store::{LeaderSample, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::moves::AddressBook;
@@ -47,7 +46,7 @@ struct Pauses(Duration, Duration);
 
 const SANDBOX: Pauses = Pauses(Duration::from_millis(200), Duration::from_secs(1));
 const ATTACHED: Pauses = Pauses(Duration::from_secs(1), Duration::from_secs(4));
-/// A fault waits for the next sample, or elections are counted.
+/// A fault waits for the next sample, or a limit is measured from the samples.
 const TRIGGERS: Pauses = Pauses(Duration::from_millis(25), Duration::from_millis(250));
 
 /// Samples until it is dropped.
@@ -67,12 +66,12 @@ impl LeaderSampler {
         let nodes = target.nodes.database_names();
         let has_primary = plan.workload.faults().any(|fault| fault.needs_primary(&nodes));
         let has_command = !target.hooks.leader.is_empty();
-        let counts_elections = plan.workload.limits(Quantity::Elections);
+        let has_limit = expect::limits(&plan.workload.expect).any(|it| it.needs_leader(&nodes));
         // An external driver need not implement `primary` unless the workload uses it, and front ends do not lead.
         let driver = drivers::following(target, addresses).ok().filter(|driver| {
             driver.knows_primary()
                 && (has_primary
-                    || counts_elections
+                    || has_limit
                     || has_command
                     || !target.has_driver("external") && !target.nodes.has_storage())
         });
@@ -80,7 +79,7 @@ impl LeaderSampler {
         let mut cluster = drivers::cluster(target);
         cluster.surroundings.logs = Some(folder.driver_logs());
         let pauses = match target.is_attached() {
-            _ if counts_elections => TRIGGERS,
+            _ if has_limit => TRIGGERS,
             _ if plan
                 .workload
                 .triggers()

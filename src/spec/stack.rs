@@ -21,6 +21,9 @@ pub(crate) struct Stack {
     /// Those of a Compose project, by their key in a deployment.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub networks: BTreeMap<String, NetworkSpec>,
+    /// The `flags` of the first node, for `plan`. Its start command or its files contain them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub flags: Vec<String>,
     /// The Compose files that were read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub compose_files: Vec<PathBuf>,

@@ -1,4 +1,4 @@
-//! The text of `splitbrain plan --rules`. After an intended change, rewrite `snapshots/` and review the diff:
+//! The text of `splitbrain plan`. After an intended change, rewrite `snapshots/` and review the diff:
 //!
 //! ```text
 //! INSTA_UPDATE=always cargo test --test whole printed_plans
@@ -7,11 +7,11 @@
 use crate::support::splitbrain;
 
 const CASES: [(&str, &str); 10] = [
-    ("register", "register --target reference"),
+    ("register", "register --target reference --commands"),
     ("adapted", "audit/kill-leader --target reference --set mode=quorum"),
-    ("triggers", "tests/compat/workloads/triggers.yaml --target reference"),
+    ("triggers", "tests/compat/workloads/triggers.yaml --target reference --commands"),
     ("partitions", "tests/compat/workloads/partitions.yaml --target reference"),
-    ("data", "tests/compat/workloads/data.yaml --target etcd"),
+    ("data", "tests/compat/workloads/data.yaml --target etcd --commands"),
     ("network", "regions-partition --target reference"),
     ("load", "load-spike --target reference"),
     ("attached", "demo --target redis --attach 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003"),

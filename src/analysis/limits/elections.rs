@@ -17,7 +17,7 @@ const LONGEST_GAP: Duration = Duration::from_millis(500);
 /// A node that took longer to name no leader may not have responded at all. The sampler waits for 1 s.
 pub const SLOW: Duration = Duration::from_millis(900);
 /// The most time at the start and at the end of a run that may be without a known leader.
-const MARGIN: Duration = Duration::from_secs(2);
+pub(super) const MARGIN: Duration = Duration::from_secs(2);
 /// How long after a fault its node may still be starting.
 const STARTUP: Duration = Duration::from_secs(10);
 /// This many responses in a row without a leader show that it lost its role. One may be a network error.

@@ -8,24 +8,25 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
-use super::measure::{Answer, Measured, covers, is_in, worst};
+use super::measure::{Answer, Measured, worst};
+use super::scope::Scope;
 use crate::analysis::RunData;
 use crate::analysis::window::is_silenced;
-use crate::spec::expect::{LatencyWindow, Part};
+use crate::spec::expect::LatencyWindow;
 use crate::support::text;
 
 /// The worst of the nodes and classes. `percent` is 50, 95 or 99.
 pub(super) fn latency(
     run: &RunData,
-    part: &Part,
+    scope: &Scope,
     window: LatencyWindow,
     percent: usize,
     delays: &Delays,
 ) -> Answer {
     let rows = run.availability.rows.iter();
     let cells =
-        rows.filter(|row| row.period == Period::Healthy && covers(part, &row.node, row.class));
-    let is_absent = |row: &Row| spans(run, part, window, row).is_empty();
+        rows.filter(|row| row.period == Period::Healthy && scope.ever_covers(&row.node, row.class));
+    let is_absent = |row: &Row| spans(run, scope, window, row).is_empty();
     if window == LatencyWindow::DuringFaults && cells.clone().all(is_absent) {
         return Err("the faults stopped or paused every node that this limit covers".into());
     }
@@ -34,7 +35,7 @@ pub(super) fn latency(
         window => window,
     };
     let each = cells.filter_map(|row| {
-        let spans = spans(run, part, window, row);
+        let spans = spans(run, scope, window, row);
         (!spans.is_empty()).then(|| within(run, row, &spans, named, percent, delays))
     });
     worst(each, std::cmp::Ordering::Greater)
@@ -47,16 +48,15 @@ fn is_enough(operations: usize, percent: usize) -> bool {
 
 /// The times that the window covers for the row's node and class. A node that a fault has stopped has no
 /// latency.
-fn spans(run: &RunData, part: &Part, window: LatencyWindow, row: &Row) -> Vec<Range<Time>> {
+fn spans(run: &RunData, scope: &Scope, window: LatencyWindow, row: &Row) -> Vec<Range<Time>> {
     let is_stopped = |fault: usize| is_silenced(&run.faults, &run.partitions[fault], &row.node);
     let span = |it: &Window| match (window, it.period) {
+        (_, period) if !scope.covers_in(period, &row.node, row.class) => None,
         (_, Period::Cut { partition }) if is_stopped(partition) => None,
         // The first fault can hit the operations that are due just before it.
         (LatencyWindow::BeforeFaults, Period::Healthy) => Some(it.judged_from..it.judged_to),
         (LatencyWindow::WholeRun, _) => Some(it.from..it.to),
-        (LatencyWindow::DuringFaults, Period::Cut { partition }) => {
-            is_in(run, part, partition, &row.node).then_some(it.from..it.to)
-        }
+        (LatencyWindow::DuringFaults, Period::Cut { .. }) => Some(it.from..it.to),
         (LatencyWindow::AfterRecovery, Period::After { partition }) => {
             Some(it.from + recovery_time(run, partition, &row.node, row.class)..it.to)
         }

@@ -1,26 +1,26 @@
 //! How each metric is computed from a run.
 
-use std::cmp::Ordering::{self, Greater, Less};
+use std::cmp::Ordering::{self, Less};
 use std::ops::Range;
 
-use splitbrain_checkers::availability::{
-    Class, FirstSuccess, Level, Period, Recovery, Row, answered_within,
-};
+use splitbrain_checkers::availability::{Class, Level, Period, Row, answered_within};
 use splitbrain_checkers::convergence::{Agreement, Convergence, KeyStatus};
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::history::{Operation, Time};
 use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::staleness::{StaleRead, Staleness};
 
 use super::delays::Delays;
 use super::elections::elections;
 use super::latency::latency;
-use super::outages::{outage, uptime};
+use super::outages::{mttr, outage, outages, uptime};
 use super::propagation::propagation;
+use super::recovery::{back, failover};
+use super::scope::Scope;
+use super::shares::{conflicts, errors};
 use crate::analysis::evidence::missing_work;
-use crate::analysis::window::is_silenced;
 use crate::analysis::{Role, RunData, durable};
-use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity, Side};
+use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity};
 use crate::support::text;
 
 /// The error says why the metric is unknown.
@@ -54,16 +54,17 @@ pub(super) fn measure_in(
         true => Measured { amount: Amount::ZERO, ..measured },
         false => measured,
     };
-    match figure.quantity {
-        Quantity::Available => available(run, part, delays),
-        Quantity::Failover => failover(run, part, delays),
-        Quantity::ReadsBack => back(run, part, Class::Read, delays),
-        Quantity::WritesBack => back(run, part, Class::Write, delays),
-        Quantity::Outage => outage(run, part, delays),
-        Quantity::Uptime => uptime(run, part, delays),
-        Quantity::P50 => latency(run, part, window, 50, delays),
-        Quantity::P95 => latency(run, part, window, 95, delays),
-        Quantity::P99 => latency(run, part, window, 99, delays),
+    let scope = &Scope::new(run, part, figure.quantity);
+    let measured = match figure.quantity {
+        Quantity::Available => available(run, scope, delays),
+        Quantity::Failover => failover(run, scope, delays),
+        Quantity::ReadsBack => back(run, scope, Class::Read, delays),
+        Quantity::WritesBack => back(run, scope, Class::Write, delays),
+        Quantity::Outage => outage(run, scope, delays),
+        Quantity::Uptime => uptime(run, scope, delays),
+        Quantity::P50 => latency(run, scope, window, 50, delays),
+        Quantity::P95 => latency(run, scope, window, 95, delays),
+        Quantity::P99 => latency(run, scope, window, 99, delays),
         Quantity::Stale => stale(run, delays),
         Quantity::StaleBy => {
             let age = |read: &StaleRead| delays.discount(read.overwritten, read.age).into();
@@ -80,7 +81,15 @@ pub(super) fn measure_in(
         Quantity::MessagesPerOp => messages_per_op(run).map(unless_disrupted),
         Quantity::PropagationP50 => propagation(&run.history, 50, delays),
         Quantity::PropagationMax => propagation(&run.history, 100, delays),
-    }
+        Quantity::Outages => outages(run, scope, delays),
+        Quantity::Mttr => mttr(run, scope, delays),
+        Quantity::Errors => errors(run, scope, delays),
+        Quantity::Conflicts => conflicts(run, scope, delays),
+        Quantity::Leader => Err("the leader is no amount".into()),
+    };
+    let doubt = || scope.doubt.clone();
+    let measured = measured.map_err(|reason| doubt().unwrap_or(reason))?;
+    Ok(Measured { open: measured.open.or_else(doubt), ..measured })
 }
 
 fn whole(run: &RunData) -> Range<Time> {
@@ -107,20 +116,8 @@ pub(super) fn worst(all: impl Iterator<Item = Answer>, worse: Ordering) -> Answe
     }
 }
 
-/// Whether a node of this cut is asked about.
-pub(super) fn is_in(run: &RunData, part: &Part, cut: usize, node: &Name) -> bool {
-    let on_side = part.side.is_none_or(|side| {
-        let all = &run.partitions[cut].components;
-        let nodes = run.plan.target.nodes.topology().voters();
-        let size = |side: &[Name]| side.iter().filter(|node| nodes.contains(node)).count();
-        let larger = all.iter().find(|side| size(side) * 2 > nodes.len());
-        larger.is_some_and(|larger| larger.contains(node) == (side == Side::Majority))
-    });
-    on_side && (part.nodes.is_empty() || part.nodes.contains(node))
-}
-
-fn needs_cut(run: &RunData) -> Result<(), String> {
-    if run.partitions.is_empty() { Err("the run had no partition".into()) } else { Ok(()) }
+pub(super) fn needs_fault(run: &RunData) -> Result<(), String> {
+    if run.partitions.is_empty() { Err("the run had no fault".into()) } else { Ok(()) }
 }
 
 /// Why the figures may not be those of the run that was planned.
@@ -132,20 +129,11 @@ pub fn doubt(run: &RunData) -> Option<String> {
     run.incomplete.clone().or(unproven)
 }
 
-/// Whether the part includes this node and class.
-pub(super) fn covers(part: &Part, node: &Name, class: Class) -> bool {
-    has_class(part, class) && (part.nodes.is_empty() || part.nodes.contains(node))
-}
-
-fn has_class(part: &Part, class: Class) -> bool {
-    part.classes.is_empty() || part.classes.contains(&class)
-}
-
-fn available(run: &RunData, part: &Part, delays: &Delays) -> Answer {
-    needs_cut(run)?;
+fn available(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
+    needs_fault(run)?;
     let cell = |row: &Row| {
         let Period::Cut { partition } = row.period else { return None };
-        if !has_class(part, row.class) || !is_in(run, part, partition, &row.node) {
+        if !scope.covers(partition, &row.node, row.class) {
             return None;
         }
         let Row { node, answered, class, .. } = row;
@@ -173,60 +161,6 @@ fn disrupted(run: &RunData, row: &Row, delays: &Delays) -> usize {
             && delays.disrupt(it.due()..it.due() + bound)
     };
     run.history.operations.iter().filter(is_disrupted).count()
-}
-
-/// From the beginning of a period until answers lasted. Where none did, it took longer than the
-/// period.
-fn until_answered(
-    run: &RunData,
-    recovery: &Recovery,
-    success: FirstSuccess,
-    period: Period,
-    when: &str,
-    delays: &Delays,
-) -> Answer {
-    let Recovery { node, class, partition, .. } = recovery;
-    let place = format!("{class} at {node} after {} {} {when}", run.stretch(), partition + 1);
-    let (from, to) = run.availability.window(period).map(|it| (it.from, it.to)).unwrap_or_default();
-    let amount = |time| delays.discount(from, time).into();
-    match success {
-        FirstSuccess::After { time } => Ok(Measured { amount: amount(time), place, open: None }),
-        FirstSuccess::NotExercised => Err(format!("there were no {place}")),
-        FirstSuccess::Never { .. } => {
-            let open = format!("{class} at {node} had not recovered by then");
-            Ok(Measured { amount: amount(to.since(from)), place, open: Some(open) })
-        }
-    }
-}
-
-fn failover(run: &RunData, part: &Part, delays: &Delays) -> Answer {
-    needs_cut(run)?;
-    let mut part = part.clone();
-    if part.nodes.is_empty() {
-        part.side = part.side.or(Some(Side::Majority));
-    }
-    let of = run.availability.recoveries.iter().filter(|recovery| {
-        has_class(&part, recovery.class)
-            && is_in(run, &part, recovery.partition, &recovery.node)
-            && !is_silenced(&run.faults, &run.partitions[recovery.partition], &recovery.node)
-    });
-    let times = of.map(|recovery| {
-        let period = Period::Cut { partition: recovery.partition };
-        until_answered(run, recovery, recovery.after_cut, period, "began", delays)
-    });
-    worst(times, Greater)
-}
-
-fn back(run: &RunData, part: &Part, class: Class, delays: &Delays) -> Answer {
-    needs_cut(run)?;
-    let of = run.availability.recoveries.iter().filter(|recovery| {
-        recovery.class == class && is_in(run, part, recovery.partition, &recovery.node)
-    });
-    let times = of.map(|recovery| {
-        let period = Period::After { partition: recovery.partition };
-        until_answered(run, recovery, recovery.after_heal, period, "healed", delays)
-    });
-    worst(times, Greater)
 }
 
 /// The staleness, if there were reads.

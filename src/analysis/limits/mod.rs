@@ -4,16 +4,20 @@
 mod delays;
 pub(super) mod elections;
 mod latency;
+mod leader;
 mod measure;
 mod outages;
 mod propagation;
+mod recovery;
+mod scope;
+mod shares;
 
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
 use serde::{Deserialize, Serialize};
 
 use super::RunData;
-use crate::spec::expect::{Amount, Limit};
+use crate::spec::expect::{Amount, Limit, Quantity};
 use delays::Delays;
 pub use measure::{Measured, measure};
 use measure::{doubt, lower_bound, measure_in};
@@ -36,11 +40,19 @@ pub struct LimitView {
     pub measured: String,
 }
 
-/// Takes the figure from the run and compares.
+/// Measures the limit's metric and compares it with the bound.
 pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
+    let (result, measured) = match limit.figure.quantity {
+        Quantity::Leader => leader::judge(limit, run),
+        _ => compare(limit, run),
+    };
+    LimitView { limit: limit.text.clone(), result, measured }
+}
+
+fn compare(limit: &Limit, run: &RunData) -> (Held, String) {
     let no_delays = Delays::default();
     let measured = measure_in(limit.figure, run, &limit.part, limit.window(), &no_delays);
-    let (result, measured) = match measured {
+    match measured {
         Err(reason) => (Held::Unknown, format!("unknown: {reason}")),
         Ok(Measured { amount, place, open }) => {
             let lowered =
@@ -62,8 +74,7 @@ pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
                 more.map_or(measured.clone(), |open| format!("unknown: {measured}, but {open}")),
             )
         }
-    };
-    LimitView { limit: limit.text.clone(), result, measured }
+    }
 }
 
 /// Why this violating amount may not be the system's fault.
@@ -97,6 +108,9 @@ fn held(limit: &Limit, measured: Ordering, is_open: bool) -> Held {
 
 #[cfg(test)]
 mod tests {
+    mod seeded;
+    mod stopped;
+
     use std::time::Duration;
 
     use splitbrain_checkers::availability::{self, FirstSuccess, Level, Period};

@@ -20,7 +20,7 @@ use crate::faults::{Fault, KINDS};
 use crate::install::is_present;
 use crate::plan::{AUDIT_PREFIX, CUTS, WORKLOADS, for_any_target, is_listed};
 use crate::spec::described_checks;
-use crate::spec::expect::{FIGURES, Figure, Takes};
+use crate::spec::expect::{ALIASES, FIGURES, Figure, Takes};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, wrap, wrap_beside};
 use crate::workload::TYPES;
@@ -138,9 +138,10 @@ const OF_A_PART: Kind = Kind {
     value: "the worst of all nodes and operations, or of those in brackets: n2, majority, minority, reads, \
             writes",
     heading: "metrics of the worst node and operation (narrow them in parentheses to \
-              a node, majority, minority, reads or writes)",
+              a node, leader, followers, untouched, majority, minority, reads or writes)",
 };
 const OF_ALL: Kind = Kind { value: "of the whole run", heading: "metrics of the whole run" };
+const ALIAS: Kind = Kind { value: "other names", heading: "other names" };
 
 const PARTITION_VARIANTS: [(&str, &str); 4] = [
     ("partition: { between: [[n1], [n2]] }", "blocks only the links between two lists of nodes"),
@@ -206,7 +207,7 @@ pub(crate) fn execute(arguments: &ListArgs) -> Exit {
             cuts.chain(others).chain(timed).collect()
         }
         Listing::Checkers => checkers(),
-        Listing::Figures => FIGURES.iter().map(figure).collect(),
+        Listing::Figures => metrics(),
     };
     let lines = match listing {
         Listing::Workloads => workloads::lines(columns),
@@ -252,6 +253,17 @@ fn lines(entries: &[Entry], columns: usize) -> Vec<String> {
 
 fn entry(name: &str, about: &str) -> Entry {
     Entry { name: name.into(), about: about.into(), example: None, kind: None }
+}
+
+fn metrics() -> Vec<Entry> {
+    let mut figures = Vec::from_iter(&FIGURES);
+    figures.sort_by_key(|figure| figure.takes == Takes::Nothing);
+    let aliases = ALIASES.iter().map(|alias| Entry {
+        example: Some(alias.example),
+        kind: Some(ALIAS),
+        ..entry(alias.names[0], alias.about)
+    });
+    figures.into_iter().map(figure).chain(aliases).collect()
 }
 
 fn figure(figure: &Figure) -> Entry {

@@ -7,7 +7,7 @@ use splitbrain_checkers::verdict::{Failover, Kind};
 use crate::drivers::password;
 use crate::faults::partition::{Cut, CutError, union};
 use crate::faults::{FaultSpec, Roles, Timing};
-use crate::plan::partition_length;
+use crate::plan::{limit_warnings, partition_length};
 use crate::spec::expect::{self, LatencyWindow, Limit};
 use crate::spec::{
     Check, FAILOVER_ADVICE, FAILOVER_WAIT, Partition, PhaseSpec, RunSpec, TargetSpec, cap_phases,
@@ -47,6 +47,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
         );
     }
     lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));
+    lines.extend(limit_warnings(plan));
     lines.extend(failover_note(plan));
     lines.extend(BTreeSet::from_iter(phases.iter().filter_map(early_heal_note)));
     if phases.iter().any(PhaseSpec::is_fault) {

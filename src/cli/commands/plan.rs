@@ -1,4 +1,4 @@
-//! `splitbrain plan`: prints the timeline, and with `--rules` the firewall rules, without starting anything.
+//! `splitbrain plan`: prints what a run would do, without starting anything.
 
 use std::collections::BTreeSet;
 
@@ -21,6 +21,7 @@ pub(crate) fn execute(
     arguments: &PlanArguments,
     options: &RunOptions,
     with_rules: bool,
+    with_commands: bool,
 ) -> Exit {
     let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
     match planned.and_then(|it| it.with_mode(options)) {
@@ -38,7 +39,11 @@ pub(crate) fn execute(
                 say(format!("splitbrain: {told}"));
             }
             let columns = Screen::stdout().columns;
-            print!("{}", printed(&plan, columns, &|phase| partitions(&plan, phase, with_rules)));
+            let rules = |phase: &PhaseSpec| partitions(&plan, phase, with_rules);
+            print!("{}", printed(&plan, columns, with_commands, &rules));
+            if !plan.target.is_attached() && !with_commands {
+                println!("\n`--commands` prints how the nodes are started.");
+            }
             if plan.target.is_attached() && !with_rules {
                 println!(
                     "\n`--rules` prints the firewall rules and the commands that run as root."

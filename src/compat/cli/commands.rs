@@ -46,7 +46,7 @@ pub fn plan(arguments: &PlanArguments) -> Exit {
 /// [`plan`] with all options of the command line.
 pub fn plan_with(arguments: &PlanArguments, options: &RunOptions) -> Exit {
     let target = target_args(&arguments.target, &arguments.set, &options.source);
-    commands::plan::execute(&target, arguments, options, false)
+    commands::plan::execute(&target, arguments, options, false, false)
 }
 
 pub fn hunt(arguments: &HuntArguments) -> Exit {

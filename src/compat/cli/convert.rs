@@ -87,7 +87,7 @@ fn basic(BasicCommand { command, options, hunt: hunt_options }: BasicCommand) ->
         }),
         Command::Plan(plan) => CommandArgs::Plan(WithTarget {
             target: target_args(&plan.target, &plan.set, &options.source),
-            arguments: PlanArgs { plan, rules: false, options },
+            arguments: PlanArgs { plan, rules: false, commands: false, options },
         }),
         Command::Hunt(hunt) => CommandArgs::Hunt(WithTarget {
             target: target_args(&hunt.target, &hunt.set, &TargetSource::default()),

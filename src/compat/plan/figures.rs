@@ -59,11 +59,11 @@ const fn row(index: usize) -> Figure {
     let expect::Figure { quantity, name, unit, takes, needs, worse, about, example } =
         expect::FIGURES[index];
     let quantity = match quantity {
-        Internal::Available => Quantity::Available,
-        Internal::Failover | Internal::Elections => Quantity::Failover,
+        Internal::Available | Internal::Errors | Internal::Conflicts => Quantity::Available,
+        Internal::Failover | Internal::Elections | Internal::Leader => Quantity::Failover,
         Internal::ReadsBack => Quantity::ReadsBack,
         Internal::WritesBack => Quantity::WritesBack,
-        Internal::Outage => Quantity::Outage,
+        Internal::Outage | Internal::Outages | Internal::Mttr => Quantity::Outage,
         Internal::Uptime => Quantity::Uptime,
         Internal::P50 => Quantity::P50,
         Internal::P95 => Quantity::P95,

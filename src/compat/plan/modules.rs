@@ -93,7 +93,7 @@ pub mod printed {
     /// The whole text in lines of at most `columns`. `rules` gives the rules of a phase with a
     /// partition, which are printed unchanged below the phase.
     pub fn printed(plan: &Plan, columns: usize, rules: &dyn Fn(&Phase) -> String) -> String {
-        summary::printed(&plan.into(), columns, &|phase| rules(&phase.into()))
+        summary::printed(&plan.into(), columns, true, &|phase| rules(&phase.into()))
     }
 }
 

@@ -173,7 +173,12 @@ impl Injector for BadLinks {
             }
             _ => nodes == ALL_NODES,
         };
-        is_implied.then(|| format!("link {options}"))
+        if is_implied {
+            return Some(format!("link {options}"));
+        }
+        let (mut others, mut to) = (options.clone(), Options::default());
+        to.set("to", others.take("to")?);
+        Some(format!("link {others} from {nodes} {to}"))
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
@@ -253,7 +258,7 @@ mod tests {
         options.set("to", json!(["n2", "n1"]));
         let label = |nodes| crate::faults::label(LINK.name, nodes, &options);
         assert_eq!(label("n1 n2"), "link hold, to [n2, n1]");
-        assert_eq!(label("n3"), "link hold, to [n2, n1] on n3");
+        assert_eq!(label("n3"), "link hold from n3 to [n2, n1]");
     }
 
     #[test]

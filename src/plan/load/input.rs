@@ -12,7 +12,7 @@ use crate::plan::registry::Registry;
 use crate::plan::target::maelstrom::use_program;
 use crate::plan::target::recipe::{self, Recipe};
 use crate::plan::target::{attached, compose, login};
-use crate::plan::yaml::fields::Reader;
+use crate::plan::yaml::fields::{EXTENSION, Reader};
 use crate::spec::{NodeSpec, RunRequest, TargetRef, TargetSource};
 
 /// A file that was found and parsed.
@@ -49,7 +49,10 @@ pub fn open(
 ) -> Option<Opened> {
     let found = files::find(reader, bytes, name, kind, registry)?;
     let parse = if kind == Kind::Target { compose::parse_target } else { document::parse };
-    let root = parse(&found.source).map_err(|mistake| mistakes.push(*mistake)).ok()?;
+    let mut root = parse(&found.source).map_err(|mistake| mistakes.push(*mistake)).ok()?;
+    if let document::Kind::Map(entries) = &mut root.kind {
+        entries.retain(|entry| !entry.key.starts_with(EXTENSION));
+    }
     let kind = found.kind.or_else(|| Kind::of(&root, registry)).unwrap_or(kind);
     Some(Opened { found, root, kind })
 }

@@ -10,7 +10,7 @@ use crate::plan::rules::{self, Problem, Subject};
 use crate::plan::target::fault_options;
 use crate::plan::target::recipe::Recipe;
 
-use crate::plan::workload::{Draft, expectations, fault_flag, sql};
+use crate::plan::workload::{Draft, expectations, fault_flag, regions, sql};
 use crate::spec::WorkloadSpec;
 use crate::spec::expect::Quantity;
 
@@ -40,7 +40,9 @@ pub fn validate(
     }
 
     let cluster = &configured.cluster;
-    expectations::add(line, &arguments.expect, &mut draft.workload, draft.unclear, cluster);
+    let regions = cluster.nodes.as_ref().map(|it| regions::members(draft, it)).unwrap_or_default();
+    let (workload, unclear) = (&mut draft.workload, draft.unclear);
+    expectations::add(line, &arguments.expect, workload, unclear, cluster, &regions);
     if draft.workload.limits(Quantity::MessagesPerOp)
         && recipe.is_some()
         && context.maelstrom().is_none()

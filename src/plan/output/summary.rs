@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::overview::Overview;
 use crate::faults::FaultSpec;
 use crate::plan::workload::running_time;
 use crate::spec::expect::Expectation;
@@ -27,6 +28,7 @@ const RULES_INDENT: usize = 8;
 struct Page {
     text: String,
     columns: usize,
+    with_commands: bool,
 }
 
 impl Page {
@@ -49,8 +51,15 @@ impl Page {
 
 /// The whole text in lines of at most `columns`. `rules` gives the text of the rules of a phase that
 /// cuts links; what it returns is printed below the phase as it is.
-pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> String) -> String {
-    let mut page = Page { text: String::new(), columns };
+/// `with_commands` adds how the nodes are started, configured and probed.
+pub fn printed(
+    plan: &RunSpec,
+    columns: usize,
+    with_commands: bool,
+    rules: &dyn Fn(&PhaseSpec) -> String,
+) -> String {
+    let mut page = Page { text: String::new(), columns, with_commands };
+    overview(&mut page, &Overview::of(plan));
     let (workload, target) = (&plan.workload, &plan.target);
     let topology = target.nodes.topology();
     let driver = target.driver.as_ref().map_or("no driver".into(), |name| format!("driver {name}"));
@@ -58,6 +67,9 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
     line(&mut page, "target", &format!("{} ({driver})", target.name));
     for (name, value) in &target.settings {
         line(&mut page, "", &format!("--set {name}={value}"));
+    }
+    if !target.stack.flags.is_empty() {
+        line(&mut page, "flags", &target.stack.flags.join(" "));
     }
     config(&mut page, target);
     for (label, build) in ["version", "upgrade to"].into_iter().zip(&target.versions.builds) {
@@ -95,11 +107,16 @@ pub fn printed(plan: &RunSpec, columns: usize, rules: &dyn Fn(&PhaseSpec) -> Str
         key_notice(target).iter().for_each(|notice| line(&mut page, "writes", notice));
         table_notice(target).iter().for_each(|notice| line(&mut page, "tables", notice));
     }
+    let mut needs_gap = true;
     for node in target.nodes.all() {
-        page.gap();
+        if needs_gap {
+            page.gap();
+        }
+        let start = page.text.len();
         let deployment = target.stack.deployments.get(&node.name);
         node_lines(&mut page, node, deployment);
         deployment.iter().for_each(|deployment| deployment_lines(&mut page, deployment));
+        needs_gap = page.text[start..].lines().count() > 1;
     }
     target.config.secrets().mask_text(&page.text)
 }
@@ -122,6 +139,15 @@ fn config(page: &mut Page, target: &TargetSpec) {
             line(page, if position == 0 { label } else { "" }, &text::plain(words));
         }
     }
+}
+
+fn overview(page: &mut Page, Overview { what_happens, conditions, otherwise }: &Overview) {
+    page.wrapped("", 0, what_happens);
+    page.gap();
+    page.put("It passes if:");
+    conditions.iter().for_each(|condition| page.wrapped("  - ", 4, condition));
+    page.wrapped("", 0, otherwise);
+    page.gap();
 }
 
 /// Start, length and content of every phase.
@@ -335,18 +361,18 @@ fn cluster(page: &mut Page, target: &TargetSpec) {
         [("version", &target.version), ("setup", &hooks.setup), ("prepare", &target.prepare)]
     {
         if let Some(command) = command {
-            line(page, label, command);
+            detail(page, label, command);
         }
     }
     for (node, command) in &hooks.after_start {
-        line(page, "after-start", &format!("on {node}: {command}"));
+        detail(page, "after-start", &format!("on {node}: {command}"));
     }
     if let Some((node, probe)) = hooks.leader.first_key_value() {
-        line(page, "leader", &format!("as run for {node}: {}", probe.command));
+        detail(page, "leader", &format!("as run for {node}: {}", probe.command));
     }
     for (operation, commands) in &target.admin {
         if let Some((node, command)) = commands.first_key_value() {
-            line(page, "admin", &format!("{operation}, as run on {node}: {command}"));
+            detail(page, "admin", &format!("{operation}, as run on {node}: {command}"));
         }
     }
     pairs(page, "sysctl", &target.sysctl);
@@ -394,11 +420,11 @@ fn server_lines(
     deployment: Option<&Deployment>,
 ) {
     for process in &server.beside {
-        line(page, "  beside", &format!("{}: {}", process.name, process.start));
+        detail(page, "  beside", &format!("{}: {}", process.name, process.start));
     }
     server.container.iter().for_each(|container| container_lines(page, container));
     if !server.start.is_empty() {
-        line(page, "  start", &server.start);
+        detail(page, "  start", &server.start);
     }
     if server.restart {
         let when = match deployment.filter(|it| it.restarts_only_at_start).map(|it| it.restart) {
@@ -408,19 +434,25 @@ fn server_lines(
             Some(_) => " until the cluster is ready",
             None => "",
         };
-        line(page, "  restart", &format!("processes that exit are restarted{when}"));
+        detail(page, "  restart", &format!("processes that exit are restarted{when}"));
     }
     if !server.errors.is_empty() {
-        line(page, "  errors", &format!("log lines containing `{}`", server.errors.join("` or `")));
+        detail(
+            page,
+            "  errors",
+            &format!("log lines containing `{}`", server.errors.join("` or `")),
+        );
     }
-    pairs(page, "  environment", &server.environment);
+    if page.with_commands {
+        pairs(page, "  environment", &server.environment);
+    }
     for (path, content) in &server.files {
         let lines = content.lines().count();
         let plural = if lines == 1 { "" } else { "s" };
-        line(page, "  file", &format!("{path}, {lines} line{plural}"));
+        detail(page, "  file", &format!("{path}, {lines} line{plural}"));
     }
     let Some(ready) = &server.ready else {
-        return line(page, "  ready", &readiness_without_probe(node));
+        return detail(page, "  ready", &readiness_without_probe(node));
     };
     let probe = match &ready.probe {
         ReadyProbe::Http(url) => format!("GET {url}"),
@@ -430,7 +462,7 @@ fn server_lines(
         true => String::new(),
         false => format!(", response contains `{}`", ready.contains),
     };
-    line(page, "  ready", &format!("{probe}{contains}, within {}", time(ready.within)));
+    detail(page, "  ready", &format!("{probe}{contains}, within {}", time(ready.within)));
 }
 
 fn readiness_without_probe(node: &NodeSpec) -> String {
@@ -471,12 +503,12 @@ fn container_lines(page: &mut Page, container: &ContainerSpec) {
     }
     for (label, words) in [("  entrypoint", entrypoint), ("  command", command)] {
         let words = words.as_ref().map(|words| Vec::from_iter(words.iter().map(|it| quoted(it))));
-        words.iter().for_each(|words| line(page, label, &words.join(" ")));
+        words.iter().for_each(|words| detail(page, label, &words.join(" ")));
     }
     user.iter().for_each(|user| line(page, "  user", user));
     for hook in &container.post_start {
         let words = Vec::from_iter(hook.command.iter().map(|word| quoted(word)));
-        line(page, "  post_start", &words.join(" "));
+        detail(page, "  post_start", &words.join(" "));
     }
     let is_secret = |path: &String| references.is_some_and(|it| it.secrets.contains(path));
     for Mount { source, target, read_only, .. } in mounts {
@@ -511,6 +543,13 @@ fn pairs(page: &mut Page, label: &str, pairs: &BTreeMap<String, String>) {
     }
 }
 
+/// A line that only `--commands` shows.
+fn detail(page: &mut Page, label: &str, value: &str) {
+    if page.with_commands {
+        line(page, label, value);
+    }
+}
+
 /// A label with its value.
 fn line(page: &mut Page, label: &str, value: &str) {
     page.wrapped(&format!("{label:<width$} ", width = INDENT - 1), INDENT, value);
@@ -521,7 +560,7 @@ mod tests {
     use super::*;
 
     fn wrap(words: &str) -> Vec<String> {
-        let mut page = Page { text: String::new(), columns: 80 };
+        let mut page = Page { text: String::new(), columns: 80, with_commands: true };
         line(&mut page, "start", words);
         page.text.lines().map(str::to_string).collect()
     }

@@ -6,7 +6,10 @@ use splitbrain_checkers::history::{Function, Name};
 use splitbrain_checkers::verdict::Kind;
 
 use super::{CAP_PHASE, Cluster, Unclear};
-use crate::spec::expect::{Expectation, LatencyWindow, Needs, Quantity, Takes};
+use crate::faults::{Choice, FaultSpec, FaultTarget};
+use crate::spec::expect::{
+    Expectation, Group, INITIAL, LatencyWindow, Limit, Needs, Quantity, Side, Takes, may_conflict,
+};
 use crate::spec::{Check, PhaseSpec, WorkloadSpec, cap_phases};
 use crate::support::names::instead_of;
 
@@ -25,20 +28,7 @@ pub fn problems(
         Expectation::Limit(limit) => limit,
         Expectation::Verdict(kind) => return without_cuts(*kind, workload),
     };
-    let mut problems = Vec::new();
-    if let Some(nodes) = cluster.serving() {
-        for node in limit.part.nodes.iter().filter(|node| !nodes.contains(node)) {
-            let windows = LatencyWindow::ALL.into_iter().filter(|_| limit.figure.is_latency());
-            let known = (nodes.iter().map(Name::as_ref))
-                .chain(["reads", "writes", "majority", "minority"])
-                .chain(windows.map(|(word, _)| word));
-            let message = match cluster.database().is_some_and(|all| all.contains(node)) {
-                true => format!("`{limit}` cannot be measured: {node} has no clients"),
-                false => format!("{} has no node `{node}`", cluster.description),
-            };
-            problems.push((message, instead_of(node, known)));
-        }
-    }
+    let mut problems = unknown_nodes(limit, cluster);
     let asks = |class: Class| {
         let of_class = |function: &&Function| Class::of(function) == Some(class);
         let mut asked = workload.operations.iter().filter(|(_, weight)| **weight > 0);
@@ -52,7 +42,9 @@ pub fn problems(
         let message = format!("`{limit}` cannot be measured: the workload has no {class}");
         problems.push((message, format!("add {class} to `operations`, or remove the limit")));
     }
-    if let Some((why, accepted)) = unsupported(limit.figure.quantity, workload, cluster) {
+    let unmeasurable = unsupported(limit, workload, unclear, cluster)
+        .or_else(|| selects_nothing(limit, workload, cluster).filter(|_| !unclear.phases));
+    if let Some((why, accepted)) = unmeasurable {
         problems.push((format!("`{limit}` cannot be measured: {why}"), accepted.into()));
         return problems;
     }
@@ -66,10 +58,17 @@ pub fn problems(
             "add a fault, or use `whole-run`",
         ),
         Needs::Nothing => return problems,
+        Needs::Cut if limit.figure.quantity == Quantity::Failover => (
+            unclear.phases
+                || workload.faults().any(|it| it.shape().is_some() || it.stops_servers()),
+            "no fault partitions the network or stops a server",
+            "add a phase such as `- { kill: leader, for: 8s }`, or limit `outage`",
+        ),
         Needs::Cut => (
             unclear.phases || workload.phases.iter().any(PhaseSpec::has_partition),
             "the workload has no partition",
-            "add a phase such as `- { partition: { isolate: one }, for: 8s }`",
+            "add a phase such as `- { partition: { isolate: one }, for: 8s }`, or use \
+             `uptime` or `untouched`, which suit any fault",
         ),
         Needs::Heal => (
             unclear.phases || workload.phases.windows(2).any(goes_on),
@@ -103,20 +102,83 @@ pub fn problems(
     problems
 }
 
-/// Why the target or the data type lacks this metric, with advice.
-fn unsupported(
-    quantity: Quantity,
+/// The words for nodes that select none with clients, or for `leader` none of the database.
+fn unknown_nodes(limit: &Limit, cluster: &Cluster) -> Vec<(String, String)> {
+    let Some(topology) = &cluster.nodes else { return Vec::new() };
+    let is_leader = limit.figure.quantity == Quantity::Leader;
+    let nodes = if is_leader { topology.database().to_vec() } else { topology.serving() };
+    let mut words = Vec::from_iter(nodes.iter().map(Name::as_str));
+    if is_leader {
+        words.push(INITIAL);
+    } else {
+        words.extend(["reads", "writes", "majority", "minority"]);
+        words.extend(Group::ALL.map(Group::word));
+        words
+            .extend(LatencyWindow::ALL.iter().filter(|_| limit.figure.is_latency()).map(|it| it.0));
+    }
+    let is_group = |word: &str| !is_leader && Group::of(word, topology.all()).is_some();
+    let unknown =
+        limit.part.nodes.iter().filter(|it| !words.contains(&it.as_str()) && !is_group(it));
+    let problem = |node: &Name| {
+        let message = match topology.all().contains(node) {
+            true if is_leader => {
+                format!("`{limit}` cannot be measured: {node} is no database node")
+            }
+            true => format!("`{limit}` cannot be measured: {node} has no clients"),
+            false => format!("{} has no node `{node}`", cluster.description),
+        };
+        (message, instead_of(node, words.iter().copied()))
+    };
+    unknown.map(problem).collect()
+}
+
+/// Why the faults leave the limit's side or group without nodes, with advice.
+fn selects_nothing(
+    limit: &Limit,
     workload: &WorkloadSpec,
     cluster: &Cluster,
 ) -> Option<(String, &'static str)> {
+    let untouched = limit.groups(cluster.database().unwrap_or_default()) == [Group::Untouched];
+    let hits_all = |fault: &FaultSpec| {
+        fault.target == FaultTarget::Nodes(Choice::All) && fault.timing.rolling.is_zero()
+    };
+    let has_partition = workload.phases.iter().any(PhaseSpec::has_partition);
+    let is_recovery = matches!(limit.figure.quantity, Quantity::ReadsBack | Quantity::WritesBack);
+    let why = match limit.part.side {
+        side if (untouched || side.is_some()) && workload.faults().next().is_none() => {
+            (limit.needs() == Needs::Nothing).then_some("the workload has no fault")?
+        }
+        _ if untouched && limit.part.nodes.len() == 1 && workload.faults().all(hits_all) => {
+            "every fault hits all nodes"
+        }
+        // Stored plans may have a recovery time of the minority without a partition.
+        Some(Side::Minority) if !has_partition && !is_recovery => "the workload has no partition",
+        _ => return None,
+    };
+    Some((why.into(), "remove the word for the nodes, or add a fault that spares some"))
+}
+
+/// Why the target or the data type lacks this metric, with advice.
+fn unsupported(
+    limit: &Limit,
+    workload: &WorkloadSpec,
+    unclear: Unclear,
+    cluster: &Cluster,
+) -> Option<(String, &'static str)> {
+    let conflicts = workload.operations.iter().any(|(it, weight)| *weight > 0 && may_conflict(it));
     let removes = workload.operations.get(&Function::from_name("remove")).is_some_and(|it| *it > 0);
     let is_grow_only = matches!(workload.data_type.copies, Some(DataType::Set))
         && !removes
         && !workload.data_type.features().is_ordered;
-    match quantity {
-        Quantity::Elections if cluster.no_primary => Some((
+    let needs_leader = limit.needs_leader(cluster.database().unwrap_or_default());
+    match limit.figure.quantity {
+        _ if needs_leader && cluster.no_primary => Some((
             format!("{} has no known leader", cluster.description),
             "use a target that reports its leader, or remove the limit",
+        )),
+        Quantity::Conflicts if !conflicts && !unclear.operations => Some((
+            "the workload has neither `cas` nor transactions".into(),
+            "add `cas` to `operations`, or use a type with transactions such as `bank`",
         )),
         Quantity::PropagationP50 | Quantity::PropagationMax if !is_grow_only => Some((
             "the workload is not a grow-only set".into(),
@@ -134,6 +196,7 @@ fn has_regions_and_partition(phase: &PhaseSpec) -> bool {
 fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
     const LIMIT: &str = "a limit such as `writes-back<2s` or `lost=0`";
     let is_unjudged = workload.faults().next().is_some() && cap_phases(&workload.phases).is_empty();
+    let has_delay = workload.faults().any(|it| it.options.value("delay").is_some());
     let (why, accepted) = match (is_unjudged, workload.is_of_promise()) {
         _ if kind == Kind::Inconclusive => return Vec::new(),
         _ if workload.load.routing.moves() => {
@@ -148,6 +211,12 @@ fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
             "no partition of this workload qualifies for a CAP verdict: with a latency limit or \
              other faults, `link: { regions }` is a fault",
             format!("move `regions` to `network:`, or use {LIMIT}"),
+        ),
+        (true, false) if has_delay && workload.phases.iter().any(PhaseSpec::has_partition) => (
+            "no partition of this workload qualifies for a CAP verdict: a `link` delay is a fault",
+            "move the delays to `network: { delay: 40ms }`, or to its `regions` and `distances`, \
+             and give the partition a phase of its own"
+                .into(),
         ),
         (true, false) => (
             "no partition of this workload qualifies for a CAP verdict",

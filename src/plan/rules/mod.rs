@@ -11,6 +11,7 @@ mod load;
 mod nodes;
 mod partitions;
 mod timing;
+pub mod warnings;
 
 use std::time::Duration;
 

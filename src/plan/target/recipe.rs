@@ -261,8 +261,9 @@ fn require_nodes(reader: &Reader, fields: &Fields, registry: &Registry, has_imag
         let accepted = format!("use `extends: {name}` instead, or add `nodes` and `start`");
         return reader.refuse(&entry.key_bytes, message, accepted);
     }
-    fields.require("nodes");
-    if !has_image {
+    // A list has the addresses of an existing cluster, which needs no `start`.
+    let is_list = |entry: &Entry| matches!(entry.value.kind, document::Kind::List(_));
+    if !fields.require("nodes").is_some_and(is_list) && !has_image {
         fields.require("start");
     }
 }

@@ -48,7 +48,7 @@ fn node(plan: &RunSpec, number: usize) -> &ServerSpec {
 }
 
 fn text(plan: &RunSpec) -> String {
-    printed(plan, 200, &|_| String::new())
+    printed(plan, 200, true, &|_| String::new())
 }
 
 #[test]

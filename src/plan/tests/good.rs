@@ -381,8 +381,8 @@ checks        linearizable, convergent, available
 cluster       3 nodes, supported operations: read, write, cas
 failover      up to 2s allowed
 ";
-    let text = printed(&plan, 80, &rules);
-    assert!(text.starts_with(expected), "{text}");
+    let text = printed(&plan, 80, true, &rules);
+    assert!(text.contains(expected), "{text}");
     let node = "\
 n3            10.77.0.3
   start       exec store --data {data} --peers
@@ -390,7 +390,9 @@ n3            10.77.0.3
   ready       GET http://10.77.0.3:80/health, response contains `ok`, within 30s
 ";
     assert!(text.ends_with(node), "{text}");
-    for line in printed(&difficult(), 80, &|_| String::new()).lines() {
+    let brief = printed(&plan, 80, false, &rules);
+    assert!(brief.ends_with("n2            10.77.0.2\nn3            10.77.0.3\n"), "{brief}");
+    for line in printed(&difficult(), 80, true, &|_| String::new()).lines() {
         assert!(line.chars().count() <= 80, "{line}");
     }
 }

@@ -1,6 +1,7 @@
 //! What people write who begin: one cause is one mistake, and what has an obvious meaning is taken.
 
 mod examples;
+mod limits;
 mod spellings;
 mod targets;
 mod vocabulary;

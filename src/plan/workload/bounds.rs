@@ -1,16 +1,11 @@
-//! Limits with another name for their metric, or written as maps: `p99: 100ms`, `available: { majority: 99% }`.
+//! Limits that are written as maps: `p99: 100ms`, `available: { majority: 99% }`.
 
 use std::cmp::Ordering;
-use std::ops::Range;
-
-use splitbrain_checkers::availability::Class;
 
 use super::{Draft, expectations};
 use crate::document::Entry;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::expect::{FIGURES, Figure, SIGNS, Unit};
-use crate::spec::{PhaseSpec, WorkloadSpec};
-use crate::support::names::canonical;
+use crate::spec::expect::{Quantity, SIGNS, Unit, figure_named as figure};
 
 /// The heading of the percentiles.
 pub const LATENCY: &str = "latency";
@@ -36,48 +31,8 @@ struct Limit<'a> {
     sign: Option<&'static str>,
 }
 
-fn figure(word: &str) -> Option<&'static Figure> {
-    let name = canonical(word, &FIGURES.map(|figure| figure.name))?;
-    FIGURES.iter().find(|figure| figure.name == name)
-}
-
 pub fn is_metric(word: &str) -> bool {
     figure(word).is_some()
-}
-
-/// The metric that a bound on availability limits.
-pub fn availability(workload: &WorkloadSpec) -> &'static str {
-    if workload.phases.iter().any(PhaseSpec::has_partition) { "available" } else { "uptime" }
-}
-
-/// Adds a verdict, or a limit for each metric that its name stands for.
-pub fn push(reader: &Reader, bytes: &Range<usize>, text: &str, draft: &mut Draft) -> Option<()> {
-    let (name, rest) = text.split_at(text.find(|it| it == '(' || SIGNS.contains(&it)).unwrap_or(0));
-    let mut metrics = metrics(name.trim(), rest.trim(), &draft.workload);
-    if metrics.is_empty() {
-        metrics.push(name);
-    }
-    metrics
-        .iter()
-        .try_for_each(|it| expectations::push(reader, bytes, &format!("{it}{rest}"), draft))
-}
-
-fn metrics(name: &str, bound: &str, workload: &WorkloadSpec) -> Vec<&'static str> {
-    let has = |class| {
-        workload.operations.iter().any(|(it, weight)| *weight > 0 && Class::of(it) == Some(class))
-    };
-    match &*name.replace('_', "-") {
-        "availability" => vec![availability(workload)],
-        "staleness" if bound.ends_with('%') => vec!["stale"],
-        "staleness" => vec!["stale-by"],
-        "recovery" | "recovery-time" => {
-            [(Class::Read, "reads-back"), (Class::Write, "writes-back")]
-                .into_iter()
-                .filter_map(|(class, metric)| has(class).then_some(metric))
-                .collect()
-        }
-        name => Vec::from_iter(figure(name).map(|figure| figure.name)),
-    }
 }
 
 /// Adds the limits that the value of `entry` puts on a metric.
@@ -98,7 +53,7 @@ impl<'a> Limit<'a> {
                 _ => "5s",
             };
             let bound = reader.text(&entry.value, &format!("`{}`", entry.key), example)?;
-            return push(reader, &entry.value.bytes, &self.text(bound.trim()), draft);
+            return expectations::push(reader, &entry.value.bytes, &self.text(bound.trim()), draft);
         };
         let read = entries.iter().map(|entry| self.with(&entry.key).read(reader, entry, draft));
         Vec::from_iter(read).into_iter().collect()
@@ -121,7 +76,7 @@ impl<'a> Limit<'a> {
             Some(sign) => sign,
             None if bound.starts_with(SIGNS) => "",
             None if figure.is_some_and(|figure| figure.worse == Ordering::Less) => ">=",
-            None if bound == "0" => "=",
+            None if bound == "0" || figure.is_some_and(|it| it.quantity == Quantity::Leader) => "=",
             None => "<=",
         };
         let name = figure.map_or(self.metric, |figure| figure.name);

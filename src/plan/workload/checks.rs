@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use splitbrain_checkers::transactions::Level;
 
-use super::{Draft, bounds};
+use super::{Draft, bounds, expectations};
 use crate::document::{Entry, Kind};
 use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::expect::{Expectation, SIGNS};
+use crate::spec::expect::{Expectation, SIGNS, availability};
 use crate::spec::{Check, PhaseSpec, cap_phases};
 use crate::support::names::{canonical, instead_of, misspelt};
 use crate::workload::REGISTRY;
@@ -181,7 +181,7 @@ impl Items<'_> {
         match self.find(word) {
             Some(check) if !(is_expectation && self.is_expect) => self.add(check, bytes),
             None if !is_expectation && !self.is_expect => return self.unknown(word, bytes),
-            _ => bounds::push(self.reader, bytes, word, self.draft)?,
+            _ => expectations::push(self.reader, bytes, word, self.draft)?,
         }
         Some(())
     }
@@ -213,7 +213,7 @@ impl Items<'_> {
                 let accepted = "remove it. A verdict such as `expect: AP` excuses what it implies";
                 return reject(format!("`{key}` cannot be `false`"), accepted);
             }
-            (Some(Check::Available), _) => bounds::availability(&self.draft.workload),
+            (Some(Check::Available), _) => availability(&self.draft.workload),
             (Some(check), _) => {
                 self.add(check, key_bytes);
                 match check {

@@ -1,41 +1,63 @@
 //! Parses the verdicts and limits of a workload, and `--expect`, which adds to them.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+
+use splitbrain_checkers::history::Name;
 
 use super::Draft;
 use crate::document::mistakes::Mistakes;
 use crate::document::source::Source;
 use crate::plan::rules::{Cluster, Subject, Unclear, expectations};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::expect::{Expectation, NotExpected};
+use crate::spec::expect::{Expectation, NotExpected, with_metric_names};
 use crate::spec::{RunSpec, WorkloadSpec};
 
 /// What was written on the command line, with its places.
 type Written = [(String, Range<usize>)];
+/// The nodes of each region.
+type Regions = BTreeMap<String, Vec<Name>>;
 
 /// Adds a verdict or a limit of the workload file.
 pub fn push(reader: &Reader, bytes: &Range<usize>, written: &str, draft: &mut Draft) -> Option<()> {
-    let expectation = parse(reader, bytes, written)?;
-    draft.put(Subject::Expectation(draft.workload.expect.len()), bytes);
-    draft.workload.expect.push(expectation);
+    for expectation in parse(reader, bytes, written, &draft.workload)? {
+        draft.put(Subject::Expectation(draft.workload.expect.len()), bytes);
+        draft.workload.expect.push(expectation);
+    }
     Some(())
 }
 
-fn parse(reader: &Reader, bytes: &Range<usize>, written: &str) -> Option<Expectation> {
-    match written.parse() {
-        Ok(expectation) => Some(expectation),
-        Err(NotExpected { message, accepted }) => {
-            reader.refuse(bytes, message, accepted);
-            None
-        }
+/// A verdict, or a limit for each metric that its name stands for.
+pub fn resolve(written: &str, workload: &WorkloadSpec) -> Result<Vec<Expectation>, NotExpected> {
+    with_metric_names(written, workload).iter().map(|text| text.parse()).collect()
+}
+
+fn parse(
+    reader: &Reader,
+    bytes: &Range<usize>,
+    written: &str,
+    workload: &WorkloadSpec,
+) -> Option<Vec<Expectation>> {
+    let refuse = |NotExpected { message, accepted }| reader.refuse(bytes, message, accepted);
+    resolve(written, workload).map_err(refuse).ok()
+}
+
+/// Reports the errors that do not depend on the workload, if that could not be read.
+pub fn check(line: &Reader, written: &Written) {
+    let mut any = Draft::new("", 0);
+    any.use_default_operations();
+    for (text, bytes) in written {
+        parse(line, bytes, text, &any.workload);
     }
 }
 
-/// Notes what is wrong in itself, where nothing is known of the workload.
-pub fn check(line: &Reader, written: &Written) {
-    for (text, bytes) in written {
-        parse(line, bytes, text);
-    }
+/// Replaces the services and regions in a limit with their nodes. Keywords stay.
+pub fn name_nodes(expectation: &mut Expectation, cluster: &Cluster, regions: &Regions) {
+    let (Expectation::Limit(limit), Some(topology)) = (expectation, &cluster.nodes) else { return };
+    *limit = limit.with_nodes(|word| match topology.lookup(word) {
+        nodes if nodes.is_empty() => regions.get(word).cloned().unwrap_or_default(),
+        nodes => nodes,
+    });
 }
 
 /// Adds what was written on the command line, as far as it fits.
@@ -45,15 +67,19 @@ pub fn add(
     workload: &mut WorkloadSpec,
     unclear: Unclear,
     cluster: &Cluster,
+    regions: &Regions,
 ) {
     for (text, bytes) in written {
-        let Some(expectation) = parse(line, bytes, text) else { continue };
-        for (message, accepted) in expectations::problems(&expectation, workload, unclear, cluster)
-        {
-            line.refuse(bytes, message, accepted);
-        }
-        if !workload.expect.contains(&expectation) {
-            workload.expect.push(expectation);
+        for mut expectation in parse(line, bytes, text, workload).unwrap_or_default() {
+            name_nodes(&mut expectation, cluster, regions);
+            for (message, accepted) in
+                expectations::problems(&expectation, workload, unclear, cluster)
+            {
+                line.refuse(bytes, message, accepted);
+            }
+            if !workload.expect.contains(&expectation) {
+                workload.expect.push(expectation);
+            }
         }
     }
 }
@@ -77,7 +103,7 @@ pub fn add_expectations(plan: &mut RunSpec, written: &[String]) -> Result<(), Mi
         nodes: Some(target.nodes.topology()),
         ..Cluster::default()
     };
-    add(&line, &places, &mut plan.workload, Unclear::default(), &cluster);
+    add(&line, &places, &mut plan.workload, Unclear::default(), &cluster, &Regions::new());
     let mistakes = Mistakes::new(line.into_mistakes());
     if mistakes.is_empty() { Ok(()) } else { Err(mistakes) }
 }

@@ -24,7 +24,7 @@ mod repeat;
 pub mod replay;
 mod selectors;
 pub mod services;
-mod spelling;
+pub mod spelling;
 pub mod sql;
 pub mod timing;
 

@@ -64,7 +64,9 @@ pub fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
 /// Completes the network once the workload has its final faults.
 pub fn adapt(line: &Reader, arguments: &Arguments, draft: &mut Draft, cluster: &Cluster) {
     if !cluster.attached {
-        let of_line = arguments.expect.iter().filter_map(|(text, _)| text.parse().ok());
+        let of_line = arguments.expect.iter().flat_map(|(text, _)| {
+            super::expectations::resolve(text, &draft.workload).unwrap_or_default()
+        });
         let expected: Vec<Expectation> = of_line.chain(draft.workload.expect.clone()).collect();
         // A limit on latency was written for phases without the delay.
         if !expect::limits(&expected).any(|limit| limit.figure.is_latency()) {

@@ -94,7 +94,11 @@ pub type Located = (Partition, Vec<Range<usize>>);
 
 /// Whether a key says how a partition looks: `isolate`.
 pub fn is_shape(key: &str) -> bool {
-    shape_keys().chain(shape::names(&WORDS)).any(|name| name == key)
+    shape_words().any(|name| name == key)
+}
+
+pub fn shape_words() -> impl Iterator<Item = &'static str> {
+    shape_keys().chain(shape::names(&WORDS))
 }
 
 fn shape_keys() -> impl Iterator<Item = &'static str> {

@@ -14,7 +14,7 @@ use crate::plan::workload::draw::draw;
 use crate::spec::{Check, PhaseSpec, cap_phases};
 use crate::workload::REGISTRY;
 
-/// Replaces the services and regions in all faults with their nodes, so that later stages see only node names.
+/// Replaces the services and regions in all faults and limits with their nodes, so that later stages see only node names.
 pub fn name_nodes(draft: &mut Draft, cluster: &Cluster) {
     let Some(topology) = &cluster.nodes else { return };
     let regions = super::regions::members(draft, topology);
@@ -22,6 +22,9 @@ pub fn name_nodes(draft: &mut Draft, cluster: &Cluster) {
         nodes if nodes.is_empty() => regions.get(word).cloned().unwrap_or_default(),
         nodes => nodes,
     };
+    for expectation in &mut draft.workload.expect {
+        super::expectations::name_nodes(expectation, cluster, &regions);
+    }
     let count = |fault: &FaultSpec| fault.shape().map_or(0, |shape| shape.names().len());
     let mut random = ChaCha8Rng::seed_from_u64(draft.seed);
     for (number, phase) in draft.workload.phases.iter_mut().enumerate() {

@@ -41,6 +41,17 @@ const UNDOING: [(&str, &str); 6] = [
     ("pause", "resume"),
 ];
 
+/// The keys that a phase or a fault may have besides its fields and their aliases.
+pub fn other_keys() -> Vec<&'static str> {
+    let shapes = partition::shape_words();
+    let mut keys =
+        Vec::from_iter(SHORTHANDS.map(|it| it.0).into_iter().chain(LABELS).chain(shapes));
+    keys.extend(UNDOING.map(|it| it.1));
+    keys.dedup();
+    keys.push("after");
+    keys
+}
+
 /// A word, or the keys of a map, with each alias replaced by one of the `known` names.
 pub fn names(node: &Node, known: &[&str]) -> Node {
     let mut node = node.clone();

@@ -18,6 +18,9 @@ use crate::support::names::{hint, instead_of, listed, nearest};
 /// A field that a map may have: its name, an example of its value, and the form of that.
 pub type Field<'a> = (&'a str, &'a str, Shape<'a>);
 
+/// A top-level field with this prefix is ignored, as in Compose, so it can hold anchors.
+pub const EXTENSION: &str = "x-";
+
 /// What a map may hold.
 pub struct Schema<'a> {
     /// For a sentence: `a workload`.

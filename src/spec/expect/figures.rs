@@ -3,6 +3,7 @@
 use std::cmp::Ordering::{self, Greater, Less};
 
 use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::Function;
 
 use super::amount::Unit;
 
@@ -43,6 +44,11 @@ pub enum Quantity {
     MessagesPerOp,
     PropagationP50,
     PropagationMax,
+    Outages,
+    Mttr,
+    Errors,
+    Conflicts,
+    Leader,
 }
 
 /// What may stand in brackets behind its name.
@@ -68,8 +74,13 @@ pub enum Needs {
     Convergent,
 }
 
+/// Whether a store can reject this operation because of a concurrent one.
+pub fn may_conflict(function: &Function) -> bool {
+    matches!(function.as_str(), "cas" | "txn" | "transfer" | "transaction")
+}
+
 /// Add new ones at the end: the first 15 are the released table.
-pub const FIGURES: [Figure; 19] = [
+pub const FIGURES: [Figure; 24] = [
     Figure {
         quantity: Quantity::Available,
         name: "available",
@@ -87,7 +98,7 @@ pub const FIGURES: [Figure; 19] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Cut,
         worse: Greater,
-        about: "time from a partition until its larger side responds steadily",
+        about: "time from a partition, or a stop of the leader, until the majority responds steadily",
         example: "failover(writes)<5s",
     },
     Figure {
@@ -97,7 +108,7 @@ pub const FIGURES: [Figure; 19] = [
         takes: Takes::Nodes(Class::Read),
         needs: Needs::Heal,
         worse: Greater,
-        about: "recovery time after a fault until every node serves reads steadily",
+        about: "time from the end of a fault until every node serves reads steadily",
         example: "reads-back<1s",
     },
     Figure {
@@ -107,7 +118,7 @@ pub const FIGURES: [Figure; 19] = [
         takes: Takes::Nodes(Class::Write),
         needs: Needs::Heal,
         worse: Greater,
-        about: "recovery time after a fault until every node serves writes steadily",
+        about: "time from the end of a fault until every node serves writes steadily",
         example: "writes-back<2s",
     },
     Figure {
@@ -117,7 +128,7 @@ pub const FIGURES: [Figure; 19] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "longest outage that no partition explains",
+        about: "longest outage of a node that no partition isolates",
         example: "outage<500ms",
     },
     Figure {
@@ -187,7 +198,7 @@ pub const FIGURES: [Figure; 19] = [
         takes: Takes::Nothing,
         needs: Needs::Linearizable,
         worse: Greater,
-        about: "most writes that a single read missed",
+        about: "writes that the stalest read missed",
         example: "versions-behind<=1",
     },
     Figure {
@@ -259,5 +270,55 @@ pub const FIGURES: [Figure; 19] = [
         worse: Greater,
         about: "longest time until a broadcast or set element is visible on every node",
         example: "propagation-max<600ms",
+    },
+    Figure {
+        quantity: Quantity::Outages,
+        name: "outages",
+        unit: Unit::Count,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "outages that did not overlap",
+        example: "outages(untouched)<=3",
+    },
+    Figure {
+        quantity: Quantity::Mttr,
+        name: "mttr",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Heal,
+        worse: Greater,
+        about: "mean time to recovery of the faults that caused an outage",
+        example: "mttr<3s",
+    },
+    Figure {
+        quantity: Quantity::Errors,
+        name: "errors",
+        unit: Unit::Share,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "share of operations that failed or timed out",
+        example: "errors(untouched)<1%",
+    },
+    Figure {
+        quantity: Quantity::Conflicts,
+        name: "conflicts",
+        unit: Unit::Share,
+        takes: Takes::Nodes(Class::Write),
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "share of writes that were aborted by a conflict or failed to compare-and-set",
+        example: "conflicts<10%",
+    },
+    Figure {
+        quantity: Quantity::Leader,
+        name: "leader",
+        unit: Unit::Count,
+        takes: Takes::Nothing,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "who leads at the end: `leader=n1|n2`, `leader!=n1` or `leader=initial`",
+        example: "leader=n1",
     },
 ];

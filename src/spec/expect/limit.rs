@@ -1,4 +1,4 @@
-//! How a limit is written: `writes-back<2s`, `lost=0`, `available(n2,reads)>=99.9%`.
+//! How a limit is written: `writes-back<2s`, `lost=0`, `available(n2,reads)>=99.9%`, `leader=n1`.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -8,10 +8,10 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::verdict::Kind;
 
-use super::NotExpected;
 use super::amount::{Amount, Unit};
-use super::figures::{FIGURES, Figure, Needs, Takes};
+use super::figures::{FIGURES, Figure, Quantity, Takes};
 use super::window::LatencyWindow;
+use super::{ALIASES, NotExpected};
 use crate::spec::word;
 use crate::support::names::hint;
 
@@ -21,7 +21,7 @@ pub struct Limit {
     /// As it was written, without blanks.
     pub text: String,
     pub figure: &'static Figure,
-    /// What it is about; all where nothing is named.
+    /// What it covers; all where nothing is named. Of `leader`: the nodes after the sign.
     pub part: Part,
     /// When a latency is measured, if the limit names it.
     pub named_window: Option<LatencyWindow>,
@@ -36,8 +36,49 @@ impl Limit {
         words.extend(self.part.classes.iter().map(Class::to_string));
         words
             .extend(LatencyWindow::ALL.iter().find(|it| it.1 == window).map(|it| it.0.to_string()));
-        let bound = comparison(&self.text).map_or("", |(at, _)| &self.text[at..]);
-        format!("{}({}){bound}", self.figure.name, words.join(","))
+        self.text_with(self.figure.name, &words)
+    }
+
+    /// The same bound on the same operations, for another metric or other nodes: `outage(untouched,writes)<5s`.
+    pub(crate) fn text_for(&self, metric: &str, nodes: Option<&str>) -> String {
+        let classes = self.part.classes.iter().map(Class::to_string);
+        self.text_with(metric, &Vec::from_iter(nodes.map(String::from).into_iter().chain(classes)))
+    }
+
+    fn text_with(&self, metric: &str, words: &[String]) -> String {
+        let words = if words.is_empty() { String::new() } else { format!("({})", words.join(",")) };
+        format!("{metric}{words}{}{}", self.comparison.sign, self.written_bound())
+    }
+
+    /// What follows the comparison.
+    pub(crate) fn written_bound(&self) -> &str {
+        self.text.split_once(self.comparison.sign).map_or("", |(_, bound)| bound)
+    }
+
+    /// The limit with each word that `lookup` knows, such as a region, replaced by its nodes.
+    pub(crate) fn with_nodes(&self, lookup: impl Fn(&str) -> Vec<Name>) -> Limit {
+        let replace = |word: &str| match lookup(word) {
+            nodes if nodes.is_empty() || !self.part.nodes.iter().any(|it| **it == *word) => {
+                word.to_string()
+            }
+            nodes => nodes.join(","),
+        };
+        let is_separator = |it: char| "(),|!".contains(it) || SIGNS.contains(&it);
+        let (name, rest) = self.text.split_at(self.figure.name.len());
+        let words = rest.split_inclusive(is_separator).map(|part| {
+            let word = part.trim_end_matches(is_separator);
+            replace(word) + &part[word.len()..]
+        });
+        format!("{name}{}", words.collect::<String>()).parse().unwrap_or_else(|_| self.clone())
+    }
+
+    /// Whether only amounts above the bound, or at it, violate it.
+    pub(crate) fn is_upper(&self) -> bool {
+        !self.comparison.allows(Greater) && self.allows(Amount::ZERO)
+    }
+
+    pub(crate) fn allows(&self, amount: Amount) -> bool {
+        self.comparison.allows(amount.cmp(&self.bound))
     }
 }
 
@@ -93,7 +134,22 @@ const COMPARISONS: [Comparison; 8] = [
     Comparison { sign: "=", allows: &[Equal] },
 ];
 
+/// Only `leader` has it.
+const UNEQUAL: Comparison = Comparison { sign: "!=", allows: &[Less, Greater] };
+
 impl Comparison {
+    /// As in `at most 5s`.
+    pub(crate) fn in_words(self) -> &'static str {
+        match self.allows {
+            [Less] => "under",
+            [Less, Equal] => "at most",
+            [Equal, Greater] => "at least",
+            [Greater] => "over",
+            [Equal] => "exactly",
+            _ => "not",
+        }
+    }
+
     pub fn allows(self, ordering: Ordering) -> bool {
         self.allows.contains(&ordering)
     }
@@ -108,6 +164,11 @@ impl FromStr for Limit {
             return Err(without_comparison(written.trim(), &text));
         };
         let (before, bound) = (&text[..at], &text[at + comparison.sign.len()..]);
+        if let Some(leader) = FIGURES.iter().find(|it| it.quantity == Quantity::Leader)
+            && before.split(['(', '!']).next() == Some(leader.name)
+        {
+            return of_leader(leader, text);
+        }
         let (name, parts) = match before.split_once('(') {
             Some((name, rest)) => (
                 name,
@@ -127,6 +188,22 @@ impl FromStr for Limit {
         sensible(figure, comparison, bound, &text)?;
         Ok(Limit { figure, part, named_window, comparison, bound, text })
     }
+}
+
+/// `leader=n1|n2` or `leader!=n1`.
+fn of_leader(figure: &'static Figure, text: String) -> Result<Limit, NotExpected> {
+    let mut signs = COMPARISONS.into_iter().filter(|it| it.allows == [Equal]).chain([UNEQUAL]);
+    let parsed = signs.find_map(|comparison| {
+        let names = text[figure.name.len()..].strip_prefix(comparison.sign)?.split(['|', ',']);
+        Some((comparison, Vec::from_iter(names.map(Name::from))))
+    });
+    let Some((comparison, nodes)) = parsed.filter(|it| it.1.iter().all(|node| !node.is_empty()))
+    else {
+        let message = format!("`{text}` does not say who leads at the end");
+        return Err(NotExpected::new(message, "`leader=n1|n2`, `leader!=n1` or `leader=initial`"));
+    };
+    let part = Part { nodes, ..Part::default() };
+    Ok(Limit { text, figure, part, named_window: None, comparison, bound: Amount::ZERO })
 }
 
 /// The first sign, and where it is.
@@ -167,7 +244,10 @@ fn without_comparison(written: &str, text: &str) -> NotExpected {
 
 fn figure(name: &str) -> Result<&'static Figure, NotExpected> {
     FIGURES.iter().find(|figure| figure.name == name).ok_or_else(|| {
-        let names: Vec<&str> = FIGURES.iter().map(|figure| figure.name).collect();
+        let aliases = ALIASES.iter().map(|alias| alias.names[0]);
+        let names = FIGURES.iter().map(|figure| figure.name).chain(aliases);
+        // The planner resolves aliases. Without a workload, one leads to its metrics.
+        let names = Vec::from_iter(names.filter(|known| *known != name));
         let accepted = hint(name, &names);
         let accepted = accepted.as_deref().unwrap_or("a metric in `splitbrain list metrics`");
         NotExpected::new(format!("unknown metric `{name}`"), accepted)
@@ -193,7 +273,7 @@ fn part(figure: &Figure, written: &str) -> Result<Part, NotExpected> {
         let message = format!("`{}({written})` names several windows", figure.name);
         return Err(NotExpected::new(message, "one limit for each window"));
     }
-    let has_sides = figure.needs != Needs::Nothing || windows == [LatencyWindow::DuringFaults];
+    let has_sides = !figure.is_latency() || windows == [LatencyWindow::DuringFaults];
     for word in written.split(',').filter(|word| LatencyWindow::named(word).is_none()) {
         let class = match word {
             "reads" | "read" => Some(Class::Read),
@@ -209,7 +289,7 @@ fn part(figure: &Figure, written: &str) -> Result<Part, NotExpected> {
             ("majority" | "minority", _) if !has_sides => {
                 let message =
                     format!("`{}` is not measured per partition, so it has no {word}", figure.name);
-                return Err(NotExpected::new(message, "node names"));
+                return Err(NotExpected::new(message, "node names, or the window `during-faults`"));
             }
             ("majority", _) => part.side = Some(Side::Majority),
             ("minority", _) => part.side = Some(Side::Minority),
@@ -276,6 +356,23 @@ mod tests {
     }
 
     #[test]
+    fn only_the_words_for_nodes_are_replaced() {
+        let lookup = |word: &str| match word {
+            "east" | "reads" | "outage" => vec!["n1".into(), "n2".into()],
+            _ => Vec::new(),
+        };
+        for (written, named) in [
+            ("outage(east,n3,reads)<1s", "outage(n1,n2,n3,reads)<1s"),
+            ("outage(outage)<1s", "outage(n1,n2)<1s"),
+            ("leader!=n3|east", "leader!=n3|n1,n2"),
+        ] {
+            assert_eq!(limit(written).with_nodes(lookup).text, named);
+        }
+        let other = limit("leader != n3|n1,n2");
+        assert_eq!((other.part.nodes.len(), other.comparison.allows(Equal)), (3, false));
+    }
+
+    #[test]
     fn a_node_is_no_window() {
         let written = limit("p99(write, whole-run-1) <= 1s");
         assert_eq!(written.named_window, None);
@@ -306,6 +403,10 @@ mod tests {
             ("p99(majority)<1s", "not measured per partition"),
             ("uptime(whole-run)>99%", "has no window"),
             ("p99(whole-run,during-faults)<1s", "one limit for each window"),
+            ("leader<2", "`leader!=n1`"),
+            ("leader(n1)=1", "`leader!=n1`"),
+            ("leader=n1|", "`leader!=n1`"),
+            ("recovry<5s", "did you mean `recovery`"),
             ("lost>=0", "always holds"),
             ("lost<0", "can never hold"),
             ("available<=100%", "always holds"),

@@ -3,11 +3,15 @@
 //!
 //! - `figures`: the table of metrics
 //! - `limit`: the syntax of a limit
+//! - `aliases`: the other names of metrics
+//! - `group`: the words that select nodes
 //! - `window`: when a latency is measured
 //! - `amount`: numbers with a unit, compared exactly
 
+mod aliases;
 mod amount;
 mod figures;
+mod group;
 mod limit;
 mod window;
 
@@ -16,8 +20,10 @@ use std::str::FromStr;
 
 use splitbrain_checkers::verdict::Kind;
 
+pub(crate) use aliases::{ALIASES, availability, figure_named, with_metric_names};
 pub use amount::{Amount, Unit};
-pub use figures::{FIGURES, Figure, Needs, Quantity, Takes};
+pub use figures::{FIGURES, Figure, Needs, Quantity, Takes, may_conflict};
+pub use group::{Group, INITIAL};
 pub use limit::{Comparison, Limit, Part, SIGNS, Side};
 pub use window::LatencyWindow;
 

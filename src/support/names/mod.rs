@@ -8,7 +8,7 @@ mod vocabulary;
 pub(crate) use spelling::misspelt;
 use spelling::{abbreviates, fold, is_negation, parts};
 use vocabulary::Entry;
-pub(crate) use vocabulary::canonical;
+pub(crate) use vocabulary::{aliases, canonical};
 
 /// A longer list of valid names would bury the suggestion before it.
 const LONGEST_LIST: usize = 12;

@@ -77,6 +77,13 @@ pub fn canonical<'a>(word: &str, known: &[&'a str]) -> Option<&'a str> {
     same.or_else(|| entries.find_map(|entry| entry.names(known).first().copied()))
 }
 
+/// The aliases that [`canonical`] replaces with this name.
+pub fn aliases(name: &str, known: &[&str]) -> Vec<&'static str> {
+    let entries = scopes(known).flat_map(|scope| &scope.entries);
+    let all = entries.flat_map(|entry| entry.aliases.split_whitespace());
+    all.filter(|alias| *alias != name && canonical(alias, known) == Some(name)).collect()
+}
+
 /// The entry of a word or of its singular.
 pub fn find(word: &str, known: &[&str]) -> Option<&'static Entry> {
     let word = fold(word);

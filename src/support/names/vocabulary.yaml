@@ -174,6 +174,12 @@
     - { words: every everyone cluster *, means: all }
     - { words: replicas secondaries standbys slaves, means: followers }
 
+# Nodes in a limit
+- has: [untouched, reads]
+  entries:
+    - { words: survivor surviving other rest remaining unaffected healthy alive running, means: untouched }
+    - { words: secondary standby slave, means: followers }
+
 # Metrics and verdicts in `expect`
 - has: [p99, uptime]
   entries:
@@ -181,14 +187,20 @@
     - { words: p latency http-req-duration response-time duration avg mean max p75 p90 p999 p99.9, means: p50 p95 p99 }
     - { aliases: p95-latency latency-p95, means: p95 }
     - { aliases: p99-latency latency-p99, means: p99 }
-    - words: error error-rate failure failure-rate failed http-req-failed rate success success-rate check
-      means: uptime
-      advice: "use the share of the run that got responses, as in `uptime>=99%`"
+    - words: error failure failed http-req-failed rate success success-rate check
+      aliases: error-rate failure-rate
+      means: errors
+      advice: "use the share of operations that failed, as in `errors<1%`"
     - { words: duplicate duplicated, advice: "remove it. The default checks of `queue`, `log` and `ids` reject duplicates" }
     - { words: throughput ops rps qps tps, advice: "remove it. Set the load with `rate`, and limit a latency such as `p99`" }
     - { words: availability, means: uptime available }
     - { words: downtime unavailable unavailability, means: outage failover }
-    - { words: recovery recovery-time rto mttr, means: writes-back reads-back }
+    - { words: recovery recovery-time, means: writes-back reads-back }
+    - { words: rto, means: failover mttr }
+    - { aliases: mean-time-to-recovery, means: mttr }
+    - { aliases: outage-count, means: outages }
+    - { words: abort retry retries, aliases: aborts abort-rate conflict-rate, means: conflicts }
+    - { aliases: primary final-leader, means: leader }
     - { words: election election-time, aliases: failover-time, means: failover }
     - { words: loss lost-write rpo, aliases: data-loss lost-writes, means: lost }
     - { words: staleness stale-read, aliases: stale-reads, means: stale stale-by }
@@ -390,7 +402,7 @@
     - { aliases: compare-and-set compare-and-swap, means: cas }
     - { words: push produce publish, means: enqueue send }
     - { words: pop consume, means: dequeue poll }
-    - { words: incr inc insert write, aliases: increment, means: add }
+    - { words: inc insert write, aliases: increment incr, means: add }
     - { words: delete, means: remove }
     - { words: lock, means: acquire }
     - { words: unlock, means: release }
@@ -433,6 +445,7 @@
     - { words: node node-count replica size cluster-size, means: n }
     - { words: consistency read-consistency consistency-level, means: read read-concern }
     - { words: isolation-level, means: isolation }
+    - { words: ttl lease-ttl, means: lease }
     - { words: sync synchronous synchronous-commit, means: replication synchronous-mode }
     - { words: fsync, means: appendfsync sync-interval flush }
     - { words: w write-consistency, means: write write-concern }

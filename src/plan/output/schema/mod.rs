@@ -2,6 +2,7 @@
 
 mod descriptions;
 mod sections;
+mod spellings;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -35,6 +36,7 @@ fn of_workload() -> Value {
     for (name, part) in PARTS {
         schema["definitions"][name] = descriptions.add(object(part.fields.iter()), name);
     }
+    spellings::add(&mut schema);
     schema
 }
 
@@ -50,5 +52,8 @@ fn of_target(drivers: &[&str]) -> Value {
         "else": descriptions.add(object(recipe::OTHERS.iter().chain(&LAYER)), "recipe"),
     });
     sections::add(&mut schema, drivers);
+    for branch in ["then", "else"] {
+        spellings::allow_extensions(&mut schema[branch]);
+    }
     schema
 }

@@ -1,4 +1,5 @@
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use splitbrain_targets::TARGETS;
 
@@ -7,6 +8,7 @@ use super::*;
 use crate::cli::commands::with_registry;
 use crate::compat::driver_errors::unknown_field;
 use crate::document::{self, source::Source};
+use crate::faults::KINDS;
 use crate::spec::built_in::{OWN_TARGETS, WORKLOADS};
 
 fn of(kind: Kind) -> Value {
@@ -85,6 +87,89 @@ fn every_built_in_file_is_valid() {
     let targets = recipes().map(|(name, text)| (name, violations(&target, text)));
     let invalid: Vec<_> = workloads.chain(targets).filter(|(_, it)| !it.is_empty()).collect();
     assert!(invalid.is_empty(), "{invalid:#?}");
+}
+
+/// The files with this extension under a directory of the repository.
+fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let all = entries.flat_map(|it| if it.is_dir() { files(&it, extension) } else { vec![it] });
+    all.filter(|path| path.extension().is_some_and(|it| it == extension)).collect()
+}
+
+/// The kind of file that a piece of YAML is part of, with the piece as a whole file. `None` if it is for another
+/// program, or has a placeholder for a value.
+fn as_file(text: &str, is_inline: bool) -> Option<(Kind, String)> {
+    let root = document::parse(&Source::new("example", text)).ok()?;
+    let has = |node: &document::Node, keys: &[&str]| keys.iter().any(|it| node.entry(it).is_some());
+    // In prose, `name` and `restart` are mostly fields of something else.
+    let faults = KINDS.iter().map(|it| it.name).filter(|it| !["name", "restart"].contains(it));
+    let phases = Vec::from_iter(faults.chain(["healthy", "settle", "faults", "random", "repeat"]));
+    let json = root.to_json();
+    let is_sketch = json.as_object().is_some_and(|it| it.values().any(Value::is_null));
+    let is_map_in_prose = is_inline && text.starts_with('{');
+    match with_registry(|registry| Ok(Kind::of(&root, registry))).unwrap() {
+        _ if is_sketch || text.contains("...") => None,
+        Some(Kind::Workload) if !is_map_in_prose => Some((Kind::Workload, text.into())),
+        Some(Kind::Target) if !is_inline => {
+            has(&root, &["driver", "extends"]).then(|| (Kind::Target, text.into()))
+        }
+        _ if root.one_or_many().iter().any(|it| has(it, &phases)) => {
+            Some((Kind::Workload, json!({ "phases": json }).to_string()))
+        }
+        _ => None,
+    }
+}
+
+#[test]
+fn every_example_of_the_manual_is_valid() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let read =
+        |path: &PathBuf| (path.display().to_string(), std::fs::read_to_string(path).unwrap());
+    let mut examples = Vec::new();
+    for (name, text) in files(&root.join("examples"), "yaml").iter().map(read) {
+        examples.extend(as_file(&text, false).map(|it| (name, it)));
+    }
+    let pages = ["docs", "targets", "examples"].map(|it| files(&root.join(it), "md")).concat();
+    for (name, page) in pages.iter().chain([&root.join("README.md")]).map(read) {
+        for (number, part) in page.split("```").enumerate() {
+            let found: Vec<_> = match (number % 2, part.strip_prefix("yaml\n")) {
+                (0, _) => {
+                    part.split('`').skip(1).step_by(2).filter_map(|it| as_file(it, true)).collect()
+                }
+                (_, block) => Vec::from_iter(block.and_then(|it| as_file(it, false))),
+            };
+            // The pages of targets show parts of drivers' sections, which resemble workloads.
+            let is_of_target = Path::new(&name).starts_with(root.join("targets"));
+            let found = found.into_iter().filter(|it| !is_of_target || it.0 == Kind::Target);
+            examples.extend(found.map(|it| (name.clone(), it)));
+        }
+    }
+    assert!(examples.len() > 50, "{}", examples.len());
+    let (workload, target) = (of(Kind::Workload), of(Kind::Target));
+    let invalid = examples.iter().filter_map(|(name, (kind, text))| {
+        let found = violations(if *kind == Kind::Target { &target } else { &workload }, text);
+        (!found.is_empty()).then(|| format!("{name}: {found:?}\n{text}\n"))
+    });
+    let invalid: String = invalid.collect();
+    assert!(invalid.is_empty(), "{invalid}");
+}
+
+#[test]
+fn mistakes_in_a_workload_are_invalid() {
+    let schema = of(Kind::Workload);
+    for text in [
+        "tipe: register",
+        "type: regster",
+        "check: [linearisable]",
+        "expect: [latency<5s]",
+        "expect: [failover]",
+        "phases: [hael]",
+        "phases: [{ kil: n1 }]",
+        "phases: [{ crash: { nod: n1 } }]",
+        "phases: [{ partition: { form: n1, to: n2 } }]",
+    ] {
+        assert_ne!(violations(&schema, text), [""; 0], "{text}");
+    }
 }
 
 #[test]

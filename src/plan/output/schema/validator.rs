@@ -37,6 +37,8 @@ fn check(root: &Value, schema: &Value, value: &Value, path: &str) -> Vec<String>
             "required" => list(rule).iter().all(|it| value.get(it.as_str().unwrap()).is_some()),
             "minimum" => value.as_f64().is_none_or(|it| Some(it) >= rule.as_f64()),
             "minItems" => value.as_array().is_none_or(|it| Some(it.len() as u64) >= rule.as_u64()),
+            "pattern" => value.as_str().is_none_or(|it| matches(rule.as_str().unwrap(), it)),
+            "patternProperties" => true,
             "properties" | "additionalProperties" | "then" | "else" => true,
             "$schema" | "title" | "description" | "examples" | "definitions" => true,
             _ => panic!("unsupported keyword `{keyword}`"),
@@ -44,11 +46,19 @@ fn check(root: &Value, schema: &Value, value: &Value, path: &str) -> Vec<String>
         found.extend((!is_valid).then(|| format!("{path}: {keyword}")));
     }
     for (name, field) in value.as_object().into_iter().flatten() {
-        if let Some(rule) = schema["properties"].get(name).or(schema.get("additionalProperties")) {
+        let patterns = schema["patternProperties"].as_object().into_iter().flatten();
+        let mut rules = Vec::from_iter(patterns.filter(|it| matches(it.0, name)).map(|it| it.1));
+        rules.extend(schema["properties"].get(name));
+        rules.extend(schema.get("additionalProperties").filter(|_| rules.is_empty()));
+        for rule in rules {
             found.extend(check(root, rule, field, &format!("{path}/{name}")));
         }
     }
     found
+}
+
+fn matches(pattern: &str, text: &str) -> bool {
+    regex_lite::Regex::new(pattern).expect("a valid pattern").is_match(text)
 }
 
 fn has_type(value: &Value, name: &str) -> bool {

@@ -167,7 +167,7 @@ fn fixed_part(old: &TargetSpec, new: &TargetSpec) -> Option<&'static str> {
     let parts = [
         (old.nodes.all().len() != new.nodes.all().len(), "the number of nodes"),
         (old.operations != new.operations, "the supported operations"),
-        (old.sysctl != new.sysctl || old.stack != new.stack, "`sysctl`"),
+        (old.sysctl != new.sysctl || old.stack.deployments != new.stack.deployments, "`sysctl`"),
         (old.second_ip != new.second_ip, "the addresses of the nodes"),
     ];
     let mut nodes = old.nodes.all().iter().zip(new.nodes.all());

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::document::Node;
+use crate::document::{Kind, Node};
 use crate::faults::restart::Settings;
 use crate::plan::rules::MOST_NODES;
 use crate::plan::target::recipe::range;
@@ -24,6 +24,16 @@ impl NodeCount {
         }
         if let Some(name) = setting_in(node) {
             return Some(NodeCount::Setting(name.into()));
+        }
+        if let Kind::List(items) = &node.kind {
+            let addresses = Vec::from_iter(items.iter().filter_map(Node::as_text));
+            let accepted = format!(
+                "use `--target DRIVER --attach {}` for an existing cluster, or `access` and \
+                 `nodes: {{ n1: HOST:PORT }}` in this file",
+                if addresses.is_empty() { "HOST:PORT".into() } else { addresses.join(",") }
+            );
+            reader.refuse(&node.bytes, "`nodes` must be a number or a map, not a list", accepted);
+            return None;
         }
         let nodes = reader.count(node, "the number of nodes", MOST_NODES, "3")?;
         if nodes == 0 {

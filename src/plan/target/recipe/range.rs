@@ -67,7 +67,10 @@ pub fn rejection(setting: &str, items: &[String], value: &str) -> (String, Strin
     }
     let distinct = items.iter().map(String::as_str).filter(|item| !allows(&ranges, item));
     let message = format!("`{value}` is not in the range of the setting `{setting}`");
-    (message, distinct.collect::<Vec<_>>().join(", or "))
+    let has_unit = amount(value).is_some_and(|it| it.0 != Dimension::Number);
+    let takes_unit = ranges.iter().any(|it| it.ends_with(char::is_alphabetic));
+    let form = if has_unit && !takes_unit { "a number without a unit: " } else { "" };
+    (message, format!("{form}{}", distinct.collect::<Vec<_>>().join(", or ")))
 }
 
 #[cfg(test)]

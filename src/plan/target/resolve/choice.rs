@@ -8,6 +8,7 @@ use crate::faults::restart::Settings;
 use crate::plan::arguments::Arguments;
 use crate::plan::target::recipe::{Condition, Recipe, range};
 use crate::plan::yaml::fields::Reader;
+use crate::spec::{READ_REPLICA, REPLICA_READS};
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
 
@@ -35,7 +36,7 @@ impl Recipe {
                 reader.refuse(bytes, message, self.settings_accepted());
                 continue;
             };
-            let (name, value) = (name.trim(), value.trim());
+            let (name, value) = in_own_words((name.trim(), value.trim()), &offered);
             if self.decided_at_start.iter().any(|decided| decided == name) {
                 let message = format!(
                     "cannot set `{name}` on this cluster: it applies only to the built-in \
@@ -138,6 +139,15 @@ impl Recipe {
         }
         conflicts
     }
+}
+
+/// The setting with which this target does what `read=replica` means. Any other stays as it is.
+fn in_own_words<'a>(setting: (&'a str, &'a str), offered: &Condition) -> (&'a str, &'a str) {
+    let is_offered = |(name, value): &(&str, &str)| {
+        offered.get(*name).is_some_and(|values| range::allows(values, value))
+    };
+    let own = REPLICA_READS.into_iter().filter(|_| setting == READ_REPLICA).find(is_offered);
+    own.unwrap_or(setting)
 }
 
 /// Whether every setting of a condition has one of its values.

@@ -74,6 +74,9 @@ impl Recipe {
             let server = match recipe.map(|recipe| &recipe.launch) {
                 None => {
                     let own = self.effective_on(Some(&*member.name), settings);
+                    if nodes.is_empty() {
+                        stack.flags.extend(own.flags.iter().flatten().map(|it| it.fill(&values)));
+                    }
                     self.server(&own, &member.name, &values, settings)?
                 }
                 Some(Launch::Layer(own)) => self.server(own, &member.name, &values, settings)?,

@@ -3,6 +3,7 @@
 use super::super::built_in;
 use super::plan;
 use crate::cli::commands::outlook::outlook;
+use crate::plan::{Kind, schema, violations};
 use crate::spec::WorkloadSpec;
 
 const PARTITION: &str = "{ partition: { isolate: n1 }, for: 9s }";
@@ -23,9 +24,14 @@ fn planned(text: &str, target: &str) -> WorkloadSpec {
 
 /// Each line is `WRITTEN => MEANT`, or `WRITTEN !! a part of the error`.
 fn check(cases: &str, file: impl Fn(&str) -> String) {
+    let schema = schema(Kind::Workload, &[]);
     for case in cases.lines().map(str::trim) {
         if let Some((written, meant)) = case.split_once(" => ") {
             assert_eq!(planned(&file(written), "etcd"), planned(&file(meant), "etcd"), "{case}");
+            // YAML reads `isolate: n1, n3` as a map with the key `n3`.
+            if !written.contains("n1, n3 }") {
+                assert_eq!(violations(&schema, &file(written)), [""; 0], "{case}");
+            }
             continue;
         }
         let (written, error) = case.split_once(" !! ").unwrap();
@@ -56,6 +62,7 @@ fn faults() {
         link: { to: leader, bandwidth: 1Mbit/s } => link: { to: primary, rate: 1Mbit/s }
         latency: 1s, packet-loss: 5% => link: { delay: 1s, loss: 5% }
         slow: { delay: 1s, between: [leader, followers] } => link: { delay: 1s, between: [primary, [replicas]], node: [primary, replicas] }
+        cpu: 90% => load: { processor: 90% }
         load: { cpu: 50% } => load: { processor: 50% }
         delay: 1s => link: { delay: 1s }
         packet-loss: { rate: 5%, node: n1 } => link: { loss: 5%, node: n1 }
@@ -105,6 +112,7 @@ fn fields() {
     let cases = "mix: { reads: 80%, writes: 20% } => operations: { read: 80, write: 20 }
         operations: { read: 0.995, write: 0.5% } => operations: { read: 995, write: 5 }
         operations: [read, write] => operations: { read: 1, write: 1 }
+        x-anchors: &a { for: 2s } => nodes: 3
         name: a title => nodes: 3
         checker: eventually-consistent => check: [eventual]
         thresholds: { cap: CP, lost: 0, p99: 1s, uptime: 99% } => expect: [CP, lost=0, p99<=1s, uptime>=99%]
@@ -115,7 +123,9 @@ fn fields() {
         regions: { tokyo: [n1, n3], london: n2 } => network: { regions: [tokyo, london, tokyo] }
         expect: [recovery<5s, lost_writes = 0] => expect: [reads-back<5s, writes-back<5s, lost=0]
         expect: [staleness<2s, staleness<1%, availability>9%] => expect: [stale-by<2s, stale<1%, available>9%]
-        expect: [errors<1%] !! unknown metric
+        expect: [error_rate<1%, primary!=n1] => expect: [errors<1%, leader!=n1]
+        expect: { leader: n1, mttr: 3s, outages: 0 } => expect: [leader=n1, mttr<=3s, outages=0]
+        expect: [lost!=0] !! unknown metric
         seed: many !! whole number
         operations: { read: 80%, write: 5 } !! do not add up
         operations: { read: 80%, write: 30% } !! do not add up

@@ -56,7 +56,8 @@ fn fields_and_values_of_a_workload() {
         ("expect: [lost<5%]", "`lost<1`"),
         ("expect: [p(99)<200ms]", "`p99`"),
         ("expect: [p90<200ms]", "`p95`"),
-        ("expect: [http_req_failed<0.01]", "`uptime>=99%`"),
+        ("expect: [http_req_failed<0.01]", "`errors<1%`"),
+        ("expect: [outage(survivors)<5s]", "`untouched`"),
         ("expect: [downtime<1s]", "`outage`"),
     ];
     check(&cases, |line, file| run(&file(&format!("{WORKLOAD}{line}")), "reference"));

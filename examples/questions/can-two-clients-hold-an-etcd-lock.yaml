@@ -1,0 +1,10 @@
+# Can two clients hold an etcd lock if its holder is paused for longer than the lease?
+#
+# A failure means yes. The fault pauses the clients of one node while one of them holds the lock.
+target: etcd
+set: { lease: 2 }                     # seconds
+type: lock
+phases:
+  - healthy: 3s
+  - { pause: clients, for: 8s }
+  - healthy: 5s

@@ -1,0 +1,12 @@
+# Does a slow disk on etcd's leader raise the p99 above 1 s, or cause repeated elections?
+#
+# A pass means no. Without `during-faults`, a latency limit covers only the time before the first fault.
+target: etcd
+type: register
+timeout: 2s
+phases:
+  - healthy: 5s
+  - { disk: { node: leader, slow: 200ms }, for: 20s }
+  - healthy: 5s
+  - settle: 10s
+expect: [p99(during-faults)<1s, elections<=1]

@@ -1,0 +1,15 @@
+# Is etcd still CP when it loses one of three data centres?
+#
+# The distances are round-trip times. Under `network` they are no fault, so the partition gets a CAP verdict.
+target: etcd
+type: register
+nodes: 5
+network:
+  regions: { east: [n1, n2], west: [n3, n4], north: [n5] }
+  distances: { east: { west: 80ms, north: 80ms }, west: { north: 80ms } }
+phases:
+  - healthy: 5s
+  - { partition: { isolate: east }, for: 20s }
+  - healthy: 5s
+  - settle: 10s
+expect: [CP]

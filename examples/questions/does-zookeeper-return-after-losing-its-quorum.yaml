@@ -1,0 +1,12 @@
+# Does ZooKeeper reject writes without a quorum, and serve again afterwards?
+#
+# The lower bound on `outage` requires the remaining node to reject writes for nearly the whole fault.
+target: zookeeper
+type: register
+phases:
+  - healthy: 5s
+  - { stop: majority, for: 15s }
+  - healthy: 15s
+  - settle: 10s
+check: [durable, convergent]
+expect: ["outage(untouched,writes)>14s", recovery<15s]

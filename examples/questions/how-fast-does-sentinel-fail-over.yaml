@@ -1,0 +1,13 @@
+# Does a counter in Redis Sentinel accept increments within 15 s of a crash of the primary?
+#
+# The fault lasts longer than the limit, so the return of the old primary cannot meet it.
+target: redis-sentinel
+type: counter
+operations: { add: 90%, read: 10% }
+phases:
+  - healthy: 5s
+  - { kill: leader, for: 25s }
+  - healthy: 10s
+  - settle: 10s
+check: [eventual]
+expect: [failover(writes)<15s]

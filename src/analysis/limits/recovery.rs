@@ -1,0 +1,100 @@
+//! The metrics `failover`, `reads-back` and `writes-back`: the time from the start or the end of a fault until a
+//! node serves steadily.
+
+use std::cell::LazyCell;
+use std::cmp::Ordering::Greater;
+use std::time::Duration;
+
+use splitbrain_checkers::availability::{Class, FirstSuccess, Period, Recovery};
+use splitbrain_checkers::partition::Partition;
+
+use super::delays::Delays;
+use super::leader;
+use super::measure::{Answer, Measured, needs_fault, worst};
+use super::outages::of_each_node;
+use super::scope::{Scope, has_partition};
+use crate::analysis::RunData;
+use crate::analysis::window::{faults_of, is_silenced};
+
+#[derive(Clone, Copy, PartialEq)]
+enum Since {
+    Start,
+    Heal,
+}
+
+/// The time until responses lasted, plus the `earlier` downtime. If they never did, it exceeds the period.
+fn until_served(
+    run: &RunData,
+    recovery: &Recovery,
+    since: Since,
+    earlier: Duration,
+    delays: &Delays,
+) -> Answer {
+    let &Recovery { ref node, class, partition, after_cut, after_heal } = recovery;
+    let (success, period, when) = match since {
+        Since::Start => (after_cut, Period::Cut { partition }, "began"),
+        Since::Heal => (after_heal, Period::After { partition }, "healed"),
+    };
+    let place = format!("{class} at {node} after {} {} {when}", run.stretch(), partition + 1);
+    let (from, to) = run.availability.window(period).map(|it| (it.from, it.to)).unwrap_or_default();
+    let amount = |time| delays.discount(from - earlier, earlier + time).into();
+    match success {
+        FirstSuccess::After { time } => Ok(Measured { amount: amount(time), place, open: None }),
+        FirstSuccess::NotExercised => Err(format!("there were no {place}")),
+        FirstSuccess::Never { .. } => {
+            let open = format!("{class} at {node} had not recovered by then");
+            Ok(Measured { amount: amount(to.since(from)), place, open: Some(open) })
+        }
+    }
+}
+
+pub(super) fn back(run: &RunData, scope: &Scope, class: Class, delays: &Delays) -> Answer {
+    needs_fault(run)?;
+    let all = run.availability.recoveries.iter();
+    let covered = all.filter(|it| it.class == class && scope.covers(it.partition, &it.node, class));
+    worst(covered.map(|it| until_served(run, it, Since::Heal, Duration::ZERO, delays)), Greater)
+}
+
+pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
+    needs_fault(run)?;
+    let outages = LazyCell::new(|| of_each_node(run, scope));
+    let covered = run.availability.recoveries.iter().filter(|it| {
+        scope.covers(it.partition, &it.node, it.class)
+            && !is_silenced(&run.faults, &run.partitions[it.partition], &it.node)
+    });
+    let times = covered.map(|recovery| {
+        let window = &run.partitions[recovery.partition];
+        if has_partition(run, window) || !stops_a_node(run, window) {
+            return until_served(run, recovery, Since::Start, Duration::ZERO, delays);
+        }
+        // A restart heals as soon as it is in effect, so its failover follows the heal.
+        let (since, start) = match faults_of(&run.faults, window).all(|fault| fault.is_brief()) {
+            true => (Since::Heal, window.heal_commanded),
+            false => (Since::Start, window.began),
+        };
+        // The fault is in effect only when the server has exited, and service may stop during its shutdown.
+        let own =
+            outages.iter().filter(|it| (it.node, it.class) == (&recovery.node, recovery.class));
+        let earlier =
+            own.map(|it| it.during.end.min(start).since(it.during.start.max(window.commanded)));
+        until_served(run, recovery, since, earlier.sum(), delays)
+    });
+    let measured = worst(times, Greater)?;
+    let spared = || spares_the_leader(run).then(|| "no fault was seen to stop the leader".into());
+    Ok(Measured { open: measured.open.or_else(spared), ..measured })
+}
+
+fn stops_a_node(run: &RunData, window: &Partition) -> bool {
+    faults_of(&run.faults, window).any(|fault| fault.nodes.iter().any(|node| fault.silences(node)))
+}
+
+/// Whether the cluster has one leader, and no fault gave it a reason to fail over.
+fn spares_the_leader(run: &RunData) -> bool {
+    let has_leader = run.measurements.leaders.iter().any(|sample| sample.leader.is_some())
+        && run.measurements.shard_leaders.is_empty();
+    let may_depose = |window: &Partition| {
+        has_partition(run, window)
+            || leader::before(run, window).is_some_and(|it| is_silenced(&run.faults, window, it))
+    };
+    has_leader && !run.partitions.iter().any(may_depose)
+}

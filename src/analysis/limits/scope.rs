@@ -1,0 +1,120 @@
+//! The nodes and operations that a limit covers.
+//!
+//! The run is divided at the start of each fault window. Sides and groups select their nodes anew for each of
+//! these episodes, and the time before the first fault belongs to the first one.
+
+use splitbrain_checkers::availability::{Class, Period};
+use splitbrain_checkers::history::Name;
+use splitbrain_checkers::partition::Partition;
+
+use super::leader;
+use crate::analysis::RunData;
+use crate::analysis::window::{faults_of, is_silenced};
+use crate::faults::FaultRecord;
+use crate::faults::partition::PARTITION;
+use crate::spec::expect::{Group, Part, Quantity, Side};
+
+pub(super) struct Scope {
+    /// By episode.
+    nodes: Vec<Vec<Name>>,
+    /// Empty for all.
+    classes: Vec<Class>,
+    /// Why nodes may be missing.
+    pub doubt: Option<String>,
+}
+
+impl Scope {
+    pub fn new(run: &RunData, part: &Part, quantity: Quantity) -> Scope {
+        let is_default = quantity == Quantity::Failover && part.nodes.is_empty();
+        let side = part.side.or(is_default.then_some(Side::Majority));
+        // These count from the heal, when a stopped node runs again.
+        let counts_stopped = matches!(quantity, Quantity::ReadsBack | Quantity::WritesBack);
+        let (all, mut doubt) = (run.plan.target.nodes.all_names(), None);
+        let mut select = |window: Option<&Partition>| -> Vec<Name> {
+            let leader = window
+                .map_or_else(|| leader::at(run, run.history.end), |it| leader::before(run, it));
+            let mut is_named = |word: &Name, node: &Name| match (Group::of(word, &all), leader) {
+                (None, _) => word == node,
+                (Some(Group::Untouched), _) => window.is_none_or(|it| !touches(run, it, node)),
+                (Some(group), Some(leader)) => (leader == node) == (group == Group::Leader),
+                (Some(_), None) => {
+                    let time = window.map_or(run.history.end, |it| it.commanded);
+                    doubt.get_or_insert(format!("no single leader was observed at {time}"));
+                    false
+                }
+            };
+            let is_on_side = |node: &Name| {
+                side.zip(window).is_none_or(|(side, window)| {
+                    side_of(run, window, node) == Some(side)
+                        && (counts_stopped || !is_silenced(&run.faults, window, node))
+                })
+            };
+            let mut nodes = run.availability.nodes.clone();
+            nodes.retain(|node| {
+                is_on_side(node)
+                    && (part.nodes.is_empty() || part.nodes.iter().any(|word| is_named(word, node)))
+            });
+            nodes
+        };
+        let nodes = match &run.partitions[..] {
+            [] => vec![select(None)],
+            windows => windows.iter().map(|window| select(Some(window))).collect(),
+        };
+        Scope { nodes, classes: part.classes.clone(), doubt }
+    }
+
+    pub fn covers(&self, episode: usize, node: &Name, class: Class) -> bool {
+        (self.classes.is_empty() || self.classes.contains(&class))
+            && self.nodes.get(episode).is_some_and(|nodes| nodes.contains(node))
+    }
+
+    pub fn covers_in(&self, period: Period, node: &Name, class: Class) -> bool {
+        match period {
+            Period::Healthy => self.covers(0, node, class),
+            Period::Cut { partition } | Period::After { partition } => {
+                self.covers(partition, node, class)
+            }
+        }
+    }
+
+    pub fn ever_covers(&self, node: &Name, class: Class) -> bool {
+        (0..self.nodes.len()).any(|episode| self.covers(episode, node, class))
+    }
+
+    pub fn covers_at_the_end(&self, node: &Name, class: Class) -> bool {
+        self.covers(self.nodes.len() - 1, node, class)
+    }
+}
+
+/// `None` if no side has more than half of the voters.
+fn side_of(run: &RunData, window: &Partition, node: &Name) -> Option<Side> {
+    let voters = run.plan.target.nodes.topology().voters();
+    let size = |side: &[Name]| side.iter().filter(|node| voters.contains(node)).count();
+    let larger = window.components.iter().find(|side| size(side) * 2 > voters.len())?;
+    Some(if larger.contains(node) { Side::Majority } else { Side::Minority })
+}
+
+/// Whether a partition separates the node from the majority or, if it leaves one side, blocks a link of it.
+pub(super) fn isolates(run: &RunData, window: &Partition, node: &Name) -> bool {
+    let is_cut_off = match window.components.len() {
+        2.. => side_of(run, window, node) != Some(Side::Majority),
+        _ => window.cut.iter().any(|link| link.from == *node || link.to == *node),
+    };
+    is_cut_off || partial_partitions(run, window).any(|fault| fault.nodes.contains(node))
+}
+
+pub(super) fn has_partition(run: &RunData, window: &Partition) -> bool {
+    !window.cut.is_empty() || partial_partitions(run, window).next().is_some()
+}
+
+/// Those of ports or clients, which are recorded as other faults are.
+fn partial_partitions<'a>(
+    run: &'a RunData,
+    window: &'a Partition,
+) -> impl Iterator<Item = &'a FaultRecord> {
+    faults_of(&run.faults, window).filter(|fault| fault.fault == PARTITION.name)
+}
+
+fn touches(run: &RunData, window: &Partition, node: &Name) -> bool {
+    isolates(run, window, node) || faults_of(&run.faults, window).any(|it| it.nodes.contains(node))
+}

@@ -1,0 +1,80 @@
+//! The metrics `errors` and `conflicts`: shares of the operations of all covered nodes together.
+
+use splitbrain_checkers::availability::{Class, ServiceRule};
+use splitbrain_checkers::history::{Function, Operation};
+use splitbrain_checkers::response::Response;
+
+use super::delays::Delays;
+use super::measure::{Answer, Measured};
+use super::scope::Scope;
+use crate::analysis::RunData;
+use crate::faults::FaultRecord;
+use crate::spec::expect::{Amount, may_conflict};
+use crate::support::text;
+
+/// As many as a run needs to pass.
+const FEWEST: usize = 20;
+
+/// The covered operations that were sent and decided, at nodes that no fault kept down. One that was in flight when
+/// a fault began belongs to that fault.
+fn covered<'a>(run: &'a RunData, scope: &'a Scope) -> impl Iterator<Item = &'a Operation> {
+    run.history.operations.iter().filter(move |operation| {
+        let Some((node, class)) = operation.node.as_ref().zip(operation.class()) else {
+            return false;
+        };
+        let overdue = operation.due() + run.availability.latency_bound;
+        let decided = operation.complete.map_or(overdue, |complete| complete.min(overdue));
+        let episode = run.partitions.iter().rposition(|it| it.commanded <= decided).unwrap_or(0);
+        let keeps_down = |fault: &FaultRecord| {
+            fault.commanded <= decided
+                && operation.due() < fault.heal_commanded
+                && fault.silences(node)
+                && !fault.is_brief()
+        };
+        decided <= run.history.end
+            && operation.response() != Response::FromRead
+            && scope.covers(episode, node, class)
+            && !run.faults.iter().any(keeps_down)
+    })
+}
+
+/// The share of `all` that `counts`, without those that the delays may have caused.
+fn share(
+    run: &RunData,
+    all: &[&Operation],
+    noun: &str,
+    counts: impl Fn(&Operation) -> bool,
+    delays: &Delays,
+) -> Answer {
+    let bound = run.availability.latency_bound;
+    let count = all.iter().filter(|it| counts(it) && !delays.disrupt(it.due()..it.due() + bound));
+    let count = count.count();
+    let [part, whole] = [count, all.len()].map(|number| text::thousands(number as u64));
+    let place = format!("{part} of {whole} {noun}");
+    match all.len() {
+        ..FEWEST => Err(format!("{place}: too few operations")),
+        all => Ok(Measured { amount: Amount::share(count, all), place, open: None }),
+    }
+}
+
+pub(super) fn errors(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
+    let rule = ServiceRule::new(&run.history.operations, &run.partitions);
+    let failed = |it: &Operation| !rule.is_served_within(it, run.availability.latency_bound);
+    share(run, &Vec::from_iter(covered(run, scope)), "operations", failed, delays)
+}
+
+/// Writes that failed otherwise are left out, so that an outage does not lower the share.
+pub(super) fn conflicts(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
+    let is_decided = |it: Response| it == Response::Success || it.is_refusal();
+    let writes = covered(run, scope).filter(|it| it.class() == Some(Class::Write));
+    let writes = Vec::from_iter(writes.filter(|it| is_decided(it.response())));
+    if !writes.iter().any(|it| may_conflict(&it.f)) {
+        return Err("no compare-and-set or transaction got a response".into());
+    }
+    // Other mismatches, such as that of an overdraft, have no rival.
+    let conflicted = |it: &Operation| match it.response() {
+        Response::Mismatch => it.f == Function::Cas,
+        response => response == Response::Conflict,
+    };
+    share(run, &writes, "writes", conflicted, delays)
+}

@@ -1,0 +1,268 @@
+//! Limits plan as they are meant, or `plan` says what they mean instead.
+
+use std::path::Path;
+
+use splitbrain_targets::{TARGETS, is_left_out};
+
+use super::{only, plan};
+use crate::cli::commands::outlook::outlook;
+use crate::cli::commands::with_registry;
+use crate::plan::summary::printed;
+use crate::plan::{
+    Kind, add_expectations, limit_warnings, load_spec, load_target_spec, schema, violations,
+};
+use crate::spec::expect::{ALIASES, FIGURES, Quantity};
+use crate::spec::{REPLICA_READS, RunRequest, RunSpec};
+
+const KILL: &str = "{ kill: leader, for: 8s }";
+const ISOLATE: &str = "{ partition: { isolate: leader }, for: 20s }";
+
+fn file(phases: &str, fields: &str) -> String {
+    format!(
+        "type: register\nphases: [{{ healthy: 3s }}, {phases}, {{ healthy: 5s }}, {{ settle: 5s }}]\n{fields}"
+    )
+}
+
+fn planned(phases: &str, fields: &str, target: &str) -> RunSpec {
+    plan(&file(phases, fields), target, &[]).unwrap_or_else(|errors| panic!("{errors}"))
+}
+
+#[test]
+fn the_flag_the_file_and_the_schema_accept_every_listed_metric() {
+    use Quantity::{MessagesPerOp, PropagationMax, PropagationP50};
+    let general = FIGURES
+        .iter()
+        .filter(|it| !matches!(it.quantity, MessagesPerOp | PropagationMax | PropagationP50));
+    let listed = general.map(|it| it.example).chain(ALIASES.iter().map(|it| it.example));
+    let schema = schema(Kind::Workload, &[]);
+    for limit in listed.chain(["staleness<1%", "lost_writes=0", "median<5ms", "leader!=initial"]) {
+        let field = format!("expect: ['{limit}']");
+        let mut flagged = planned(ISOLATE, "", "etcd");
+        add_expectations(&mut flagged, &[limit.into()]).unwrap_or_else(|errors| panic!("{errors}"));
+        assert_eq!(flagged.workload.expect, planned(ISOLATE, &field, "etcd").workload.expect);
+        assert_eq!(violations(&schema, &file(ISOLATE, &field)), [""; 0], "{limit}");
+    }
+}
+
+#[test]
+fn failover_is_accepted_for_every_fault_that_stops_a_server() {
+    for fault in ["kill", "pause", "stop", "power-cut", "restart"] {
+        let plan =
+            planned(&format!("{{ {fault}: leader, for: 8s }}"), "expect: failover<5s", "etcd");
+        assert_eq!(outlook(&plan), [""; 0], "{fault}");
+    }
+}
+
+#[test]
+fn a_limit_that_selects_nothing_is_rejected() {
+    for (phases, fields, error) in [
+        ("{ clock: { jump: 1s }, for: 8s }", "expect: failover<5s", "stops a server"),
+        ("{ healthy: 1s }", "expect: outage(untouched)<5s", "has no fault"),
+        ("{ healthy: 1s }", "expect: mttr<5s", "follows a fault"),
+        ("{ kill: all, for: 8s }", "expect: uptime(untouched)>9%", "hits all nodes"),
+        (KILL, "expect: outage(minority)<5s", "has no partition"),
+        (KILL, "expect: leader=n4", "no node `n4`"),
+        (KILL, "expect: leader=followers", "no node `followers`"),
+        (KILL, "expect: outage(initial)<5s", "no node `initial`"),
+        (KILL, "operations: [read, write]\nexpect: conflicts<5%", "neither `cas` nor"),
+    ] {
+        let (message, _) = only(plan(&file(phases, fields), "etcd", &[]));
+        assert!(message.contains(error), "{fields}: {message}");
+    }
+    for limit in ["leader=n1", "uptime(followers)>9%"] {
+        let text =
+            file("{ kill: n1, for: 8s }", &format!("operations: [read, write]\nexpect: {limit}"));
+        let (message, _) = only(plan(&text, "reference", &["mode=quorum"]));
+        assert!(message.contains("no known leader"), "{message}");
+    }
+}
+
+#[test]
+fn a_region_in_a_limit_stands_for_its_nodes() {
+    let fields = "regions: { east: [n1, n2], west: n3 }\nexpect: [uptime(west)>9%, leader!=east]";
+    let expected = planned(KILL, fields, "etcd").workload.expect;
+    assert_eq!(
+        Vec::from_iter(expected.iter().map(ToString::to_string)),
+        ["uptime(n3)>9%", "leader!=n1,n2"]
+    );
+}
+
+#[test]
+fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
+    let thrice = "{ repeat: 3, phases: [{ kill: leader, for: 8s }, { healthy: 5s }] }";
+    let (follower, majority) = ("{ pause: follower, for: 8s }", "{ stop: majority, for: 15s }");
+    // The fields with a warning, a part of it, and similar fields without one.
+    for (phases, warned, part, clear) in [
+        (
+            KILL,
+            "expect: outage<5s",
+            "Use `failover<5s` or `outage(untouched)<5s`",
+            "expect: outage<20s",
+        ),
+        (KILL, "expect: outage(leader)<5s", "down for 8s", "expect: outage(followers)<5s"),
+        (KILL, "expect: outages=0", "`outages(untouched)=0`", "expect: outages<=1"),
+        (
+            "{ power-cut: n2, for: 8s }",
+            "expect: outage(n2)<5s",
+            "cannot hold",
+            "expect: outage(n1)<5s",
+        ),
+        (
+            follower,
+            "expect: outage(writes)<5s",
+            "Use `outage(untouched,writes)<5s`",
+            "expect: outage(majority)<5s",
+        ),
+        ("{ kill: all, for: 8s }", "expect: outage<5s", "`mttr`", "expect: mttr<5s"),
+        (majority, "expect: failover<5s", "leaves no majority for 15s", "expect: recovery<5s"),
+        (majority, "expect: uptime>99%", "needs a quorum", "expect: uptime>9%"),
+        (thrice, "expect: elections<3", "3 times", "expect: elections<=3"),
+        (ISOLATE, "expect: uptime>99%", "`uptime(majority)>99%`", "expect: uptime(majority)>99%"),
+        (ISOLATE, "expect: available>=99%", "isolated nodes", "expect: [AP, available>=99%]"),
+        (
+            ISOLATE,
+            "expect: lost<500",
+            "`linearizable`, `convergent` and `durable` fail",
+            "check: eventual\nexpect: lost<500",
+        ),
+        (
+            ISOLATE,
+            "check: durable\nexpect: lost<=1",
+            "`durable` fails",
+            "check: durable\nexpect: lost<1",
+        ),
+        (KILL, "assume: neither\nexpect: lost<500", "`durable` fails", "expect: lost=0"),
+        (
+            ISOLATE,
+            "expect: staleness<2s",
+            "`assume: neither`",
+            "assume: neither\nexpect: staleness<2s",
+        ),
+        (ISOLATE, "expect: made-up<5", "cannot matter", "expect: made-up=0"),
+        (follower, "expect: failover<5s", "tests no failover", "expect: mttr<5s"),
+        (KILL, "expect: failover<15s", "lasts 8s", "expect: failover<8s"),
+        (KILL, "expect: p99(whole-run)<5s", "Raise `timeout`", "expect: p99(whole-run)<1s"),
+        (
+            KILL,
+            "expect: recovery<15s",
+            "`failover<15s` counts from its start",
+            "expect: [recovery<15s, failover<5s]",
+        ),
+    ] {
+        let lines = |fields| limit_warnings(&planned(phases, fields, "etcd"));
+        assert!(
+            matches!(&lines(warned)[..], [line] if line.contains(part)),
+            "{warned}: {:?}",
+            lines(warned)
+        );
+        assert_eq!(lines(clear), [""; 0], "{clear}");
+    }
+}
+
+#[test]
+fn a_session_guarantee_needs_reads_at_a_replica() {
+    let text = file(
+        "{ link: { from: leader, to: followers, delay: 500ms }, for: 9s }",
+        "check: read-your-writes",
+    );
+    for target in ["redis-sentinel", "postgres"].into_iter().filter(|it| !is_left_out(it)) {
+        let lines = |set: &[&str]| outlook(&plan(&text, target, set).unwrap()).concat();
+        assert!(lines(&[]).contains("`--set read=replica`"), "{target}");
+        assert_eq!(lines(&["read=replica"]), "", "{target}");
+    }
+}
+
+#[test]
+fn every_target_with_a_setting_for_reads_has_read_replica() {
+    let load = |name: &str, set: &[String]| {
+        with_registry(|registry| Ok(load_target_spec(&name.into(), set, registry))).unwrap()
+    };
+    let mut count = 0;
+    for target in TARGETS {
+        let Ok(usual) = load(target.name, &[]) else { continue };
+        if target.name == "reference" || usual.settings.keys().any(|it| it.starts_with("read")) {
+            let chosen = load(target.name, &["read=replica".into()])
+                .unwrap_or_else(|it| panic!("{it}"))
+                .settings;
+            let is_chosen =
+                |(name, value): &(&str, &str)| chosen.get(*name).is_some_and(|it| it == value);
+            assert!(REPLICA_READS.iter().any(is_chosen), "{}", target.name);
+            count += 1;
+        }
+    }
+    assert!(count > 10, "{count}");
+}
+
+#[test]
+fn hints_lead_to_what_was_meant() {
+    let delayed = "{ faults: [{ link: { delay: 40ms } }, { partition: { isolate: n1 }, from: 5s }], for: 30s }";
+    let listed = "driver: etcd\nnodes: [10.0.0.1:2379, 10.0.0.2:2379]\n";
+    for (text, target, hint) in [
+        (file(delayed, "expect: CP"), "etcd", "`network: { delay: 40ms }`"),
+        (file(KILL, "set: { ttl: 2s }"), "etcd", "`lease`"),
+        (file(KILL, "set: { lease: 2s }"), "etcd", "without a unit: 2 to 3600"),
+        (file("{ healthy: 1s }", ""), listed, "--attach 10.0.0.1:2379,10.0.0.2:2379"),
+    ] {
+        let (_, accepted) = only(plan(&text, target, &[]));
+        assert!(accepted.contains(hint), "{accepted}");
+    }
+}
+
+#[test]
+fn plan_begins_with_what_happens_and_what_decides() {
+    let phases = "{ repeat: 3, phases: [{ kill: leader, for: 8s }, { healthy: 5s }] }";
+    let fields = "check: durable\nexpect: ['outages(untouched,writes)<=3', p99<1s, leader!=n1]";
+    let target = "x-level: &level debug\nextends: etcd\nflags: [--log-level, *level]\n";
+    let text = printed(&planned(phases, fields, target), 80, false, &|_| String::new());
+    let expected = "\
+This run tests 3 nodes of t for 47s, with 15 clients of the type `register`. It
+injects: kill the leader for 8s (3 times). It then reads what the store has
+kept.
+
+It passes if:
+  - no acknowledged write is lost (`durable`)
+  - the number of outages that did not overlap is at most 3, for writes at the
+    nodes that a fault does not touch (`outages(untouched,writes)<=3`)
+  - the 99th percentile latency before the first fault is under 1s (`p99<1s`)
+  - a node other than n1 leads at the end (`leader!=n1`)
+  - no server crashes or logs one of the target's errors, and all recover
+It fails if one of these is violated, and is unknown without evidence for each.
+
+workload ";
+    assert!(text.starts_with(expected), "{text}");
+    assert!(
+        text.contains("\nflags         --log-level debug\n") && !text.contains("exec "),
+        "{text}"
+    );
+}
+
+#[test]
+fn every_question_of_the_examples_plans_without_warnings() {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/questions");
+    let index = std::fs::read_to_string(directory.join("README.md")).unwrap();
+    let paths = std::fs::read_dir(&directory).unwrap().map(|entry| entry.unwrap().path());
+    let paths =
+        Vec::from_iter(paths.filter(|path| path.extension().is_some_and(|it| it == "yaml")));
+    assert!(paths.len() >= 19);
+    for path in paths {
+        let (name, text) =
+            (path.file_name().unwrap().to_str().unwrap(), std::fs::read_to_string(&path).unwrap());
+        assert!(index.contains(&format!("({name})")), "README.md lacks {name}");
+        if text.contains("target: postgres") && is_left_out("postgres") {
+            continue;
+        }
+        for control in [false, true].into_iter().filter(|it| !it || text.contains("\ncontrol:")) {
+            let request = RunRequest {
+                workload: path.display().to_string(),
+                control,
+                ..RunRequest::default()
+            };
+            let plan = with_registry(|registry| Ok(load_spec(&request, registry))).unwrap();
+            let mut lines = outlook(&plan.unwrap_or_else(|errors| panic!("{errors}")));
+            // A question need not be about CAP, and a control may read at the leader.
+            lines.retain(|it| !it.contains("no CP or AP verdict"));
+            lines.retain(|it| !(control && it.contains("tests no replica")));
+            assert_eq!(lines, [""; 0], "{name}");
+        }
+    }
+}
