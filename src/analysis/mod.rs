@@ -129,6 +129,10 @@ impl Recorded {
         let mut marks = self.reading.history.nemesis.iter();
         marks.any(|mark| mark.f.as_str() == "end" && mark.value != Value::Nil)
     }
+
+    pub fn has_lowered_rate(&self) -> bool {
+        self.plan.workload.load.lowered_from().is_some()
+    }
 }
 
 /// What the checkers say of it.

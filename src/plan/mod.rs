@@ -72,5 +72,6 @@ pub(crate) use workload::adapt::partition_length;
 pub(crate) use workload::expectations::add_expectations;
 pub(crate) use workload::maelstrom;
 pub(crate) use workload::maelstrom::set_node_count;
+pub(crate) use workload::own_target::name as setting_name;
 pub use workload::partition::CUTS;
 pub(crate) use workload::replay::repeat_recorded;

@@ -34,9 +34,17 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
 
 /// The summary with other lines in place of the paths and the command.
 pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> String {
-    let overview = Overview::of(data);
+    of_overview(data, &Overview::of(data), end, screen)
+}
+
+pub(super) fn of_overview(
+    data: &RunData,
+    overview: &Overview,
+    end: Vec<String>,
+    screen: Screen,
+) -> String {
     let counterexample = overview.counterexample.as_ref().map(|it| counterexample(it, screen));
-    let above = top(&overview, screen);
+    let above = top(overview, screen);
     let leads = logs::terminal_lines(data).into_iter().flat_map(|(label, line)| {
         paragraph(
             &text::left(label, 11),
@@ -68,13 +76,16 @@ pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> Stri
 
 /// The outcome, the checks and the notes.
 fn top(overview: &Overview, screen: Screen) -> [Vec<String>; 3] {
-    let notes = overview.notes.iter().flat_map(|note| paragraph("", note, SENTENCE, screen));
-    [header(overview, screen), checks(&overview.checks, screen), notes.collect()]
+    [header(overview, screen), checks(&overview.checks, screen), notes(&overview.notes, screen)]
+}
+
+pub(super) fn notes(notes: &[String], screen: Screen) -> Vec<String> {
+    notes.iter().flat_map(|note| paragraph("", note, SENTENCE, screen)).collect()
 }
 
 /// The summary without the story, the faults and the counterexample.
-pub(super) fn checks_only(data: &RunData, screen: Screen) -> String {
-    text::ended(&top(&Overview::of(data), screen).concat())
+pub(super) fn checks_only(overview: &Overview, screen: Screen) -> String {
+    text::ended(&top(overview, screen).concat())
 }
 
 impl Screen {

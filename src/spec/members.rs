@@ -48,6 +48,14 @@ impl Member {
         format!("{message} (workload `{name}`)")
     }
 
+    /// Removes the messages that every workload has, and returns them once.
+    pub fn take_common<T: Clone + PartialEq>(each: &mut [Vec<T>]) -> Vec<T> {
+        let mut common = each.first().cloned().unwrap_or_default();
+        common.retain(|it| each.iter().all(|own| own.contains(it)));
+        each.iter_mut().for_each(|own| own.retain(|it| !common.contains(it)));
+        common
+    }
+
     /// The `SETTING=VALUE` of an assignment `NAME.SETTING=VALUE` for the workload with this name.
     pub fn setting_for<'a>(name: &str, assignment: &'a str) -> Option<&'a str> {
         assignment.strip_prefix(name)?.strip_prefix('.')

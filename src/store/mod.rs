@@ -87,7 +87,7 @@ pub(crate) const PROBES: &str = "probes.jsonl";
 pub(crate) const FACTS_VERSION: i64 = 1;
 const HISTORY: &str = "history.jsonl";
 const DRIVER_LOGS: &str = "driver";
-const REPORT: &str = "report.html";
+pub(crate) const REPORT: &str = "report.html";
 const BYPASSES: &str = "bypasses.jsonl";
 const PROCESSES: &str = "processes.jsonl";
 const EXITS: &str = "exits.json";
@@ -286,10 +286,7 @@ impl RunFolder {
 
     /// Empty if the run has no such file.
     pub(crate) fn exits(&self) -> io::Result<Exits> {
-        match self.read_json(EXITS) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Exits::default()),
-            read => read,
-        }
+        self.read_json_or_default(EXITS)
     }
 
     pub(crate) fn probes(&self) -> io::Result<Vec<probes::Fact>> {

@@ -82,6 +82,23 @@ fn the_coverage_counts_the_faults_of_a_failed_run() {
     assert!(record["coverage"]["faults"]["pause"].as_u64() > Some(0), "{record}");
 }
 
+#[test]
+fn the_coverage_omits_a_check_that_one_of_several_workloads_excuses() {
+    let results = tempfile::tempdir().unwrap();
+    let workload = results.path().join("w.yaml");
+    let file = "
+workloads:
+  first: { type: register, rate: 10/s, check: [eventual], assume: AP }
+  second: { type: register, rate: 10/s, check: [eventual, durable], assume: AP }
+phases: [healthy: 2s, { partition: { isolate: n1 }, for: 3s }, settle: 10s]
+";
+    fs::write(&workload, file).unwrap();
+    hunt(&format!("{} --set mode=gossip-lww --for 1s", workload.display()), results.path(), 0);
+    let record = fs::read_to_string(results.path().join("hunt/hunt.json")).unwrap();
+    let record: serde_json::Value = serde_json::from_str(&record).unwrap();
+    assert_eq!(record["coverage"]["checks"], serde_json::json!(["eventual"]));
+}
+
 /// The size of the largest history under a directory.
 fn history_bytes(directory: &Path) -> u64 {
     let own = fs::metadata(directory.join("history.jsonl")).map_or(0, |file| file.len());

@@ -13,12 +13,11 @@ use crate::campaign::hunt::report::without_unfinished_checks;
 use crate::plan::command;
 use crate::report::{html, terminal, workloads};
 use crate::spec::quoted;
-use crate::store::{RunFolder, WORKLOADS};
+use crate::store::{REPORT, RunFolder, WORKLOADS};
 use crate::support::screen::Screen;
 use crate::support::text;
 
 pub const ISSUE: &str = "ISSUE.md";
-const REPORT: &str = "report.html";
 /// The width of a code block in an issue tracker.
 const COLUMNS: usize = 110;
 

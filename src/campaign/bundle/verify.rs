@@ -89,8 +89,8 @@ impl Verification {
                 let (outcome, _) = run(format!("control {number}"), &["--json", "--control"])?;
                 *passes += usize::from(outcome.status == Status::Pass);
             }
-            let (outcome, folder) = run(format!("run {number}"), &["--json"])?;
-            let failures = Failure::of_run(&outcome, &folder)?;
+            let (_, folder) = run(format!("run {number}"), &["--json"])?;
+            let failures = Failure::of_run(&folder)?;
             if failures.iter().any(|it| is_repeated(failure, it)) {
                 result.reproduced += 1;
             } else if let Some(other) = failures.first() {

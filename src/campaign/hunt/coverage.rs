@@ -96,20 +96,20 @@ impl Coverage {
         Coverage { faults, stress, skipped, ..Coverage::default() }
     }
 
-    /// `faults` are those of its faults that count, and `unverified` is the number that had no effect.
+    /// Adds what the workloads of a run share. `faults` are those of its faults that count, and `unverified` is
+    /// the number that had no effect.
     pub fn add_run(
         &mut self,
-        run: &Recorded,
+        workloads: &[Recorded],
         faults: &[VerifiedFault],
         points: &[CrashPoint],
         unverified: usize,
-        excused: &[Excused],
     ) {
-        self.add_workload(run, excused);
+        let run = &workloads[0];
         self.checks.extend(run.plan.command.as_ref().map(|_| "command".into()));
         self.add_faults(faults);
         self.unverified += unverified;
-        self.lowered_rate_runs += usize::from(run.plan.workload.load.lowered_from().is_some());
+        self.lowered_rate_runs += usize::from(workloads.iter().any(Recorded::has_lowered_rate));
         self.crash_points.extend(points.iter().map(|it| format!("{} {}", it.call, it.file)));
         let fired = run.triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some());
         for record in fired {
@@ -120,7 +120,7 @@ impl Coverage {
         }
     }
 
-    /// Adds the load and the checks of one workload. [`add_run`](Self::add_run) does so for the first.
+    /// Adds the load and the checks of one workload.
     pub fn add_workload(&mut self, run: &Recorded, excused: &[Excused]) {
         let (workload, target) = (&run.plan.workload, &run.plan.target);
         self.operations += run.reading.history.operations.len();

@@ -11,7 +11,7 @@ use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::effects::Effect;
-use super::episodes::{Episodes, fault_during};
+use super::episodes::{Episodes, fault_at, fault_during};
 use super::faults::Victim;
 use super::goal::Pattern;
 use super::menu::Menu;
@@ -195,7 +195,7 @@ impl Episodes<'_> {
         Some(match cause {
             Cause::Load => (Vec::new(), turn * TURNS),
             Cause::Recovery => (vec![down_for(2 * ARMING)?], turn * TURNS),
-            Cause::Restart => (vec![timed(&format!("restart: {node}"), ARMING)?], turn * TURNS),
+            Cause::Restart => (vec![fault_at(&format!("restart: {node}"), ARMING)?], turn * TURNS),
             Cause::CatchUp => {
                 let away = self.scale.absence(self.random);
                 (
@@ -212,18 +212,15 @@ impl Episodes<'_> {
                 others.shuffle(self.random);
                 let turns = TURNS.max(others.len() as u32);
                 // A transfer runs on the leader, which may be unknown after the first crash.
-                let transfers = transfers.iter().map(|it| timed(&format!("admin: {it}"), ARMING));
+                let transfers =
+                    transfers.iter().map(|it| fault_at(&format!("admin: {it}"), ARMING));
                 let others = (0..turns).zip(others.iter().cycle()).map(|(number, it)| {
-                    timed(&format!("admin: {it}, node: {node}"), ARMING + turn * number)
+                    fault_at(&format!("admin: {it}, node: {node}"), ARMING + turn * number)
                 });
                 (transfers.chain(others).collect::<Option<_>>()?, turn * turns)
             }
         })
     }
-}
-
-fn timed(fault: &str, from: Duration) -> Option<FaultSpec> {
-    fault_during(fault, from..from)
 }
 
 #[cfg(test)]

@@ -80,7 +80,7 @@ impl Episodes<'_> {
             Pattern::In(state, effect) => vec![self.in_state(state, effect, scene)?],
             Pattern::Prolonged(effect) => vec![self.alone(effect, scene)?],
             Pattern::During(error, crash) | Pattern::After(error, crash)
-                if error.is(FAILS_WRITES) && crash.is(ENDS_PROCESS) =>
+                if pattern.crashes_on_failing_disk() =>
             {
                 vec![self.failing_disk(error, crash, scene)?]
             }
@@ -420,7 +420,12 @@ pub fn on_same_nodes(mut faults: Vec<FaultSpec>, length: Duration) -> PhaseSpec 
     PhaseSpec::of_faults(faults, length)
 }
 
-/// A fault in the syntax of a workload, between these offsets. With an empty range it has no end of its own.
+/// A fault in the syntax of a workload, from this offset on and without an end of its own.
+pub fn fault_at(fault: &str, from: Duration) -> Option<FaultSpec> {
+    fault_during(fault, from..from)
+}
+
+/// A fault in the syntax of a workload, between these offsets.
 pub fn fault_during(fault: &str, time: Range<Duration>) -> Option<FaultSpec> {
     let mut fault = parse_fault(fault)?;
     (fault.timing.from, fault.timing.lasts) = (time.start, time.end - time.start);

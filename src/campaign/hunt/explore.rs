@@ -22,6 +22,7 @@ use super::shrink::Case;
 use super::{catalog, stress};
 use crate::analysis::Recorded;
 use crate::plan::search_space::SearchSpace;
+use crate::plan::setting_name;
 use crate::spec::{Check, PhaseSpec, RunSpec, TargetSpec, fail_fast};
 use crate::store::CrashPoint;
 
@@ -129,7 +130,7 @@ impl<'a> Explorer<'a> {
         let mut coverage = Coverage::new(menu.names(self.space).into_iter(), stress, menu.skipped);
         self.scheduler.goals().for_each(|goal| coverage.add_goal(goal, false, false));
         for setting in stress::harshest(self.space).iter().filter(|it| !self.changes_target(it)) {
-            coverage.reach.add_stress(stress::name(setting), false);
+            coverage.reach.add_stress(setting_name(setting), false);
         }
         coverage
     }
@@ -155,14 +156,14 @@ impl<'a> Explorer<'a> {
     /// Learns the target's crash points from a run with these stress settings. Runs may come in any order.
     pub fn observe(
         &mut self,
-        run: &Recorded,
+        workloads: &[Recorded],
         points: &[CrashPoint],
         stress: &[String],
         was_overloaded: bool,
     ) {
-        self.crash_points.observe(points, &run.triggers, stress);
+        self.crash_points.observe(points, &workloads[0].triggers, stress);
         self.was_too_heavy = was_overloaded;
-        self.was_slow = run.plan.workload.load.lowered_from().is_some();
+        self.was_slow = workloads.iter().any(Recorded::has_lowered_rate);
     }
 
     /// Call when the run of a seed has ended. The episodes that it never began are due again.
@@ -189,7 +190,7 @@ impl<'a> Explorer<'a> {
                 self.has_seen_transfer |= awaits_transfer(pattern) && has_state;
             }
         }
-        let names = schedule.stress.iter().map(|it| stress::name(it));
+        let names = schedule.stress.iter().map(|it| setting_name(it));
         let compacting =
             Vec::from_iter(names.filter(|it| seen.has_result && is_about_compaction(it)));
         compacting.iter().for_each(|name| coverage.reach.add_stress(name, seen.has_compacted));

@@ -101,17 +101,17 @@ fn quoted_lines(run: &RunFolder) -> io::Result<Vec<(String, LogLine)>> {
     Ok(data.findings.iter().filter_map(line).collect())
 }
 
+/// The outcome that a finished run has stored for one of its workloads.
+pub fn stored_outcome(run: &RunFolder, view: &RunSpec) -> io::Result<Outcome> {
+    Ok(run.view(view).read_json::<Summary>(SUMMARY)?.outcome.unwrap_or_default())
+}
+
 impl Failure {
-    /// The failures of a run by workload, the worst of each first.
-    pub fn of_run(outcome: &Outcome, run: &RunFolder) -> io::Result<Vec<Failure>> {
-        let plan = run.spec()?;
-        if !plan.has_members() {
-            return Failure::of_workload(outcome, run, &plan);
-        }
+    /// The failures of a finished run by workload, the worst of each first.
+    pub fn of_run(run: &RunFolder) -> io::Result<Vec<Failure>> {
         let mut all: Vec<Failure> = Vec::new();
-        for view in plan.views() {
-            let summary: Summary = run.view(&view).read_json(SUMMARY)?;
-            let mut own = Failure::of_workload(&summary.outcome.unwrap_or_default(), run, &view)?;
+        for view in run.spec()?.views() {
+            let mut own = Failure::of_workload(&stored_outcome(run, &view)?, run, &view)?;
             own.retain(|it| !all.iter().any(|earlier| earlier.is_repeated_by(it)));
             all.extend(own);
         }

@@ -140,11 +140,14 @@ impl Pattern {
         }
     }
 
+    pub fn crashes_on_failing_disk(self) -> bool {
+        matches!(self, During(error, crash) | After(error, crash) if error.is(FAILS_WRITES) && crash.is(ENDS_PROCESS))
+    }
+
     pub fn damage(self) -> Damage {
         if self.has(&[Effect::SyncError, Effect::Truncation]) {
             Damage::LostData
-        } else if matches!(self, During(error, crash) if error.is(FAILS_WRITES) && crash.is(ENDS_PROCESS))
-        {
+        } else if matches!(self, During(..)) && self.crashes_on_failing_disk() {
             Damage::FailedWrites
         } else if self.has(FAILS_WRITES) {
             Damage::ResumedWrites

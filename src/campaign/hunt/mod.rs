@@ -50,7 +50,7 @@ pub use collect::{Collection, Together, collect};
 pub use coverage::{Coverage, VerifiedFault, verified_faults};
 pub use directory::HuntDirectory;
 pub use explore::Explorer;
-pub use failure::{Failure, phase_times};
+pub use failure::{Failure, phase_times, stored_outcome};
 pub use faults::families;
 pub use measurements::{Measurements, episode_time};
 pub use minimise::{Rate, Stage, Trials, minimise};

@@ -159,12 +159,13 @@ pub struct Shown {
 impl Shown {
     pub fn new(case: &Case, seed: u64, failure: &Failure, rate: Rate) -> Shown {
         let Case { workload, nodes, .. } = case;
+        let each = workload.each();
         Shown {
             faults: workload.faults().count(),
             nodes: nodes.len(),
             length: workload.phases.iter().map(|phase| phase.length()).sum(),
-            clients: workload.clients,
-            keys: workload.keys,
+            clients: each.iter().map(|it| it.clients).sum(),
+            keys: each.iter().map(|it| it.keys).sum(),
             seed,
             witness: failure.evidence.clone(),
             signature: failure.signature(),

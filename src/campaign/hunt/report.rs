@@ -11,11 +11,11 @@ use splitbrain_checkers::finding::Validity;
 
 use super::failure::Failure;
 use super::record::{Asked, Ended, Part, Record, Shown, found};
-use crate::analysis::{RunData, Status, Summary, judge_run};
+use crate::analysis::{RunData, Status, judge_run};
 use crate::plan::command;
 use crate::report::html::{STYLE, status_style};
 use crate::report::{page, terminal};
-use crate::store::{RunFolder, SUMMARY, finished_runs, write_atomically};
+use crate::store::{REPORT, RunFolder, finished_runs, write_atomically};
 use crate::support::screen::Screen;
 use crate::support::text::{self, direction};
 
@@ -172,17 +172,15 @@ impl<'a> Finding<'a> {
 
 /// The last run that failed with the finding's evidence.
 fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
-    let failure = |folder: &RunFolder| {
-        let summary: Summary = folder.read_json(SUMMARY).ok()?;
-        let failures = Failure::of_run(&summary.outcome?, folder).ok()?;
-        failures.into_iter().find(|failure| failure.has_evidence(&shown.witness))
-    };
-    let runs =
-        finished_runs(directory).ok()?.into_iter().filter_map(|it| RunFolder::open(&it).ok());
-    let runs = runs.filter(|folder| failure(folder).is_some());
-    let folder = runs.max_by(|a, b| a.path().file_name().cmp(&b.path().file_name()))?;
-    let (plan, workload) = (folder.spec().ok()?, failure(&folder)?.workload);
-    let view = plan.views().into_iter().find(|view| view.member == workload);
+    let mut runs = finished_runs(directory).ok()?;
+    runs.sort_by(|a, b| b.file_name().cmp(&a.file_name()));
+    let (failure, folder) = runs.iter().find_map(|run| {
+        let folder = RunFolder::open(run).ok()?;
+        let mut failures = Failure::of_run(&folder).ok()?.into_iter();
+        Some((failures.find(|failure| failure.has_evidence(&shown.witness))?, folder))
+    })?;
+    let plan = folder.spec().ok()?;
+    let view = plan.views().into_iter().find(|view| view.member == failure.workload);
     let (data, _) = judge_run(&folder, view.unwrap_or(plan)).ok()?;
     Some((without_unfinished_checks(data), folder.path().into()))
 }
@@ -199,7 +197,7 @@ pub fn without_unfinished_checks(mut data: RunData) -> RunData {
 impl Page<'_> {
     /// The relative address of a run's page.
     fn link(&self, run: &Path) -> String {
-        let page = run.strip_prefix(self.directory).unwrap_or(run).join("report.html");
+        let page = run.strip_prefix(self.directory).unwrap_or(run).join(REPORT);
         text::url_path(page.as_os_str().as_bytes())
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rand::Rng;
 
 use super::effects::{DEGRADES, ENDS_PROCESS, Effect};
-use super::episodes::{Episodes, Scene, fault_during, on_same_nodes};
+use super::episodes::{Episodes, Scene, fault_at, fault_during, on_same_nodes};
 use super::faults::{Victim, millis};
 use super::goal::State;
 use crate::faults::FaultSpec;
@@ -98,9 +98,8 @@ impl Episodes<'_> {
         let supported = self.space.admin_operations();
         let operations =
             COMPACTIONS.iter().filter(|it| self.menu.has("admin") && supported.contains(it));
-        let timed = |(operation, from)| {
-            fault_during(&format!("admin: {operation}, node: {nodes}"), from..from)
-        };
+        let timed =
+            |(operation, from)| fault_at(&format!("admin: {operation}, node: {nodes}"), from);
         operations.zip([away / 2, away * 7 / 10]).filter_map(timed).collect()
     }
 }

@@ -7,10 +7,6 @@ use super::faults::Random;
 use crate::plan::search_space::SearchSpace;
 use crate::support::duration;
 
-pub fn name(setting: &str) -> &str {
-    setting.split_once('=').map_or(setting, |(name, _)| name)
-}
-
 pub fn harshest(space: &SearchSpace) -> Vec<String> {
     let setting = |(name, values): (&String, &Vec<String>)| {
         let default = space.plan.target.settings.get(name).map_or("", String::as_str);

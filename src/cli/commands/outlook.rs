@@ -10,8 +10,8 @@ use crate::faults::{FaultSpec, Roles, Timing};
 use crate::plan::{limit_warnings, partition_length};
 use crate::spec::expect::{self, LatencyWindow, Limit};
 use crate::spec::{
-    Check, FAILOVER_ADVICE, FAILOVER_WAIT, Partition, PhaseSpec, RunSpec, TargetSpec, cap_phases,
-    fail_fast,
+    Check, FAILOVER_ADVICE, FAILOVER_WAIT, Member, Partition, PhaseSpec, RunSpec, TargetSpec,
+    cap_phases, fail_fast,
 };
 use crate::support::{duration, netns};
 
@@ -22,11 +22,10 @@ pub const NO_SIDES: &str = "it does not split the cluster into separate sides";
 /// attached cluster, and what prevents a verdict.
 pub fn outlook(plan: &RunSpec) -> Vec<String> {
     let views = plan.views();
-    let each = Vec::from_iter(views.iter().map(of_workload));
-    let is_common = |line: &&String| each.iter().all(|lines| lines.contains(line));
-    let mut all = Vec::from_iter(each[0].iter().filter(is_common).cloned());
+    let mut each = Vec::from_iter(views.iter().map(of_workload));
+    let mut all = Member::take_common(&mut each);
     for (view, lines) in views.iter().zip(&each) {
-        all.extend(lines.iter().filter(|it| !is_common(it)).map(|it| view.attributed(it)));
+        all.extend(lines.iter().map(|it| view.attributed(it)));
     }
     all
 }

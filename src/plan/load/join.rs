@@ -22,17 +22,13 @@ pub fn collect(
     names: &[String],
     results: Vec<Result<Loaded, Mistakes>>,
 ) -> Result<Vec<Loaded>, Mistakes> {
-    let is_common = |mistake: &Mistake| {
-        results.iter().all(|it| it.as_ref().is_err_and(|all| all.iter().any(|it| it == mistake)))
-    };
-    let mut mistakes = Vec::new();
-    for (name, result) in names.iter().zip(&results) {
-        for mut mistake in result.as_ref().err().into_iter().flat_map(Mistakes::iter).cloned() {
-            if !is_common(&mistake) {
-                mistake.message = Member::attribute(name, &mistake.message);
-            }
-            mistakes.push(mistake);
-        }
+    let mut each = Vec::from_iter(results.iter().map(|result| {
+        Vec::from_iter(result.as_ref().err().into_iter().flat_map(Mistakes::iter).cloned())
+    }));
+    let mut mistakes = Member::take_common(&mut each);
+    for (name, own) in names.iter().zip(each) {
+        let named = |it: Mistake| Mistake { message: Member::attribute(name, &it.message), ..it };
+        mistakes.extend(own.into_iter().map(named));
     }
     let all = Vec::from_iter(results.into_iter().flatten());
     let is_complete = all.len() == names.len();

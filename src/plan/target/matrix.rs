@@ -12,6 +12,7 @@ use splitbrain_checkers::transactions::Model as Level;
 
 use super::recipe::choices;
 use crate::document::{Entry, Kind, Node};
+use crate::plan::workload::read_built_in;
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values::boolean;
@@ -214,12 +215,14 @@ fn row(
         Some(entry) => {
             // An unlisted workload is accepted, but not suggested.
             let is_offered = |name: &&str| is_listed(name) || entry.value.as_text() == Some(*name);
-            // A row has one verdict.
-            let is_single = |(_, text): &&(&str, &str)| !text.contains("\nworkloads:");
-            let names =
-                for_any_target().filter(is_single).map(|(name, _)| *name).filter(is_offered);
+            let names = for_any_target().map(|(name, _)| *name).filter(is_offered);
             let known: Vec<_> = names.map(|name| (name, name)).collect();
-            reader.word(&entry.value, "workload", &known)
+            let name = reader.word(&entry.value, "workload", &known);
+            if let Some(name) = name.filter(|name| read_built_in(name, 0).is_none()) {
+                let message = format!("`{name}` has several workloads, but a row has one verdict");
+                reader.refuse(&entry.value.bytes, message, format!("use `{DEFAULT_WORKLOAD}`"));
+            }
+            name
         }
         None if promised.is_some() => Some(OF_ISOLATION),
         None => Some(DEFAULT_WORKLOAD),

@@ -1,8 +1,12 @@
 //! The outcome, the table, and then the checks of each workload.
 
+use std::mem;
+
 use super::table::{Cell, Section, sections};
-use crate::analysis::{RunData, Status, Workloads};
+use crate::analysis::{Status, Workloads};
+use crate::report::overview::Overview;
 use crate::report::terminal::{self as single, paragraph};
+use crate::spec::Member;
 use crate::support::screen::Screen;
 use crate::support::text;
 
@@ -19,13 +23,19 @@ pub(crate) fn terminal(workloads: &Workloads, screen: Screen) -> String {
     let outcome = workloads.outcome();
     let headline = format!("{}: {}", worst.scope.target_and_version(), outcome.headline);
     let header = single::status_lines(outcome.status, 0, &headline, screen);
-    let details = |data: &RunData| match data.outcome.status {
-        Status::Pass => single::checks_only(data, screen),
-        _ => single::with_end(data, Vec::new(), screen),
-    };
+    let mut overviews = Vec::from_iter(workloads.data().map(Overview::of));
+    let mut notes = Vec::from_iter(overviews.iter_mut().map(|it| mem::take(&mut it.notes)));
+    let common = single::notes(&Member::take_common(&mut notes), screen);
     let mut parts = vec![text::ended(&header)];
     parts.extend(tables(workloads, screen));
-    parts.extend(workloads.data().map(details));
+    parts.extend((!common.is_empty()).then(|| text::ended(&common)));
+    for ((data, overview), notes) in workloads.data().zip(overviews).zip(notes) {
+        let overview = Overview { notes, ..overview };
+        parts.push(match data.outcome.status {
+            Status::Pass => single::checks_only(&overview, screen),
+            _ => single::of_overview(data, &overview, Vec::new(), screen),
+        });
+    }
     parts.push(text::ended(&single::where_and_again(worst, screen)));
     parts.join("\n")
 }

@@ -262,8 +262,6 @@ impl Trials for Reruns<'_, '_> {
 
 /// Empty unless the run failed.
 pub fn failures(summary: &Summary, run: &RunFolder) -> io::Result<Vec<Failure>> {
-    match summary.outcome.as_ref().filter(|outcome| outcome.status == Status::Fail) {
-        Some(outcome) => Failure::of_run(outcome, run),
-        None => Ok(Vec::new()),
-    }
+    let has_failed = summary.outcome.as_ref().is_some_and(|it| it.status == Status::Fail);
+    if has_failed { Failure::of_run(run) } else { Ok(Vec::new()) }
 }

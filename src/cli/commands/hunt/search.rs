@@ -16,7 +16,7 @@ use crate::campaign::child_runs::{ChildRun, REPEATS, RunError};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::hunt::{
     Asked, Case, Coverage, Ended, Explorer, Failure, HuntDirectory, Measurements, Observation,
-    Part, Record, VerifiedFault, episode_time, has_result, verified_faults,
+    Part, Record, VerifiedFault, episode_time, has_result, stored_outcome, verified_faults,
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
@@ -243,7 +243,7 @@ impl Search<'_> {
             self.measured.add_rate(run);
         }
         if let Some(explorer) = &mut self.explorer {
-            explorer.observe(run, &points, &case.stress, was_overloaded);
+            explorer.observe(&workloads, &points, &case.stress, was_overloaded);
             let seen = Observation::of(run, &folder, &points, counted.as_deref());
             explorer.finish(seed, &seen, &mut self.measured, &mut self.coverage);
         }
@@ -306,9 +306,10 @@ impl Search<'_> {
         let unverified = reasons.filter(|it| it.source == Source::Fault).count();
         // Most armed crash points never occur, and the coverage has a row for them.
         let unverified = unverified.saturating_sub(analysis::never_fired(run).len());
-        let excused = summary.outcome.as_ref().map_or(&[][..], |it| &it.excused);
-        self.coverage.add_run(run, &faults, points, unverified, excused);
-        workloads[1..].iter().for_each(|it| self.coverage.add_workload(it, excused));
+        self.coverage.add_run(workloads, &faults, points, unverified);
+        for workload in workloads {
+            self.coverage.add_workload(workload, &stored_outcome(folder, &workload.plan)?.excused);
+        }
         Ok(Some(faults))
     }
 
