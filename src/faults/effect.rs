@@ -77,6 +77,8 @@ struct Undone {
 enum Loss {
     Rename,
     Log,
+    /// The server did not sync the file either, as is usual for a cache.
+    RenameOfUnsynced,
     Data,
     Entry,
 }
@@ -171,8 +173,8 @@ impl Dropped {
         }
     }
 
-    /// Each loss, and whether its file is a word of `clues`. Those come first, then renames, then write-ahead
-    /// logs, then the largest losses.
+    /// Each loss, and whether its file is a word of `clues`. Those come first, and then the order is by
+    /// [`Loss`] and by size.
     fn ranked(&self, clues: &str) -> Vec<(bool, Loss, String)> {
         let words = clues.split(|it: char| !it.is_alphanumeric() && !"._-".contains(it));
         let words = Vec::from_iter(words.map(|it| it.trim_end_matches('.')));
@@ -186,7 +188,14 @@ impl Dropped {
             )
         });
         let changes = self.undone.iter().map(|it| {
-            let loss = if it.is_rename() { Loss::Rename } else { Loss::Entry };
+            let is_unsynced = |file: &DroppedFile| {
+                file.node == it.node && it.change.paths().contains(&file.path.as_str())
+            };
+            let loss = match it.is_rename() {
+                true if self.files.iter().any(is_unsynced) => Loss::RenameOfUnsynced,
+                true => Loss::Rename,
+                false => Loss::Entry,
+            };
             let line = format!("{} lost the unsynced {}", it.node, it.change);
             (it.change.paths().into_iter().any(is_named), loss, line)
         });
@@ -340,13 +349,15 @@ mod tests {
     }
 
     #[test]
-    fn a_write_ahead_log_comes_before_larger_losses() {
+    fn a_write_ahead_log_comes_before_larger_losses_and_their_renames() {
         let mut damage = damage(3, 0);
         for (file, path) in damage.files.iter_mut().zip(["db-wal", "wallet", "db-shm"]) {
             file.path = path.into();
         }
+        damage.undone = vec![UndoneChange::Rename { path: "tmp".into(), to: "wallet".into() }];
         let lines = Dropped::of(&[("n1".into(), damage)]).unwrap().lines("");
-        assert!(lines[0].ends_with("db-wal") && lines[1].ends_with("db-shm"), "{lines:?}");
+        let files = Vec::from_iter(lines[..3].iter().filter_map(|it| it.rsplit(' ').next()));
+        assert_eq!(files, ["db-wal", "wallet", "db-shm"]);
     }
 
     #[test]
