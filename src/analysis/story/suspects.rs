@@ -106,7 +106,10 @@ impl<'s, 'r> Route<'s, 'r> {
         let mut faults = self.in_transit(stall.as_ref());
         let is_explained = faults.iter().any(|it| self.explains(it));
         let all = || record.faults.iter();
-        faults.extend(all().filter(|it| self.may_destroy(it)));
+        // Replicas that a fault spares can restore what it destroys.
+        let mut destroying = Vec::from_iter(all().filter(|it| self.may_destroy(it)));
+        destroying.sort_by_key(|it| self.lacking.iter().any(|node| !it.touches(node)));
+        faults.extend(destroying);
         faults.extend(all().filter(|it| self.disturbs_observer(it)));
         faults.extend(all().filter(|it| !is_explained && self.may_undo(it)));
         faults.extend(all().filter(|it| self.delays_removal(it)));

@@ -279,6 +279,17 @@ fn unsynced_data_is_lost_in_the_power_cut_itself() {
 }
 
 #[test]
+fn a_loss_everywhere_names_the_crash_of_all_nodes_among_many() {
+    const SECOND: u64 = 1_000_000_000;
+    let kill =
+        |scene: Scene, nodes, at: u64| scene.fault("kill", nodes, at * SECOND..(at + 1) * SECOND);
+    let scene = (6..10).fold(Scene::in_units(GONE, SECOND), |it, at| kill(it, &ALL[2..], 10 * at));
+    let steps = kill(scene, ALL, 100).loses(0).story().steps;
+    let mut faults = steps.iter().filter(|it| it.event.kind == EventKind::Fault);
+    assert!(faults.any(|it| it.event.nodes.len() == ALL.len()), "{steps:#?}");
+}
+
+#[test]
 fn replicas_diverge_only_if_they_have_recovered() {
     let operations = "2 write 1 130..131; 1 read -> nil 300..301; 2 read -> 1 300..301";
     let mut scene = Scene::of(operations).partition().violates("convergent", &[1, 2]);
