@@ -1,4 +1,4 @@
-# Publishes a release from a tag such as v0.1.0: for x86-64 and AArch64, an archive and a Debian package with the
+# Publishes a release from a tag such as v0.2.0: for x86-64 and AArch64, an archive and a Debian package with the
 # static binary, and a Docker image. The logic is in scripts/, where tests/whole/package.rs runs it too.
 name: release
 on:
