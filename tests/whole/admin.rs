@@ -58,6 +58,9 @@ fn the_operations_of_real_databases_are_verified() {
         ("postgres", "snapshot compact defragment"),
         ("mariadb", "defragment"),
     ] {
+        if support::is_skipped(target) {
+            continue;
+        }
         let scene = Scene::new();
         let workload = operations(&scene, names, "value-size: 1KiB\n");
         let run = support::run(&scene.results(), &workload, target, &[]);

@@ -19,6 +19,9 @@ const PHASES: [&str; 5] = [
 #[ignore = "long: make test-all"]
 fn databases_let_members_go_and_take_them_in_again() {
     for target in ["consul", "etcd", "galera", "postgres", "redis"] {
+        if support::is_skipped(target) {
+            continue;
+        }
         let scene = Scene::new();
         let leader = if ["consul", "etcd"].contains(&target) { "primary" } else { "n2" };
         let replaced = format!("{{ member: {{ add: {leader} }}, for: 2s }}");

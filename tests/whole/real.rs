@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::shared;
-use crate::support::{Run, run, run_until_decided, splitbrain};
+use crate::support::{Run, is_skipped, run, run_until_decided, splitbrain};
 
 const TWO_READ_LEVELS: &str = "\
 workloads:
@@ -176,9 +176,11 @@ fn decided(results: &Path, target: &str, more: &[&str]) -> Run {
 
 #[track_caller]
 fn every_row_is_as_expected(targets: &[&str]) {
+    let targets: Vec<&str> = targets.iter().copied().filter(|it| !is_skipped(it)).collect();
     let results = tempfile::tempdir().unwrap();
     let unpacked = libraries_in_tmp();
-    let (rows, exit, story) = measure(results.path(), &[targets, &["--only", "cuts"][..]].concat());
+    let (rows, exit, story) =
+        measure(results.path(), &[&targets[..], &["--only", "cuts"][..]].concat());
     assert!(rows >= targets.len(), "{story}");
     assert_eq!(exit, Some(0), "{story}");
     assert!(story.contains(&format!("\n{rows} of {rows} rows as expected.")), "{story}");

@@ -52,6 +52,9 @@ fn databases_start_on_what_they_have_left() {
         "rqlite",
         "zookeeper",
     ] {
+        if support::is_skipped(target) {
+            continue;
+        }
         starts_on_what_it_has_left(target);
     }
 }

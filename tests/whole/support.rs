@@ -15,6 +15,21 @@ pub fn splitbrain() -> Command {
     command
 }
 
+/// Whether the target is missing and `make` installs it only on request. If so, prints the reason.
+pub fn is_skipped(target: &str) -> bool {
+    if !["consul", "dynamodb"].contains(&target) {
+        return false;
+    }
+    let listed = splitbrain().args(["list", "targets", "--json"]).output().unwrap();
+    let listed: Vec<Value> = serde_json::from_slice(&listed.stdout).unwrap();
+    let entry = listed.iter().find(|it| it["name"] == target).expect(target);
+    let is_missing = entry["kind"] != "ready to run";
+    if is_missing {
+        println!("skipped: {target} is not installed. Run `make targets TARGETS={target}`");
+    }
+    is_missing
+}
+
 /// What a finished `splitbrain run --json` said.
 pub struct Run {
     pub exit: i32,
