@@ -19,8 +19,8 @@ pub static WORKLOADS: LazyLock<Vec<(&str, &str)>> = LazyLock::new(|| {
     of_types.chain(VARIANTS.iter().chain(OTHERS).chain(MAELSTROM).chain(AUDIT).copied()).collect()
 });
 
-/// Fixed variants of `register` and `demo`, which commands, recipes and scripts refer to by name. They are neither
-/// listed nor suggested, because built-in workloads adapt to the target.
+/// Fixed variants of `register` and `demo`, which commands, recipes and scripts refer to by name. They are not
+/// suggested, because built-in workloads adapt to the target.
 const VARIANTS: &[(&str, &str)] = &[
     ("register-without-cas", include_str!("../../workloads/register-without-cas.yaml")),
     ("register-without-primary", include_str!("../../workloads/register-without-primary.yaml")),
@@ -187,7 +187,7 @@ pub fn for_any_target() -> impl Iterator<Item = &'static (&'static str, &'static
     WORKLOADS.iter().filter(|(name, _)| !name.contains('/'))
 }
 
-/// Whether lists and suggestions show this name.
+/// Whether suggestions and `list workloads --json` show this name.
 pub fn is_listed(name: &str) -> bool {
     VARIANTS.iter().all(|(variant, _)| *variant != name)
 }

@@ -7,7 +7,7 @@ operations: [read, write, cas]
 failover: false
 failover-allowance: 4s
 settings:
-  replication: [async, remote-write, remote-apply, any-1, first-1]     # see the files below
+  replication: [async, remote-write, remote-apply, any-1, first-1]  # commits wait for no standby, all (remote-*) or one (*-1)
   read: [primary, own]           # own: read from the client's node, which may be a standby
   isolation: [read-committed, repeatable-read, serializable]
   queue: [skip-locked, compare-and-set]      # how clients dequeue

@@ -63,7 +63,9 @@ fn a_missing_driver_section_is_named() {
 fn variants_of_register_work_but_are_not_listed() {
     let listed = splitbrain().args(["list", "workloads"]).output().unwrap().stdout;
     let listed = String::from_utf8_lossy(&listed);
-    assert!(listed.contains("\nregister") && !listed.contains("without-cas"), "{listed}");
+    let (general, variants) = listed.split_once("\nvariants ").unwrap();
+    assert!(general.contains("\nregister") && !general.contains("without-cas"), "{listed}");
+    assert!(variants.contains("\nregister-without-cas "), "{listed}");
     assert_eq!(plan(&["register-without-cas", "--target", "reference"]), (0, String::new()));
 }
 

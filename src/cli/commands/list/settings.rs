@@ -18,7 +18,8 @@ pub(super) fn lines(target: &str, settings: &[Setting], columns: usize) -> Vec<S
         format!("settings of {target} (`--set NAME=VALUE`; the first value is the default):");
     let mut lines = wrap_beside("", 0, &heading, columns);
     for Setting { name, values, ranges, about } in settings {
-        let values = [&values[..], &ranges[..]].concat();
+        let ranges = ranges.iter().map(|range| format!("or any value from {range}"));
+        let values: Vec<String> = values.iter().cloned().chain(ranges).collect();
         lines.extend(wrap_beside(&format!("{name:width$}"), width, &values.join(", "), columns));
         if !about.is_empty() {
             lines.extend(wrap_beside(&" ".repeat(width + 2), width + 2, about, columns));
@@ -35,10 +36,14 @@ mod tests {
     fn each_setting_has_its_values_and_its_comment() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let text = "nodes: 1\nstart: exec store\nsettings:\n  read: [quorum, local]  # local: may be \
-                    stale\n  n: [3, 5]\n";
+                    stale\n  n: [3, 5, 1 to 9]\n";
         std::fs::write(&file, text).unwrap();
         let settings = load(file.path().to_str().unwrap()).unwrap();
-        let expected = ["n     3, 5", "read  quorum, local", "        local: may be stale"];
+        let expected = [
+            "n     3, 5, or any value from 1 to 9",
+            "read  quorum, local",
+            "        local: may be stale",
+        ];
         assert_eq!(lines("store", &settings, 80)[1..], expected);
         assert!(load("etcd").unwrap().iter().any(|setting| setting.name == "read"));
     }

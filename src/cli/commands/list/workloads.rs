@@ -33,16 +33,15 @@ pub(super) fn lines(columns: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{WORKLOADS, is_listed};
+    use crate::plan::WORKLOADS;
 
     #[test]
-    fn every_listed_workload_has_one_line() {
+    fn every_workload_has_one_line() {
         let index = index();
         let groups = entries(&index);
         let indexed = groups.iter().flat_map(|group| entries(&group.value));
         let mut indexed: Vec<&str> = indexed.map(|workload| workload.key.as_str()).collect();
         let mut listed: Vec<&str> = WORKLOADS.iter().map(|(name, _)| *name).collect();
-        listed.retain(|name| is_listed(name));
         indexed.sort_unstable();
         listed.sort_unstable();
         assert_eq!(indexed, listed, "update src/cli/commands/list/workloads.yaml");

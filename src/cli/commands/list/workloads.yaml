@@ -142,3 +142,13 @@ schedules of `splitbrain audit` (each also runs alone, with `--target NAME`):
   audit/restart-services: stops and restarts each service
   audit/api-server-partition: partitions the leader's pod from the API server
   audit/delete-leader: deletes the leader's pod
+
+variants that recipes and commands use (prefer `register`, which adapts):
+  register-without-cas: no compare-and-set, and no leader is required
+  register-without-primary: for leaderless targets
+  register-primary-without-cas: no compare-and-set; isolates only the leader
+  register-replica-first: isolates a follower, then the leader
+  register-light: no compare-and-set, at a low rate
+  register-many-keys: many keys at a low rate, to avoid contention
+  demo-without-cas: the demo for leaderless modes
+  up: the light load of `splitbrain up`

@@ -17,7 +17,8 @@ pub struct AuditArguments {
     /// With `--node`, the Maelstrom workload whose clients and checks to use, such as broadcast
     #[arg(requires = "node", value_parser = workload_names(), hide_possible_values = true)]
     pub workload: Option<String>,
-    /// Built-in target (see `splitbrain list targets`) or target file
+    /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
+    /// version
     #[arg(long, short, required_unless_present = "source")]
     pub target: Option<String>,
     #[command(flatten)]

@@ -10,7 +10,8 @@ use crate::cli::COST_EXIT_CODES;
 #[derive(Debug, Args)]
 #[command(after_help = COST_EXIT_CODES)]
 pub struct CostArguments {
-    /// Built-in target (see `splitbrain list targets`) or target file
+    /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
+    /// version
     #[arg(long, short)]
     pub target: String,
     /// Choose a setting of the target (repeatable)

@@ -17,7 +17,8 @@ pub struct HuntArguments {
     /// unless the workload has its own `phases`. With COMMAND, the default has no clients
     #[arg(default_value = "hunt")]
     pub workload: String,
-    /// Built-in target (see `splitbrain list targets`) or target file
+    /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
+    /// version
     #[arg(long, short, required_unless_present = "collect")]
     pub target: Option<String>,
     /// Choose a setting of the target (repeatable)

@@ -29,8 +29,8 @@ pub struct PlanArguments {
     /// Built-in workload (see `splitbrain list workloads`), workload file, or the directory of a
     /// recorded run to reproduce
     pub workload: String,
-    /// Built-in target (see `splitbrain list targets`) or target file [default: the workload's
-    /// `target`]
+    /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
+    /// version [default: the workload's `target`]
     #[arg(long, short)]
     pub target: Option<String>,
     /// Choose a setting of the target (repeatable)

@@ -12,8 +12,8 @@ pub struct UpArguments {
     /// Built-in workload or workload file for the clients; its faults are ignored [default: a light
     /// register workload]
     pub workload: Option<String>,
-    /// Built-in target (see `splitbrain list targets`) or target file [default: the workload's
-    /// `target`, or reference]
+    /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
+    /// version [default: the workload's `target`, or reference]
     #[arg(long, short)]
     pub target: Option<String>,
     #[command(flatten)]
