@@ -45,6 +45,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Check(arguments) => commands::check::command(&arguments),
         CommandArgs::Report(arguments) => commands::report::execute(&arguments),
         CommandArgs::Bundle(arguments) => commands::bundle::execute(&arguments),
+        CommandArgs::Prune(arguments) => commands::prune::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
         CommandArgs::Plan(WithTarget { target, arguments }) => {
             let super::PlanArgs { plan, options, rules, commands } = &arguments;

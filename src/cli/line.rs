@@ -11,6 +11,7 @@ use super::commands::bundle::BundleArgs;
 use super::commands::child_run::ChildRunArgs;
 use super::commands::init::InitArgs;
 use super::commands::list::ListArgs;
+use super::commands::prune::PruneArgs;
 use super::commands::report::ReportArgs;
 use super::commands::show::ShowArgs;
 use super::{
@@ -126,6 +127,11 @@ pub(crate) enum CommandArgs {
     /// Both runs are checked again, so that the same rules apply to them. Their directories are not
     /// modified.
     Compare(CompareArguments),
+    /// Remove old runs, audits and hunts from the results directory
+    ///
+    /// Lists them and asks for confirmation. Failures, unfinished runs and files that you added are
+    /// kept. With both `--older-than` and `--keep`, a run is removed only if both allow it.
+    Prune(PruneArgs),
     /// Check a history recorded by splitbrain, Jepsen, Elle or Porcupine
     Check(CheckArgs),
     /// Test many targets and settings, and compare the results with their claims

@@ -99,11 +99,7 @@ fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit
     }
     // Without a prompt, the run itself reports this.
     runtime.block_on(attach::require_root(&plan.target)).map_err(refuse)?;
-    eprint!("Continue? [y/N] ");
-    let mut answer = String::new();
-    // Without an answer there is no consent.
-    let _ = io::stdin().read_line(&mut answer);
-    if !["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
+    if !prompt() {
         say("splitbrain: cancelled. Nothing was started. Use `--yes` to skip this prompt.");
         return Err(Exit::Unknown);
     }
@@ -114,6 +110,15 @@ fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit
         let _ = opened.and_then(|mut file| writeln!(file, "{nodes}"));
     }
     Ok(())
+}
+
+/// Whether the user agrees on the terminal.
+pub(super) fn prompt() -> bool {
+    eprint!("Continue? [y/N] ");
+    let mut answer = String::new();
+    // Without an answer there is no consent.
+    let _ = io::stdin().read_line(&mut answer);
+    ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
 }
 
 /// The node's address, and the ports of the processes that share its faults.

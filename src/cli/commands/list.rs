@@ -1,6 +1,6 @@
 //! `splitbrain list`: targets, workloads, data types, faults, checkers, metrics and earlier runs.
 
-mod runs;
+pub(super) mod runs;
 mod settings;
 mod workloads;
 

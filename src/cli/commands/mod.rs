@@ -30,6 +30,7 @@ pub mod matrix;
 pub mod memory;
 pub(crate) mod outlook;
 pub mod plan;
+pub(super) mod prune;
 mod recorded;
 pub mod reference_node;
 pub mod report;

@@ -12,7 +12,7 @@ use crate::spec::RunSpec;
 use crate::store::{AUDIT, PLAN, WORKLOADS};
 
 /// The name that stands for the newest entry.
-const LATEST: &str = "latest";
+pub(super) const LATEST: &str = "latest";
 /// How far below the results directory an entry may be. The deepest are `hunt/PART/TIME`.
 const DEPTH: usize = 4;
 
@@ -69,10 +69,9 @@ pub(super) fn find(results: &Path) -> io::Result<Vec<Entry>> {
 fn collect(directory: &Path, depth: usize, entries: &mut Vec<Entry>) -> io::Result<()> {
     if let Some(kind) = Kind::of(directory) {
         let metadata = fs::metadata(directory)?;
-        let name = directory.file_name().unwrap_or_default().to_string_lossy();
-        let started = match NaiveDateTime::parse_and_remainder(&name, "%Y%m%dT%H%M%S") {
-            Ok((started, _)) => started,
-            Err(_) => chrono::DateTime::<chrono::Local>::from(metadata.modified()?).naive_local(),
+        let started = match split_name(directory) {
+            Some((started, _)) => started,
+            None => chrono::DateTime::<chrono::Local>::from(metadata.modified()?).naive_local(),
         };
         entries.push(Entry {
             kind,
@@ -92,6 +91,18 @@ fn collect(directory: &Path, depth: usize, entries: &mut Vec<Entry>) -> io::Resu
         }
     }
     Ok(())
+}
+
+/// The start time in a directory's name, and the rest of the name.
+fn split_name(directory: &Path) -> Option<(NaiveDateTime, &str)> {
+    NaiveDateTime::parse_and_remainder(directory.file_name()?.to_str()?, "%Y%m%dT%H%M%S").ok()
+}
+
+/// Whether the directory is named `TIME` or `TIME-NUMBER`, as splitbrain creates it.
+pub(super) fn has_generated_name(directory: &Path) -> bool {
+    split_name(directory).is_some_and(|(_, rest)| {
+        rest.is_empty() || rest.strip_prefix('-').is_some_and(|it| it.parse::<u32>().is_ok())
+    })
 }
 
 /// The run and the name if the path is `DIR/workloads/NAME`, or else the path.

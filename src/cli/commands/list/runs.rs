@@ -26,16 +26,16 @@ const NEWEST: usize = 20;
 
 /// An element of the JSON output.
 #[derive(Serialize)]
-struct Row {
-    kind: Kind,
+pub(in crate::cli::commands) struct Row {
+    pub kind: Kind,
     /// In local time: `2026-07-01 14:03:11`.
     started: String,
     /// `None` if it is still running, was killed, or was stored without an outcome.
-    status: Option<Status>,
+    pub status: Option<Status>,
     /// `register on etcd 3.4.23 (read=serializable)`.
     subject: String,
     headline: String,
-    directory: PathBuf,
+    pub directory: PathBuf,
     /// `None` if it has no page.
     report: Option<PathBuf>,
 }
@@ -92,7 +92,7 @@ fn write_index(results: &Path, rows: &[Row]) -> io::Result<()> {
 }
 
 impl Row {
-    fn of(Entry { kind, directory, started, .. }: Entry) -> Row {
+    pub fn of(Entry { kind, directory, started, .. }: Entry) -> Row {
         let read = match kind {
             Kind::Run => of_run(&directory),
             Kind::Audit => Scorecard::read(&directory).map(|card| {
@@ -137,7 +137,7 @@ impl Row {
         self.status.map_or("-".into(), |status| status.as_str().to_uppercase())
     }
 
-    fn lines(&self, screen: Screen) -> Vec<String> {
+    pub fn lines(&self, screen: Screen) -> Vec<String> {
         let (label, text) = (self.label(), format!("{}: {}", self.subject, self.headline));
         let mut lines = paragraph(&text::left(&label, 9), &text, 2, screen);
         if let Some(status) = self.status {

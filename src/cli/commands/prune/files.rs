@@ -1,0 +1,167 @@
+//! Finds and removes the files that splitbrain wrote for a run, an audit or a hunt.
+
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+use std::{fs, io};
+
+use chrono::DateTime;
+
+use crate::campaign::hunt::{Record, found};
+use crate::cli::commands::recorded::{self, Kind, LATEST};
+use crate::store::{AUDIT, KEPT_DATA, RunFolder, WORKLOADS};
+
+/// The files with fixed names in the directory of a run or of one of its workloads.
+const RUN_FILES: &str = "\
+    after-start.log badge.svg bypasses.jsonl command-faults.json command.json command.log \
+    cost.json crash-points.jsonl data.json exits.json faults.jsonl findings.json history.jsonl \
+    junit.xml leaders.jsonl links.jsonl log log-times.jsonl messages.json messages.jsonl \
+    network.json outside-files.json overloads.json partitions.jsonl plan.yaml prepare.log \
+    probes.jsonl processes.jsonl purpose.json recovery.json report.html run.json schedule-done \
+    setup.log shard-leaders.jsonl sql-errors.json summary.json triggers.jsonl unconfirmed- \
+    options.json verdict.json";
+/// Recipes and servers name the files in these directories, and `workload.yaml` is a likely name for
+/// a user's file. They belong to a run only if they were last modified during it.
+const DATED: [&str; 4] = ["data", "driver", "nodes", "workload.yaml"];
+/// Allows for coarse timestamps.
+const TOLERANCE: Duration = Duration::from_secs(2);
+
+#[derive(Default)]
+pub(super) struct Files {
+    /// In the order of removal.
+    files: Vec<PathBuf>,
+    /// Children come before their parents.
+    directories: Vec<PathBuf>,
+    /// The `latest` links that would dangle.
+    links: Vec<PathBuf>,
+    pub bytes: u64,
+    /// The last change to any of the files.
+    pub modified: Option<SystemTime>,
+    pub has_active_run: bool,
+}
+
+/// Scans the directory again, because it may have changed during the prompt.
+pub(super) fn remove(kind: Kind, directory: &Path) -> io::Result<()> {
+    let Files { files, directories, links, .. } = Files::of(kind, directory)?;
+    files.iter().chain(&links).try_for_each(fs::remove_file)?;
+    for directory in directories {
+        match fs::remove_dir(directory) {
+            Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => {}
+            removed => removed?,
+        }
+    }
+    Ok(())
+}
+
+impl Files {
+    pub fn of(kind: Kind, directory: &Path) -> io::Result<Files> {
+        let mut files = Files::default();
+        if !fs::symlink_metadata(directory)?.is_dir() {
+            return Err(io::ErrorKind::NotADirectory.into());
+        }
+        match kind {
+            Kind::Run => files.add_run(directory)?,
+            Kind::Audit => files.add_campaign(directory, &["junit.xml", kind.page(), AUDIT])?,
+            Kind::Hunt => {
+                let findings = Record::read(directory)?.map_or(0, |it| it.findings().len());
+                (0..findings).for_each(|position| files.add_file(found(directory, position)));
+                for family in subdirectories(&directory.with_file_name("."))? {
+                    files.add_link(family.join(LATEST), directory);
+                }
+                files.add_campaign(directory, &[kind.page(), "hunt.json"])?;
+            }
+        }
+        files.add_link(directory.with_file_name(LATEST), directory);
+        Ok(files)
+    }
+
+    /// Adds the runs below the directory, and its files with these names.
+    fn add_campaign(&mut self, directory: &Path, names: &[&str]) -> io::Result<()> {
+        let before = self.files.len();
+        for child in subdirectories(directory)? {
+            if Kind::of(&child).is_none() {
+                self.add_campaign(&child, &[])?;
+            } else if recorded::has_generated_name(&child) {
+                self.add_run(&child)?;
+                self.add_link(directory.join(LATEST), &child);
+            }
+        }
+        names.iter().for_each(|name| self.add_file(directory.join(name)));
+        if self.files.len() > before {
+            self.directories.push(directory.into());
+        }
+        Ok(())
+    }
+
+    fn add_run(&mut self, run: &Path) -> io::Result<()> {
+        self.has_active_run |= run.join("running.json").exists();
+        let (period, workloads) = (period(run), run.join(WORKLOADS));
+        let mut directories = subdirectories(&workloads)?;
+        directories.retain(|it| it.join("history.jsonl").is_file());
+        if !directories.is_empty() {
+            directories.push(workloads);
+        }
+        directories.push(run.into());
+        for directory in directories {
+            if let Some(period) = &period {
+                DATED.iter().try_for_each(|name| self.add_dated(directory.join(name), period))?;
+            }
+            RUN_FILES.split(' ').for_each(|name| self.add_file(directory.join(name)));
+            self.directories.push(directory);
+        }
+        Ok(())
+    }
+
+    fn add_dated(&mut self, path: PathBuf, period: &RangeInclusive<SystemTime>) -> io::Result<()> {
+        let Ok(metadata) = fs::symlink_metadata(&path) else { return Ok(()) };
+        if metadata.is_dir() {
+            for child in fs::read_dir(&path)? {
+                self.add_dated(child?.path(), period)?;
+            }
+            self.directories.push(path);
+        } else if period.contains(&metadata.modified()?) {
+            self.add_file(path);
+        }
+        Ok(())
+    }
+
+    /// Ignores anything but a regular file.
+    fn add_file(&mut self, path: PathBuf) {
+        if let Some(metadata) = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file) {
+            self.bytes += metadata.len();
+            self.modified = self.modified.max(metadata.modified().ok());
+            self.files.push(path);
+        }
+    }
+
+    /// Adds the link if its target starts with `NAME` or `../NAME` of the directory.
+    fn add_link(&mut self, link: PathBuf, directory: &Path) {
+        let Ok(target) = fs::read_link(&link) else { return };
+        if target.iter().find(|part| *part != "..") == directory.file_name() {
+            self.links.push(link);
+        }
+    }
+}
+
+/// From the start of a run to its last recorded file. Reports do not count: `report` rewrites them.
+fn period(run: &Path) -> Option<RangeInclusive<SystemTime>> {
+    let record = RunFolder::open(run).ok()?.record().ok()?;
+    let start = SystemTime::from(DateTime::parse_from_rfc3339(&record.started).ok()?);
+    let modified = |name: &str| fs::metadata(run.join(name)).ok()?.modified().ok();
+    let end = ["run.json", "log", KEPT_DATA].into_iter().filter_map(modified).max()?;
+    Some((start - TOLERANCE)..=(end + TOLERANCE))
+}
+
+/// Symbolic links are not followed. Empty if the path is not a directory.
+fn subdirectories(path: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut directories = Vec::new();
+    if fs::symlink_metadata(path).is_ok_and(|it| it.is_dir()) {
+        for child in fs::read_dir(path)? {
+            let child = child?;
+            if child.file_type()?.is_dir() {
+                directories.push(child.path());
+            }
+        }
+    }
+    Ok(directories)
+}
