@@ -15,9 +15,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
-      - run: scripts/prepare-runner
-      # The runner's MySQL conflicts with MariaDB, and `make test` removes no package.
-      - run: sudo apt-get purge --yes '^mysql-(server|client)' && sudo rm -rf /var/lib/mysql
+      - uses: ./.github/actions/prepare-tests
       - run: make test
 
   packages:
