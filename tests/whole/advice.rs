@@ -60,7 +60,7 @@ fn a_missing_driver_section_is_named() {
 }
 
 #[test]
-fn variants_of_register_work_but_are_not_listed() {
+fn variants_of_register_work_and_are_listed_separately() {
     let listed = splitbrain().args(["list", "workloads"]).output().unwrap().stdout;
     let listed = String::from_utf8_lossy(&listed);
     let (general, variants) = listed.split_once("\nvariants ").unwrap();

@@ -32,7 +32,7 @@ pub(crate) struct PruneArgs {
     #[arg(long)]
     dry_run: bool,
     /// Do not ask for confirmation
-    #[arg(long, short)]
+    #[arg(long)]
     yes: bool,
     /// Directory of the results
     #[arg(long, default_value = "results", value_name = "DIR")]
