@@ -18,8 +18,8 @@ const RUN_FILES: &str = "\
     junit.xml leaders.jsonl links.jsonl log log-times.jsonl messages.json messages.jsonl \
     network.json outside-files.json overloads.json partitions.jsonl plan.yaml prepare.log \
     probes.jsonl processes.jsonl purpose.json recovery.json report.html run.json schedule-done \
-    setup.log shard-leaders.jsonl sql-errors.json summary.json triggers.jsonl unconfirmed- \
-    options.json verdict.json";
+    setup.log shard-leaders.jsonl sql-errors.json summary.json triggers.jsonl \
+    unconfirmed-options.json verdict.json";
 /// Recipes and servers name the files in these directories, and `workload.yaml` is a likely name for
 /// a user's file. They belong to a run only if they were last modified during it.
 const DATED: [&str; 4] = ["data", "driver", "nodes", "workload.yaml"];
