@@ -94,7 +94,8 @@ prepare: >
   until redis-cli -h $ip ping 2>&1 | grep -q PONG; do sleep 0.1; done;
   done;
   redis-cli --cluster create {members} --cluster-replicas 1 --cluster-yes
-# A primary fails over to its replica before it leaves. A node joins as a replica.
+# A primary fails over to its replica before it leaves. A node joins as a replica, and retries because
+# `add-node` fails while a primary is marked as failed.
 members:
   remove: >
     id=$(redis-cli -h {ip} cluster myid) &&
@@ -107,7 +108,7 @@ members:
     rm -rf {data}/nodes.conf {data}/appendonlydir {data}/dump.rdb;
     (until redis-cli -h {ip} ping | grep -q PONG; do sleep 0.1; done;
     for ip in {addresses}; do [ $ip = {ip} ] || break; done;
-    exec redis-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave) & {start}
+    until redis-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave; do sleep 1; done) & {start}
 # Ready when every replica has finished its initial sync, so that it can be promoted.
 # `connected_slaves` would also count replicas that are still syncing.
 ready:

@@ -95,7 +95,8 @@ prepare: >
   until valkey-cli -h $ip ping 2>&1 | grep -q PONG; do sleep 0.1; done;
   done;
   valkey-cli --cluster create {members} --cluster-replicas 1 --cluster-yes
-# A primary fails over to its replica before it leaves. A node joins as a replica.
+# A primary fails over to its replica before it leaves. A node joins as a replica, and retries because
+# `add-node` fails while a primary is marked as failed.
 members:
   remove: >
     id=$(valkey-cli -h {ip} cluster myid) &&
@@ -108,7 +109,7 @@ members:
     rm -rf {data}/nodes.conf {data}/appendonlydir {data}/dump.rdb;
     (until valkey-cli -h {ip} ping | grep -q PONG; do sleep 0.1; done;
     for ip in {addresses}; do [ $ip = {ip} ] || break; done;
-    exec valkey-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave) & {start}
+    until valkey-cli --cluster add-node {ip}:6379 $ip:6379 --cluster-slave; do sleep 1; done) & {start}
 # Ready when every replica has finished its initial sync, so that it can be promoted.
 # `connected_slaves` would also count replicas that are still syncing.
 ready:
