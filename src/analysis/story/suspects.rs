@@ -52,10 +52,13 @@ fn of_failure<'r>(record: &Record<'r>, subject: &Subject<'_>) -> Suspects<'r> {
     faults.reverse();
     let own = faults.iter().copied().find(|it| nodes.iter().any(|node| it.touches(node)));
     let is_command = subject.result.is_some_and(|it| it.role() == Role::Command);
+    // An outage names its node only in its failed requests.
+    let unserved = subject.witness.operations.iter().filter_map(|it| it.node.as_ref());
+    let affected = Vec::from_iter(failed.iter().chain(unserved));
     faults.retain(|it| {
         let is_lasting = it.record().is_some_and(|it| it.may_lose_data());
         is_command
-            || is_lasting && failed.iter().any(|node| it.touches(node))
+            || is_lasting && affected.iter().any(|node| it.touches(node))
             || time <= record.recovered(it)
             || own.is_some_and(|own| it.overlaps(own.commanded, own.ended))
     });

@@ -18,6 +18,8 @@ use crate::analysis::violations::{self, Proof, Timing, Violation, ViolationKind}
 use crate::analysis::{Status, synthetic};
 use crate::store::LeaderSample;
 
+const SECOND: u64 = 1_000_000_000;
+
 struct Scene(RunData);
 
 impl Scene {
@@ -280,7 +282,6 @@ fn unsynced_data_is_lost_in_the_power_cut_itself() {
 
 #[test]
 fn a_loss_everywhere_names_the_crash_of_all_nodes_among_many() {
-    const SECOND: u64 = 1_000_000_000;
     let kill =
         |scene: Scene, nodes, at: u64| scene.fault("kill", nodes, at * SECOND..(at + 1) * SECOND);
     let scene = (6..10).fold(Scene::in_units(GONE, SECOND), |it, at| kill(it, &ALL[2..], 10 * at));
@@ -337,6 +338,15 @@ fn a_crash_follows_its_fault_and_shows_on_its_node() {
     let states = Vec::from_iter(story.steps.iter().map(|it| it.cluster.nodes[1].state));
     assert_eq!(states, [Liveness::Down, Liveness::Up, Liveness::Crashed]);
     assert_eq!(story.patterns, []);
+}
+
+#[test]
+fn an_outage_names_an_earlier_fault_that_changed_the_files_of_its_node() {
+    let scene = Scene::in_units("2 read -> nil 300..301", SECOND)
+        .fault("power-cut", &["n2"], SECOND..2 * SECOND)
+        .fault("pause", &["n1"], 200 * SECOND..201 * SECOND);
+    let texts = scene.violates("recovers", &[0]).texts();
+    assert!(texts.iter().any(|it| it.starts_with("power-cut n2")), "{texts:#?}");
 }
 
 #[test]
@@ -443,7 +453,6 @@ fn an_invented_value_is_divergence_if_only_some_recovered_replicas_keep_it() {
 
 #[test]
 fn a_fault_after_the_write_had_gone_missing_is_left_out() {
-    const SECOND: u64 = 1_000_000_000;
     let at = |second: u64| format!("{}..{}", second * SECOND + 300, second * SECOND + 301);
     let shows_kill = |scene: Scene| {
         let texts = scene.fault("kill", ALL, 5 * SECOND..6 * SECOND).texts();
