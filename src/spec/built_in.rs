@@ -139,6 +139,7 @@ const OTHERS: &[(&str, &str)] = &[
         include_str!("../../workloads/findings/sentinel-manual-failover.yaml"),
     ),
     ("findings/zookeeper-log-gap", include_str!("../../workloads/findings/zookeeper-log-gap.yaml")),
+    ("findings/nats-no-leader", include_str!("../../workloads/findings/nats-no-leader.yaml")),
     ("findings/patroni-priority", include_str!("../../workloads/findings/patroni-priority.yaml")),
 ];
 

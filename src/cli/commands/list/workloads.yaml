@@ -112,6 +112,7 @@ bugs found with splitbrain (`--control` runs the passing configuration):
   findings/leader-transfer: stale reads in rqlite after a handover
   findings/rqlite-full-disk: a follower with a full disk skips writes
   findings/nats-deposed-leader: a deposed leader does not catch up
+  findings/nats-no-leader: a stream has no leader after a power cut
   findings/galera-prepare: part of a transaction is committed
   findings/pysyncobj-power-cut: a power cut loses acknowledged writes
   findings/pysyncobj-snapshot: uncommitted writes are acknowledged
