@@ -1,4 +1,9 @@
 //! Injects, heals and verifies partitions of an attached cluster.
+//!
+//! Slow connection tests, ssh or sudo must not decide the verdict. Clients therefore keep to their side only
+//! from the command that adds the rules until the one that removes them has returned, and a partition's
+//! length counts from when all its rules are in place. A slow heal lengthens the partition, and that time is
+//! rated too.
 
 use std::collections::BTreeSet;
 use std::io;

@@ -11,6 +11,10 @@
 //!
 //! A link fault may keep every packet from a rule, and make a connection time out. On its links the rule
 //! must exist, and no connection or probe may leak.
+//!
+//! A closed port counts as reachable, and a `port` partition needs only one dropped packet per port. UDP
+//! probers run with link faults, and as root with `namespace` or `docker`, unless the nodes filter their
+//! probes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

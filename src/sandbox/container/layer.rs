@@ -5,6 +5,9 @@
 //!
 //! As in Docker, volumes are on another device than the root, which MinIO requires. They are mounted from
 //! the overlay's upper directory, or from a second mount of the disk.
+//!
+//! Both devices share one journal and all disk faults. A volume starts with the image's files and owner at
+//! its path.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, Metadata, Permissions};

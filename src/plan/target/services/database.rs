@@ -1,6 +1,10 @@
 //! Selects the services that the driver connects to. The rule is in `docs/clusters.md`.
 //!
 //! A missing database node would have no clients and no checks, so a doubtful project is rejected.
+//!
+//! If some services declare the port or run the server, the others are left out with a warning. A service
+//! stays if it is named like a server but for a number, runs the same script as one that declares the port,
+//! or has a word of `NODES` in its name.
 
 use super::{ServiceRecipe, Services};
 use crate::document::Entry;

@@ -1,4 +1,7 @@
 //! `--discover`: proposes a selector for the database pods around a selection, and the operator of those pods.
+//!
+//! It leaves out known proxies such as PgBouncer, pods that declare only other ports, Jobs, and Deployments
+//! without a PersistentVolumeClaim, unless that would leave no pod.
 
 use std::collections::BTreeSet;
 
