@@ -36,6 +36,8 @@
 //!   `TFD_TIMER_CANCEL_ON_SET` does not fire.
 //! - Programs without a 64-bit vDSO and programs under a debugger keep the true clock.
 //!   [`Clocks::complaints`] names them.
+//! - Arming an absolute timer can fail with `EINTR` if a signal handler without `SA_RESTART` runs then.
+//! - It requires x86-64 or AArch64, with pages of 4 to 64 KiB.
 
 pub(crate) mod entry;
 pub(crate) mod filter;

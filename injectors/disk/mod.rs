@@ -38,6 +38,8 @@
 //! - There is no background writeback and no periodic commit.
 //! - Permissions, owners and timestamps are not rolled back by a power cut.
 //! - Extended attributes, `O_TMPFILE` and `RENAME_EXCHANGE` are not supported.
+//! - After a truncation to zero, the first close that follows a write flushes the file. On ext4 only the
+//!   first close does, and XFS can leave the file empty.
 
 mod base;
 mod breakpoint;

@@ -1,4 +1,13 @@
 //! Judges the files that nodes wrote outside their data directories.
+//!
+//! The first rule that matches a file applies:
+//!
+//! - Deleted files, programs, libraries, bytecode, semaphores, `hsperfdata` and PostgreSQL's shared memory
+//!   are ignored.
+//! - Pid files, lock files, empty files, sockets and FIFOs get a warning.
+//! - A file of at most 256 MiB that is unchanged since the cluster became ready is ignored.
+//! - A text log that is not read after the power cut, and any file that is not opened again, get a warning.
+//! - Any other file makes the run unknown.
 
 use std::collections::BTreeSet;
 

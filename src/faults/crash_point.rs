@@ -1,4 +1,8 @@
 //! Faults that start at a file system call: which ones can, and which nodes fire them. Pure.
+//!
+//! The kernel splits a write of more than 1 MiB, and one that starts inside an uncached page and crosses
+//! its end. Each part counts as a call. Calls of `run` and `admin` commands count as the node's, and calls
+//! on a deleted file match nothing.
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;

@@ -1,4 +1,7 @@
 //! What one exit means. No rule asks which backend has reported it.
+//!
+//! A disk, memory or `run` fault also explains an exit in the 3 s after its heal. A disk error does so for
+//! 15 s, until the node responds, and a wipe until the node has served for 3 s.
 
 use std::time::Duration;
 

@@ -1,6 +1,11 @@
 //! The time that an overloaded host or a late packet queue may have added to a measurement.
 //!
 //! A violated limit is measured again without that time, and is unknown if it could then hold.
+//!
+//! Under overload, the delay is the longest gap between two timer wakeups, or the healthy median latency
+//! minus the lowest if that is more. On a late link, it is the excess of the p99 delay. A delay that
+//! reaches the timeout or the latency bound over all hops also explains failed requests, conflicts,
+//! elections and `messages-per-op`.
 
 use std::collections::HashMap;
 use std::ops::Range;

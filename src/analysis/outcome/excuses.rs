@@ -1,4 +1,7 @@
 //! Which results leave the outcome alone. A verdict excuses only what it implies.
+//!
+//! Undecided agreement is excused only if no run could decide it: each key is on one node or, under a weak
+//! verdict, the driver rejects replica reads or a fault may leave a node down.
 
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;

@@ -1,6 +1,18 @@
 //! The recovery rule: are the nodes back, pending or failed? Pure.
 //!
 //! A run applies it to its facts to decide how long to wait. The analysis replays them from `probes.jsonl`.
+//!
+//! The deadline counts from the last heal or response, without `settle`. Nothing contends with a probe, so
+//! endless conflicts are an outage. A refusal that the data explains is not, nor is an error of the user's
+//! SQL. An outage is unknown if:
+//!
+//! - the host was overloaded, and no node passed its last probes of reads or of writes;
+//! - most requests had failed before the first fault and the last success, which suggests a backlog;
+//! - a fault may need an operator: `wipe`, `run`, or a `disk` fault that is neither `slow` nor
+//!   `recoverable`;
+//! - a new client was served after the deadline, so the load or a stuck client may be the cause;
+//! - the node refuses as a follower, which no node did before; or
+//! - only some keys or SQL transactions fail, without conflicts, as with a list that reaches a size limit.
 
 mod rates;
 mod ready;

@@ -2,6 +2,9 @@
 //!
 //! Polling gives an interval. A replica lacked the agreed state when the last read that returned another one
 //! began, and had it when the next read ended.
+//!
+//! If a fault begins before agreement was seen, the time since the heal is added to the upper end of the
+//! next interval.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

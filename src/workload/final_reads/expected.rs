@@ -1,5 +1,8 @@
 //! Whether a state reflects the acknowledged writes. Replicas may agree on an old state for a while, so
 //! agreement alone must not end the `settle` phase.
+//!
+//! Polling does end if the missing data already violates `linearizable`, because the run fails anyway.
+//! The exception is a run that excuses `linearizable` but not the loss.
 
 use std::collections::BTreeMap;
 
