@@ -1,6 +1,7 @@
-//! Checks the documentation: its links, its index and its command lines.
+//! Checks the documentation: its links, its index, its command lines and its generated sections.
 
 mod commands;
+mod generated;
 mod links;
 mod markdown;
 mod project;

@@ -1,0 +1,93 @@
+//! The references that come from `--help`, `list` and `plan`.
+
+use clap::Command;
+use serde_json::Value;
+
+use super::program::Program;
+use super::{fenced, header, row};
+
+const TYPES: [&str; 6] = ["register", "set", "queue", "log", "watch", "bank"];
+/// A column's title, and its fault.
+const FAULTS: [(&str, &str); 4] = [
+    ("kill", "kill: one"),
+    ("member", "member: { remove: n3 }"),
+    ("snapshot", "admin: snapshot"),
+    ("compact", "admin: compact"),
+];
+
+pub fn commands() -> String {
+    help(&Program::new(), &splitbrain::cli::definition(), &[])
+}
+
+fn help(program: &Program, command: &Command, path: &[&str]) -> String {
+    let mut text = fenced("text", &program.text(&[path, &["--help"]].concat()));
+    for child in command.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help")
+    {
+        let path = [path, &[child.get_name()]].concat();
+        text += &format!("\n## {}\n\n{}", path.join(" "), help(program, child, &path));
+    }
+    text
+}
+
+pub fn list(what: &str) -> String {
+    fenced("text", &Program::new().text(&["list", what]))
+}
+
+fn string(value: &Value) -> &str {
+    value.as_str().unwrap()
+}
+
+/// Sorted by name, because `list` sorts by what is installed.
+fn targets(program: &Program) -> Vec<Value> {
+    let mut targets = program.list(&["targets"]);
+    targets.sort_by(|a, b| string(&a["name"]).cmp(string(&b["name"])));
+    targets
+}
+
+/// The matrix of the data types and faults that `plan` accepts for each target.
+pub fn support() -> String {
+    let program = Program::new();
+    let mut text = header(&[&["target"][..], &TYPES, &FAULTS.map(|it| it.0)].concat());
+    // For an existing cluster, `plan` inspects the host.
+    let has_recipe = |target: &&Value| !string(&target["kind"]).contains("`driver: NAME`");
+    for target in targets(&program).iter().filter(has_recipe) {
+        let name = string(&target["name"]);
+        let accepts = |data_type: &str, phase: &str| {
+            let workload =
+                format!("type: {data_type}\nphases: [healthy: 3s, {{ {phase} }}, healthy: 3s]");
+            std::fs::write(program.directory().join("workload.yaml"), workload).unwrap();
+            let output = program.output(&["plan", "workload.yaml", "--target", name]);
+            assert!(matches!(output.status.code(), Some(0 | 254)), "{name}: {output:?}");
+            output.status.success()
+        };
+        let types = TYPES.map(|it| accepts(it, "healthy: 3s"));
+        // `maelstrom` accepts nothing without a program.
+        let Some(first) = types.iter().position(|it| *it) else { continue };
+        let faults = FAULTS.map(|(_, it)| accepts(TYPES[first], &format!("{it}, for: 5s")));
+        let link = format!("[{name}](#{})", name.replace('.', ""));
+        let marks = types.iter().chain(&faults).map(|it| if *it { "yes" } else { "-" });
+        text += &row(&Vec::from_iter([link.as_str()].into_iter().chain(marks)));
+    }
+    text
+}
+
+pub fn settings() -> String {
+    let program = Program::new();
+    let mut text = String::new();
+    for target in targets(&program) {
+        let name = string(&target["name"]);
+        text += &format!("\n### {name}\n\n`{name}`: {}.\n", string(&target["about"]));
+        let settings = program.list(&["targets", name]);
+        if !settings.is_empty() {
+            text += &format!("\n{}", header(&["setting", "values", "meaning"]));
+        }
+        for setting in settings {
+            let all = |key: &str| setting[key].as_array().into_iter().flatten().map(string);
+            let values = all("values").map(|it| format!("`{it}`"));
+            let values = Vec::from_iter(values.chain(all("ranges").map(|it| format!("or {it}"))));
+            let name = format!("`{}`", string(&setting["name"]));
+            text += &row(&[&name, &values.join(", "), string(&setting["about"])]);
+        }
+    }
+    text
+}
