@@ -182,3 +182,8 @@ package:
 .PHONY: image
 image: package
 	docker build --tag splitbrain $(if $(BASE),--build-arg BASE=$(BASE)) --file Dockerfile "$(BUILT)/packages"
+
+# Builds the manual as a searchable website, and checks its links. Without mdbook on PATH, Cargo builds it first.
+.PHONY: book
+book:
+	python3 scripts/book/build.py "$(BUILT)"
