@@ -35,7 +35,11 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
     if workload.load.long_timeout.is_some() && workload.data_type.is_held() {
         let message =
             "locks do not support `long-timeout`, because a lease could expire during the wait";
-        problems.add(Subject::LongTimeout, message, "raise `timeout` instead");
+        problems.add(
+            Subject::LongTimeout,
+            message,
+            "use `timeout: TIME` instead of `long-timeout: TIME`",
+        );
     }
     let routing = workload.load.routing;
     if !routing.moves() {
