@@ -218,7 +218,7 @@ impl<'a> Timeline<'a> {
             let settle = async |it| self.settle(it, self.compare_replicas(it).await).await;
             try_join_all(self.workloads.iter().map(settle)).await?;
         }
-        join_all(self.workloads.iter().map(WorkloadState::read_violated_key)).await;
+        join_all(self.workloads.iter().map(WorkloadState::read_violated_keys)).await;
         self.end().await?;
         let is_complete = self.verify_recovery().await?.is_some();
         Ok(if is_complete { Ending::Complete } else { Ending::Interrupted })

@@ -1,7 +1,7 @@
 //! The objects of a run, which all clients share.
 
 use std::panic::{RefUnwindSafe, UnwindSafe};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rand::RngCore;
@@ -45,8 +45,8 @@ pub struct Objects {
     source: Option<Box<dyn RequestSource>>,
     canaries: Option<Mutex<Canaries>>,
     targeting: Option<Mutex<Targeting>>,
-    /// The key on which the live check has found a violation.
-    violated: OnceLock<Name>,
+    /// The keys on which the live check has found a violation.
+    violated: Mutex<Vec<Name>>,
 }
 
 impl Objects {
@@ -70,7 +70,7 @@ impl Objects {
             source: None,
             canaries: None,
             targeting: None,
-            violated: OnceLock::new(),
+            violated: Mutex::default(),
         }
     }
 
@@ -127,12 +127,16 @@ impl Objects {
     }
 
     /// Keeps further writes from hiding the state of a key with a violation.
-    pub(crate) fn set_violated(&self, key: &Name) {
-        self.lock().replace(self.violated.get_or_init(|| key.clone()));
+    pub(crate) fn add_violated(&self, key: &Name) {
+        let mut violated = self.violated.lock().unwrap_or_else(PoisonError::into_inner);
+        if !violated.contains(key) {
+            violated.push(key.clone());
+            self.lock().replace(key);
+        }
     }
 
-    pub(crate) fn violated(&self) -> Option<&Name> {
-        self.violated.get()
+    pub(crate) fn violated(&self) -> Vec<Name> {
+        self.violated.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// The canary write that is due at a node that has just acknowledged a write.

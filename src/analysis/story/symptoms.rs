@@ -2,13 +2,14 @@
 
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time, Value};
+use splitbrain_checkers::response::Response;
 
 use super::cluster::abbreviated;
 use super::patterns::{Evidence, SplitBrain};
 use super::record::{Record, is_at};
 use super::stall::Stall;
 use super::subject::{Subject, Symptom};
-use super::values::is_removal;
+use super::values::{is_removal, shows};
 use super::{Event, EventKind};
 use crate::analysis::describe::{self, Description, is_read, is_write};
 use crate::analysis::violations::{Violation, ViolationKind, end};
@@ -52,6 +53,9 @@ impl Record<'_> {
             Outcome::Ok if is_pending => format!("{node} began {request}{key}"),
             _ if describe::is_routed(operation) => format!("a {node} ran {line}"),
             Outcome::Info => format!("{node} gave no definite response to {request}{key}"),
+            Outcome::Fail if operation.response() == Response::Timeout => {
+                format!("{node} did not respond to {request}{key}")
+            }
             Outcome::Fail => format!("{node} rejected {request}{key}"),
             _ if operation.f == Function::ReplicaRead => {
                 format!("{node} held {}{key}", abbreviated(&operation.output))
@@ -138,6 +142,12 @@ impl Record<'_> {
                             "{who}{served}, and afterwards no replica had {}",
                             self.line(missed)
                         ),
+                        false if self.may_be_dropped(missed, read) => {
+                            format!(
+                                "{who}{served}, {stale}{age}; no read ever saw {}",
+                                self.line(missed)
+                            )
+                        }
                         false => format!("{who}{served}, {stale}{age}"),
                     },
                 )
@@ -173,6 +183,11 @@ impl Record<'_> {
                 Event { nodes: subject.failed_nodes(self), ..event(text) }
             }
         }
+    }
+
+    /// Whether the node that acknowledged the write missed it, and so did every other read.
+    fn may_be_dropped(&self, write: &Operation, read: &Operation) -> bool {
+        write.node == read.node && !self.reads_like(read).iter().any(|it| shows(it, write))
     }
 
     /// Whether the last read of every replica came later, and returned the same value.

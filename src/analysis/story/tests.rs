@@ -492,6 +492,17 @@ fn the_manual_states_every_rule() {
 }
 
 #[test]
+fn a_stale_read_at_the_writer_says_if_no_read_saw_the_write() {
+    for (other, is_unseen) in [(1, true), (2, false)] {
+        let operations = format!(
+            "1 write 1 10..11; 2 read -> {other} 19..22; 1 write 2 20..21; 1 read -> 1 90..91"
+        );
+        let last = Scene::of(&operations).texts().pop().unwrap();
+        assert_eq!(last.ends_with("no read ever saw w(2)"), is_unseen, "{last}");
+    }
+}
+
+#[test]
 fn a_write_that_no_replica_has_afterwards_is_not_called_stale() {
     let last = |held| {
         let operations = format!(

@@ -190,9 +190,11 @@ impl<'a> Explorer<'a> {
                 self.has_seen_transfer |= awaits_transfer(pattern) && has_state;
             }
         }
-        let names = schedule.stress.iter().map(|it| setting_name(it));
-        let compacting =
-            Vec::from_iter(names.filter(|it| seen.has_result && is_about_compaction(it)));
+        // A store may compact although it never gets the setting.
+        let used = schedule.stress.iter().filter(|it| {
+            seen.has_result && is_about_compaction(setting_name(it)) && self.changes_target(it)
+        });
+        let compacting = Vec::from_iter(used.map(|it| setting_name(it)));
         compacting.iter().for_each(|name| coverage.reach.add_stress(name, seen.has_compacted));
         if awaited_transfer && !self.has_seen_transfer && !compacting.is_empty() {
             measured.scale.extend_absence();

@@ -61,16 +61,21 @@ impl FailFast {
             LiveCheck::new(plan.workload.keys).with_mismatches(observes_mismatches(plan));
         // It is weak for the same reason as the stopper's.
         let of_hunt = plan.for_hunt.then(|| Arc::downgrade(&group.shared));
+        let mut stop = Some(stop);
         follow(group.shared.events(), move |event| {
             let Some(violation) = check.push(event).and_then(|checked| checked.violation) else {
                 return ControlFlow::Continue(());
             };
             let key = event.key.clone().unwrap_or_default();
             if let Some(shared) = of_hunt.as_ref().and_then(Weak::upgrade) {
-                shared.objects.set_violated(&key);
+                shared.objects.add_violated(&key);
             }
-            stop(format!("{key} at {}: {}", event.time, violation.explanation));
-            ControlFlow::Break(())
+            // The check continues, because the report may show a key that fails while the run stops.
+            if let Some(stop) = stop.take() {
+                let message = format!("{key} at {}: {}", event.time, violation.explanation);
+                thread::spawn(move || stop(message));
+            }
+            ControlFlow::Continue(())
         })
     }
 

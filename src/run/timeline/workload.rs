@@ -42,15 +42,18 @@ impl<'a> WorkloadState<'a> {
         self.group.shared.mark(RATE_MARK, rate.map_or(Value::Nil, total))
     }
 
-    /// Reads the key at which a hunt's run has stopped at every replica. That distinguishes a lost write from a
+    /// Reads the keys at which a hunt's run has stopped at every replica. That distinguishes a lost write from a
     /// stale read.
-    pub async fn read_violated_key(&self) {
+    pub async fn read_violated_keys(&self) {
         let ClientGroup { shared, clients, .. } = self.group;
-        let Some(key) = shared.objects.violated() else { return };
+        let keys = shared.objects.violated();
+        if keys.is_empty() {
+            return;
+        }
         clients.iter().for_each(NodeClients::pause);
         let nodes = &settle_clients(clients, |it| it.reads_replica);
         let replicas = Replicas { nodes, data_type: shared.workload.data_type };
-        read_until_agreed(&replicas, key).await;
+        read_until_agreed(&replicas, &keys).await;
     }
 
     /// Pauses the clients and compares the replicas, unless the plan has no such comparison. `report` gets the

@@ -95,10 +95,10 @@ pub async fn await_responses(replicas: &Replicas<'_>, key: &Name) {
     }
 }
 
-/// Reads one key at every replica until they agree, or for a short time.
-pub async fn read_until_agreed(replicas: &Replicas<'_>, key: &Name) {
+/// Reads the keys at every replica until they agree, or for a short time.
+pub async fn read_until_agreed(replicas: &Replicas<'_>, keys: &[Name]) {
     let (deadline, mut pause) = (Instant::now() + LAST_READS, FIRST_PAUSE);
-    while agreed(&replicas.poll(std::slice::from_ref(key)).await.concat()).is_none()
+    while replicas.poll(keys).await.iter().any(|row| agreed(row).is_none())
         && Instant::now() + pause < deadline
     {
         sleep(pause).await;
@@ -232,7 +232,7 @@ mod tests {
             let (first, second) = (replica(0), replica(lag));
             let replicas =
                 Replicas { nodes: &[&first, &second], data_type: &crate::workload::REGISTER_TYPE };
-            read_until_agreed(&replicas, &"k7".into()).await;
+            read_until_agreed(&replicas, &["k7".into()]).await;
             assert_eq!([first, second].map(|it| it.reads.into_inner()), [reads; 2]);
         }
     }

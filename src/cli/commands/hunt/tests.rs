@@ -243,6 +243,19 @@ fn episodes_without_a_result_or_a_start_are_repeated_until_every_kind_of_fault_w
 }
 
 #[test]
+fn an_unused_stress_setting_gets_a_warning_although_the_store_compacts() {
+    let target = file("extends: etcd\nsettings: { snap: [9, 1] }\nhunt: { stress: { snap: [1] } }");
+    let reload = |set: &[String]| Some(space("hunt", target.path().to_str().unwrap(), set));
+    let space = reload(&[]).unwrap();
+    let mut explorer = Explorer::new(&space, &reload, &|_| None, &[]);
+    let (mut measured, mut coverage) = (Measurements::new(&space.plan.target), explorer.coverage());
+    explorer.draw(0, &measured).unwrap();
+    let seen = Observation { has_compacted: true, ..observation(1, true) };
+    explorer.finish(0, &seen, &mut measured, &mut coverage);
+    assert!(coverage.table(200).contains("`snap` had no visible effect"));
+}
+
+#[test]
 fn a_stress_setting_that_caused_no_compaction_gets_a_warning() {
     let space = space("hunt", "etcd", &[]);
     let reload = |set: &[String]| Some(self::space("hunt", "etcd", set));

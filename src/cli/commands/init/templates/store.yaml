@@ -48,3 +48,6 @@ errors: ["^Traceback"]
 # admin:
 #   transfer-leader: storectl --at {ip} move-leader {to}
 #   snapshot: storectl --at {ip} snapshot
+# members:
+#   remove: storectl --at {at} remove {ip}
+#   start: rm -rf {data}/*; {start}
