@@ -6,6 +6,7 @@ target: nats@2.15.4
 set: { sync-interval: 2m }            # the default
 control: { set: { sync-interval: always } }
 type: register
+adapt: true
 operations: { read: 1, write: 4 }
 rate: 10/s
 check: [durable]

@@ -11,12 +11,12 @@ use splitbrain_checkers::verdict::Kind as Verdict;
 use splitbrain_checkers::transactions::Model as Level;
 
 use super::recipe::choices;
-use crate::document::{Entry, Kind, Node};
-use crate::plan::workload::read_built_in;
+use crate::document::source::Source;
+use crate::document::{self, Entry, Kind, Node};
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values::boolean;
-use crate::spec::built_in::{for_any_target, is_listed};
+use crate::spec::built_in::{self, for_any_target, is_listed};
 use crate::spec::{Behaviour, word};
 
 /// What a row is run with if it does not say.
@@ -218,7 +218,7 @@ fn row(
             let names = for_any_target().map(|(name, _)| *name).filter(is_offered);
             let known: Vec<_> = names.map(|name| (name, name)).collect();
             let name = reader.word(&entry.value, "workload", &known);
-            if let Some(name) = name.filter(|name| read_built_in(name, 0).is_none()) {
+            if let Some(name) = name.filter(|name| has_several_workloads(name)) {
                 let message = format!("`{name}` has several workloads, but a row has one verdict");
                 reader.refuse(&entry.value.bytes, message, format!("use `{DEFAULT_WORKLOAD}`"));
             }
@@ -262,6 +262,11 @@ fn promise(reader: &Reader, fields: &Fields) -> Option<Promise> {
     let called = optional_text(reader, fields, "called");
     let level = reader.word(&fields.get("promises")?.value, "promises", &known)?;
     Some(Promise { level, called })
+}
+
+fn has_several_workloads(name: &str) -> bool {
+    let root = built_in::text(name).and_then(|text| document::parse(&Source::new(name, text)).ok());
+    root.is_some_and(|root| root.entry("workloads").is_some())
 }
 
 /// The settings of a row: one run has one value of each.
