@@ -18,6 +18,8 @@ use crate::workload::{DataType, WorkloadType};
 
 /// How many polls in a row must return the same before the checker decides a key.
 const STABLE_POLLS: usize = 3;
+/// The most polls after the deadline. Each failed read makes its key start over.
+const LATE_POLLS: usize = 5 * STABLE_POLLS;
 /// The pause between two polls is a twentieth of the time since the first, within these bounds.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 /// Replicas that agree may all be behind what clients read. They are then polled once more.
@@ -87,10 +89,6 @@ impl Row {
     fn has_all_responses(&self) -> bool {
         !self.copies.contains(&Copy::NoAnswer)
     }
-
-    fn has_just_failed(&self) -> bool {
-        self.polls == 1 && !self.answered.is_empty() && !self.has_all_responses()
-    }
 }
 
 pub struct Replicas<'a> {
@@ -152,7 +150,7 @@ impl Replicas<'_> {
     ) -> BTreeMap<Name, Row> {
         let mut rows: BTreeMap<Name, Row> = BTreeMap::new();
         let (began, mut polled, mut late_polls) = (Instant::now(), keys.to_vec(), 0);
-        let mut needs_full_poll = false;
+        let (mut needs_full_poll, mut had_late_full_poll) = (false, false);
         loop {
             let is_full = polled.len() == keys.len();
             needs_full_poll &= !is_full;
@@ -170,12 +168,15 @@ impl Replicas<'_> {
             }
             let now = Instant::now();
             late_polls += usize::from(now >= deadline);
+            // With background errors, every further one would reopen some keys.
+            had_late_full_poll |= is_full && now >= deadline;
+            needs_full_poll &= !had_late_full_poll;
             let is_open = |row: &Row| match late_polls {
                 0 => !row.is_complete || row.polls < STABLE_POLLS,
-                _ => row.polls < STABLE_POLLS && row.has_all_responses() || row.has_just_failed(),
+                _ => row.polls < STABLE_POLLS && !row.answered.is_empty(),
             };
             let open: Vec<Name> = keys.iter().filter(|key| is_open(&rows[*key])).cloned().collect();
-            if open.is_empty() && (is_full || !needs_full_poll) || late_polls > 2 * STABLE_POLLS {
+            if open.is_empty() && (is_full || !needs_full_poll) || late_polls > LATE_POLLS {
                 return rows;
             }
             polled = if open.is_empty() { keys.to_vec() } else { open };

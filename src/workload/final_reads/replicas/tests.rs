@@ -71,6 +71,45 @@ async fn missing_data_gets_the_whole_phase_to_appear() {
     }
 }
 
+/// Returns its name for the key `a`. From the deadline on, the other key fails in every poll of both.
+struct Failing(Name, Instant);
+
+#[async_trait]
+impl SettleClient for Failing {
+    fn node(&self) -> &Name {
+        &self.0
+    }
+
+    async fn send(&self, requests: Vec<Request>) -> Vec<Operation> {
+        let is_failing = requests.len() > 1 && Instant::now() >= self.1;
+        let read = |request: &Request| {
+            let is_first = &*request.key == "a";
+            let state = if is_first { &*self.0 } else { "7" };
+            let mut read =
+                notation::history(&format!("0 replica-read -> {state} 0..1")).operations.remove(0);
+            if is_failing && !is_first {
+                read.outcome = Outcome::Fail;
+            }
+            read
+        };
+        requests.iter().map(read).collect()
+    }
+
+    async fn finish_background(&self, _: Instant) {}
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_key_that_fails_in_the_last_full_poll_is_confirmed_again() {
+    let data_type = crate::workload::find("register").unwrap();
+    let deadline = Instant::now() + Duration::from_secs(LIMIT);
+    let [one, other] = ["1", "2"].map(|it| Failing(it.into(), deadline));
+    let expected = Expected::default();
+    let (replicas, keys) =
+        (Replicas { nodes: &[&one, &other], data_type }, ["a".into(), "b".into()]);
+    let row = &replicas.until_agreement(&keys, &expected, deadline).await[&keys[1]];
+    assert!(row.has_all_responses() && row.polls >= STABLE_POLLS, "{} polls", row.polls);
+}
+
 #[tokio::test(start_paused = true)]
 async fn the_order_of_a_set_is_no_difference() {
     let states = [["[1 2]"; 2], ["[2 1]"; 2]];
