@@ -24,9 +24,6 @@ use crate::spec::expect::{self, Quantity};
 use crate::store::WORKLOADS;
 use crate::support::text::assignments;
 
-/// The file that holds a run's [`Purpose`]. Without it the run is a test.
-pub const PURPOSE: &str = "purpose.json";
-
 /// Why a run was made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

@@ -70,7 +70,7 @@ use crate::compat::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
-use crate::store::{RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
+use crate::store::{PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
 use crate::support::screen::say;
 use crate::workload::final_reads::settle_start;
 use check::Promises;

@@ -14,8 +14,8 @@ use super::interrupt::Interrupt;
 use crate::analysis::{Source, Status, Summary};
 use crate::plan::Planner;
 use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
-use crate::store::RunFolder;
-use crate::store::command::{CommandRecord, CommandStatus, LOG, assertion};
+use crate::store::command::{CommandRecord, CommandStatus, assertion};
+use crate::store::{COMMAND_LOG, RunFolder};
 use crate::support::text;
 
 /// The least length of a control run.
@@ -126,7 +126,7 @@ impl CommandExit {
             quote: assertion::quote(record.own_output(&run.command_output()?)),
             executions: earlier.len() + 1,
             reached_node: ended.reached_node,
-            log: run.path().join(LOG).to_string_lossy().into(),
+            log: run.path().join(COMMAND_LOG).to_string_lossy().into(),
         }))
     }
 

@@ -8,8 +8,9 @@ use splitbrain_checkers::history::Time;
 
 use super::logs::{row, table};
 use crate::analysis::{Role, RunData};
+use crate::store::COMMAND_LOG;
 use crate::store::command::assertion::{self, uncoloured};
-use crate::store::command::{LOG, OutputLine, Stream};
+use crate::store::command::{OutputLine, Stream};
 use crate::support::screen::Screen;
 use crate::support::text::{self, escape};
 
@@ -66,7 +67,7 @@ pub fn section(data: &RunData) -> String {
         if index > next {
             let time = run.output[next].time;
             let lines = text::count(index - next, "line", "lines");
-            rows.push((time, row("event", &["", ""], &format!("{lines} more in {LOG}"))));
+            rows.push((time, row("event", &["", ""], &format!("{lines} more in {COMMAND_LOG}"))));
         }
         next = index + 1;
         let OutputLine { time, stream, text } = &run.output[index];
@@ -88,7 +89,7 @@ pub fn section(data: &RunData) -> String {
     format!(
         "<pre><code>{}</code></pre>{}<p class=\"note\">A \
          line has the time at which splitbrain read it, which is late if the command buffers its \
-         output. The log is in <a href=\"{LOG}\">{LOG}</a>.</p>",
+         output. The log is in <a href=\"{COMMAND_LOG}\">{COMMAND_LOG}</a>.</p>",
         escape(&run.command.to_string()),
         table(&["time", "stream", "line"], rows.into_iter().map(|(_, row)| row)),
     )

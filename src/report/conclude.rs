@@ -11,7 +11,7 @@ use crate::analysis::{RunData, Status, Summary, Workloads};
 use crate::report::{badge, html, json, junit, workloads};
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
-use crate::store::{COST, FINDINGS, RunFolder, SUMMARY};
+use crate::store::{BADGE, COST, FINDINGS, JUNIT, RunFolder, SUMMARY, VERDICT};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 pub use no_verdict::NoVerdict;
@@ -49,10 +49,10 @@ pub fn conclude_views(
     let conclusion = Conclusion { summary: all.summary(folder), workloads: all };
     if conclusion.workloads.are_several() {
         let verdict = serde_json::json!({ "outcome": outcome, "scope": conclusion.summary.scope });
-        folder.write_json("verdict.json", &verdict)?;
+        folder.write_json(VERDICT, &verdict)?;
         folder.write("report.html", workloads::html(&conclusion.workloads)?.as_bytes())?;
-        folder.write("junit.xml", junit::of_workloads(&conclusion.workloads)?.as_bytes())?;
-        folder.write("badge.svg", badge::of_outcome(&outcome).as_bytes())?;
+        folder.write(JUNIT, junit::of_workloads(&conclusion.workloads)?.as_bytes())?;
+        folder.write(BADGE, badge::of_outcome(&outcome).as_bytes())?;
         folder.write_json(SUMMARY, &conclusion.summary_file())?;
     }
     Ok(conclusion)
@@ -64,10 +64,10 @@ fn write_reports(folder: &RunFolder, data: &RunData, summary: &Summary) -> anyho
         folder.write_recovery(&recovery)?;
     }
     folder.write(FINDINGS, json::findings(data)?.as_bytes())?;
-    folder.write("verdict.json", json::verdict(data)?.as_bytes())?;
+    folder.write(VERDICT, json::verdict(data)?.as_bytes())?;
     folder.write("report.html", html::html(data)?.as_bytes())?;
-    folder.write("junit.xml", junit::junit(data)?.as_bytes())?;
-    folder.write("badge.svg", badge::of_outcome(&data.outcome).as_bytes())?;
+    folder.write(JUNIT, junit::junit(data)?.as_bytes())?;
+    folder.write(BADGE, badge::of_outcome(&data.outcome).as_bytes())?;
     if let Some(cost) = &data.cost {
         folder.write_json(COST, cost)?;
     }

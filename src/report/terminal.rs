@@ -309,7 +309,7 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
 pub(super) fn where_and_again(data: &RunData, screen: Screen) -> Vec<String> {
     let report = format!("report     {}/report.html", text::plain(&data.scope.folder));
     let output = data.diagnosis.command.as_ref().map(|_| {
-        format!("output     {}/{}", text::plain(&data.scope.folder), crate::store::command::LOG)
+        format!("output     {}/{}", text::plain(&data.scope.folder), crate::store::COMMAND_LOG)
     });
     let roles = data.plan.target.nodes.topology().describe_roles();
     let roles = roles.map(|roles| format!("roles      {}", text::plain(&roles)));

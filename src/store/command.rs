@@ -11,12 +11,8 @@ use nix::sys::signal::Signal;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Time;
 
-use super::RunFolder;
+use super::{COMMAND, COMMAND_FAULTS, COMMAND_LOG, RunFolder, SCHEDULE_DONE};
 pub use log::{OutputLine, OutputLog, Stream};
-
-const RECORD: &str = "command.json";
-const FAULTS: &str = "command-faults.json";
-pub const LOG: &str = "command.log";
 
 /// The content of `command.json`: the last execution.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,30 +94,30 @@ impl fmt::Display for CommandStatus {
 
 impl RunFolder {
     pub(crate) fn write_command(&self, record: &CommandRecord) -> io::Result<()> {
-        self.write_json(RECORD, record)
+        self.write_json(COMMAND, record)
     }
 
     /// `None` if no command was started.
     pub(crate) fn command(&self) -> io::Result<Option<CommandRecord>> {
-        match self.read_json(RECORD) {
+        match self.read_json(COMMAND) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             read => read.map(Some),
         }
     }
 
     pub(crate) fn write_command_faults(&self, faults: &[CommandFault]) -> io::Result<()> {
-        self.write_json(FAULTS, &faults)
+        self.write_json(COMMAND_FAULTS, &faults)
     }
 
     pub(crate) fn command_faults(&self) -> io::Result<Vec<CommandFault>> {
-        match self.read_json(FAULTS) {
+        match self.read_json(COMMAND_FAULTS) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
             read => read,
         }
     }
 
     pub(crate) fn command_log(&self) -> PathBuf {
-        self.path.join(LOG)
+        self.path.join(COMMAND_LOG)
     }
 
     /// In time order. Empty if there is no log.
@@ -134,6 +130,6 @@ impl RunFolder {
 
     /// The file whose existence tells the command that the schedule is over.
     pub(crate) fn schedule_done(&self) -> PathBuf {
-        self.path.join("schedule-done")
+        self.path.join(SCHEDULE_DONE)
     }
 }

@@ -4,9 +4,7 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Call, RunFolder};
-
-pub(crate) const CRASH_POINTS: &str = "crash-points.jsonl";
+use super::{CRASH_POINTS, Call, RunFolder};
 
 /// A call at which a `file` trigger can fire.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

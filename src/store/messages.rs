@@ -7,9 +7,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_targets::driver::MessageCounts;
 use splitbrain_targets::maelstrom::trace::Trace;
 
-use super::{MESSAGES, RunFolder};
-
-const TRACE: &str = "messages.jsonl";
+use super::{MESSAGE_TRACE, MESSAGES, RunFolder};
 
 #[derive(Serialize, Deserialize)]
 struct Totals {
@@ -26,7 +24,7 @@ impl RunFolder {
             serde_json::to_writer(&mut lines, message)?;
             lines.push(b'\n');
         }
-        self.write(TRACE, &lines)?;
+        self.write(MESSAGE_TRACE, &lines)?;
         self.write_json(MESSAGES, &Totals { counts, trace_stopped: trace.stopped })
     }
 
@@ -34,7 +32,7 @@ impl RunFolder {
     pub(crate) fn message_trace(&self) -> Option<Trace> {
         let mut trace = Trace::default();
         trace.stopped = self.read_json::<Totals>(MESSAGES).ok()?.trace_stopped;
-        trace.messages = self.lines(TRACE).ok()?;
-        self.path.join(TRACE).exists().then_some(trace)
+        trace.messages = self.lines(MESSAGE_TRACE).ok()?;
+        self.path.join(MESSAGE_TRACE).exists().then_some(trace)
     }
 }

@@ -1,26 +1,7 @@
 //! The results of runs on disk: the only module that knows the layout under `results/`.
 //!
-//! `results/<workload>-<target>/<time>/` and a link `latest` beside it:
-//!
-//! - `plan.yaml`: all that is needed to run it again, seed included
-//! - `history.jsonl`, `links.jsonl`, `partitions.jsonl`, `faults.jsonl`: what happened, written as it
-//!   happened
-//! - `triggers.jsonl`: whether and when each `when` and `until` fired
-//! - `crash-points.jsonl`: the calls that the simulated disks saw
-//! - `processes.jsonl`, `exits.json`: the starts and exits of servers, and what those mean
-//! - `probes.jsonl`, `recovery.json`: the recovery probes, and the outages that outlasted the deadline after the last heal
-//! - `command.json`, `command.log`: the exit status and the output of the user's command
-//! - `leaders.jsonl`, `shard-leaders.jsonl`: samples of who leads
-//! - `bypasses.jsonl`: containers, hosts and processes that several nodes reached during a partition
-//! - `log-times.jsonl`: when the logs of the nodes grew
-//! - `data/<node>/`, `data.json`: the data directories of a failed run
-//! - `run.json`: machine, versions, and how the run ended
-//! - `findings.json`, `verdict.json`, `summary.json`, `report.html`, `junit.xml`, `badge.svg`
-//! - `cost.json`: what consistency costs, of runs that were made to tell
-//! - `log`: what the harness did
-//! - `nodes/<node>/`: configuration, log, exit status
-//! - `driver/`: what the programs of an external driver said on standard error
-//! - `workloads/<name>/`: the history, probes and reports of each workload, if the run has several
+//! A run has `results/<workload>-<target>/<time>/` and a link `latest` beside it. `files.rs` lists its files.
+//! If it has several workloads, the history, probes and reports of each are in `workloads/<name>/`.
 //!
 //! An audit has `results/audit-<target>/<time>/` with `audit.json`, `audit.html` and `junit.xml`. Its runs
 //! are inside that directory, in the same layout. So are those of a hunt, in `results/hunt/<time>/`.
@@ -28,6 +9,7 @@
 pub(crate) mod command;
 mod crash_points;
 pub(crate) mod exits;
+mod files;
 mod messages;
 pub(crate) mod node_data;
 pub(crate) mod node_logs;
@@ -54,46 +36,14 @@ use crate::store::exits::Exits;
 use crate::store::recovery::Recovery;
 
 pub use crate::faults::Call;
-pub(crate) use crash_points::CRASH_POINTS;
 pub use crash_points::CrashPoint;
+pub use files::*;
 pub(crate) use views::WORKLOADS;
 
-/// The file with a run's plan.
-pub const PLAN: &str = "plan.yaml";
-/// The file that a run has when it has been concluded: what it came to, in short.
-pub const SUMMARY: &str = "summary.json";
-/// The file with what each checker found.
-pub const FINDINGS: &str = "findings.json";
-/// The file with what consistency costs, if the run was made to tell.
-pub const COST: &str = "cost.json";
-/// The file that describes the kept data directories.
-pub(crate) const KEPT_DATA: &str = "data.json";
-/// The message counts, if the driver has any.
-pub(crate) const MESSAGES: &str = "messages.json";
-/// The measurements of the baseline network, if the workload has one.
-pub(crate) const NETWORK: &str = "network.json";
-/// The intervals in which the host was overloaded.
-pub(crate) const OVERLOADS: &str = "overloads.json";
-/// The files that nodes wrote outside their data directories.
-pub(crate) const OUTSIDE_FILES: &str = "outside-files.json";
-/// The names of the options that the servers may have ignored.
-pub(crate) const UNCONFIRMED_OPTIONS: &str = "unconfirmed-options.json";
 /// The scorecard of an audit.
 pub(crate) const AUDIT: &str = "audit.json";
-/// The errors that the server found in a workload's SQL.
-pub(crate) const SQL_ERRORS: &str = "sql-errors.json";
-pub(crate) const PROBES: &str = "probes.jsonl";
 /// The value of a history's `end` event. Runs without one recorded only conclusions about their servers.
 pub(crate) const FACTS_VERSION: i64 = 1;
-const HISTORY: &str = "history.jsonl";
-const DRIVER_LOGS: &str = "driver";
-pub(crate) const REPORT: &str = "report.html";
-const BYPASSES: &str = "bypasses.jsonl";
-const PROCESSES: &str = "processes.jsonl";
-const EXITS: &str = "exits.json";
-const RECOVERY: &str = "recovery.json";
-const LEADERS: &str = "leaders.jsonl";
-const SHARD_LEADERS: &str = "shard-leaders.jsonl";
 
 /// One request for the leader: a line of `leaders.jsonl` or `shard-leaders.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -247,23 +197,23 @@ impl RunFolder {
     }
 
     pub fn links(&self) -> PathBuf {
-        self.path.join("links.jsonl")
+        self.path.join(LINKS)
     }
 
     pub fn log(&self) -> PathBuf {
-        self.path.join("log")
+        self.path.join(LOG)
     }
 
     pub fn nodes(&self) -> PathBuf {
-        self.path.join("nodes")
+        self.path.join(NODES)
     }
 
     pub(crate) fn log_times(&self) -> PathBuf {
-        self.path.join("log-times.jsonl")
+        self.path.join(LOG_TIMES)
     }
 
     pub(crate) fn data(&self) -> PathBuf {
-        self.path.join("data")
+        self.path.join(DATA)
     }
 
     /// Deletes the kept data directories.
@@ -338,20 +288,20 @@ impl RunFolder {
 
     /// Keeps one partition with its proof; called when it has been healed.
     pub fn append_partition(&self, partition: &Partition) -> io::Result<()> {
-        self.append("partitions.jsonl", partition)
+        self.append(PARTITIONS, partition)
     }
 
     /// Keeps one fault of nodes; called when it is over.
     pub fn append_fault(&self, fault: &FaultRecord) -> io::Result<()> {
-        self.append("faults.jsonl", fault)
+        self.append(FAULTS, fault)
     }
 
     pub(crate) fn append_trigger(&self, trigger: &TriggerRecord) -> io::Result<()> {
-        self.append("triggers.jsonl", trigger)
+        self.append(TRIGGERS, trigger)
     }
 
     pub(crate) fn triggers(&self) -> io::Result<Vec<TriggerRecord>> {
-        self.lines("triggers.jsonl")
+        self.lines(TRIGGERS)
     }
 
     fn append(&self, name: &str, value: &impl Serialize) -> io::Result<()> {
@@ -363,12 +313,12 @@ impl RunFolder {
 
     /// The partitions of the run, oldest first.
     pub fn partitions(&self) -> io::Result<Vec<Partition>> {
-        self.lines("partitions.jsonl")
+        self.lines(PARTITIONS)
     }
 
     /// What was done to nodes, oldest first.
     pub fn faults(&self) -> io::Result<Vec<FaultRecord>> {
-        self.lines("faults.jsonl")
+        self.lines(FAULTS)
     }
 
     /// A value a line; one that a hard kill cut off is left out. None if there is no such file.
@@ -383,11 +333,11 @@ impl RunFolder {
     }
 
     pub fn write_record(&self, record: &RunRecord) -> io::Result<()> {
-        self.write_json("run.json", record)
+        self.write_json(RECORD, record)
     }
 
     pub fn record(&self) -> io::Result<RunRecord> {
-        self.read_json("run.json")
+        self.read_json(RECORD)
     }
 
     pub fn read_json<T: DeserializeOwned>(&self, name: &str) -> io::Result<T> {

@@ -2,7 +2,10 @@
 
 use std::path::PathBuf;
 
-use super::{COST, DRIVER_LOGS, FINDINGS, HISTORY, PROBES, RECOVERY, REPORT, RunFolder, SUMMARY};
+use super::{
+    BADGE, COST, DRIVER_LOGS, FINDINGS, HISTORY, JUNIT, PROBES, RECOVERY, REPORT, RunFolder,
+    SUMMARY, VERDICT,
+};
 use crate::spec::RunSpec;
 
 pub(crate) const WORKLOADS: &str = "workloads";
@@ -15,9 +18,9 @@ const OWN_FILES: [&str; 11] = [
     FINDINGS,
     COST,
     REPORT,
-    "verdict.json",
-    "junit.xml",
-    "badge.svg",
+    VERDICT,
+    JUNIT,
+    BADGE,
 ];
 
 impl RunFolder {

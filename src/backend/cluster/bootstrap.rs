@@ -17,12 +17,11 @@ use super::server::NOT_RUN;
 use crate::sandbox::HostPath;
 use crate::sandbox::data_paths::{DATA_ROOT, SHARED};
 use crate::spec::hooks::Hooks;
+use crate::store::SETUP_LOG;
 use crate::support::error::HarnessFault;
 use crate::support::secrets::Secrets;
 use crate::support::text::excerpt;
 
-/// Beside the directory of the nodes.
-const SETUP_LOG: &str = "setup.log";
 const SETUP_WITHIN: Duration = Duration::from_secs(300);
 /// In the node's directory of the results.
 const AFTER_START_LOG: &str = "after-start.log";

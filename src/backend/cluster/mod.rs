@@ -40,6 +40,7 @@ use splitbrain_checkers::history::Name;
 use crate::faults::{self, Needs};
 use crate::sandbox::{HostPath, Network};
 use crate::spec::{Configuration, NodeSpec, Site, TargetSpec};
+use crate::store::PREPARE_LOG;
 use crate::support::error::HarnessFault;
 use crate::support::screen;
 use crate::support::secrets::Secrets;
@@ -51,8 +52,6 @@ use references::Expanded;
 pub use signals::ProcessSet;
 use storage::Storage;
 
-/// What `prepare` said, beside the folder of the nodes.
-const PREPARE_LOG: &str = "prepare.log";
 /// `prepare` has no time limit, so after this long the user is told where its output is.
 const PREPARE_NOTICE: Duration = Duration::from_secs(30);
 

@@ -44,8 +44,7 @@ pub fn add(
     let data = all.into_worst();
     let nodes = data.plan.target.nodes.all_names();
     let logs = nodes.into_iter().map(|node| run.nodes().join(&*node).join("log"));
-    for path in logs.chain([run.path().join(crate::store::command::LOG)]).filter(|it| it.is_file())
-    {
+    for path in logs.chain([run.path().join(crate::store::COMMAND_LOG)]).filter(|it| it.is_file()) {
         let text = evidence::text(&bundle.redactor, &read(&path)?);
         bundle.files.add(path.strip_prefix(run.path())?, text);
     }

@@ -55,5 +55,6 @@ pub use faults::families;
 pub use measurements::{Measurements, episode_time};
 pub use minimise::{Rate, Stage, Trials, minimise};
 pub use observation::Observation;
+pub(crate) use record::RECORD;
 pub use record::{Asked, Ended, MOST_PARTS, Part, Record, Shown, Subject, found, has_result};
 pub use shrink::{Case, around};

@@ -23,7 +23,7 @@ use crate::spec::{Assumed, Diverges, Overrides, RunRequest, TargetRef, Tolerance
 use crate::support::duration;
 use crate::support::text::count;
 
-pub(super) const RECORD: &str = "hunt.json";
+pub(crate) const RECORD: &str = "hunt.json";
 
 /// No hunt is divided into more.
 pub const MOST_PARTS: u64 = 10_000;

@@ -19,7 +19,7 @@ use crate::cli::DemoArguments;
 use crate::plan::load_spec;
 use crate::report::demo::{Demo, DemoRow, Design, Observed};
 use crate::spec::{RunRequest, quoted};
-use crate::store::{RunFolder, write_atomically};
+use crate::store::{RunFolder, VERDICT, write_atomically};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -232,7 +232,7 @@ fn child_run(mode: &Mode, seed: u64, results: &Path) -> Result<ChildRun, Exit> {
 
 fn design(mode: &Mode, summary: Summary, results: &Path) -> io::Result<Design> {
     let report = PathBuf::from(&summary.report);
-    let verdict = RunFolder::open(report.parent().unwrap_or(results))?.read_json("verdict.json")?;
+    let verdict = RunFolder::open(report.parent().unwrap_or(results))?.read_json(VERDICT)?;
     let observed = Observed::of(&summary, &verdict);
     let report = report.strip_prefix(results).unwrap_or(&report).to_string_lossy().into_owned();
     let row = DemoRow {

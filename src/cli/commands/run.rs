@@ -9,7 +9,7 @@ use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
 use super::outlook::{outlook, target_warnings};
 use super::{again, command, consent, discover, fault, images, refuse, unwritable};
-use crate::analysis::{PURPOSE, Purpose, RunData};
+use crate::analysis::{Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
@@ -23,7 +23,7 @@ use crate::run::recording;
 use crate::sandbox::{self, MemoryGroups, Running, Side};
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
-use crate::store::{RunFolder, SQL_ERRORS};
+use crate::store::{PURPOSE, RunFolder, SQL_ERRORS};
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::analysis::Outcome;
 use crate::report::{badge, junit};
-use crate::store::{Ending, RunFolder};
+use crate::store::{BADGE, Ending, JUNIT, RunFolder, VERDICT};
 
 /// What `run --json` prints then, and `verdict.json` has in the verdict's place.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -41,12 +41,12 @@ impl NoVerdict {
     /// Writes `verdict.json`, `junit.xml` and `badge.svg` into the run's folder.
     pub fn write(&self, folder: &RunFolder) -> anyhow::Result<()> {
         folder.write_json(
-            "verdict.json",
+            VERDICT,
             &serde_json::json!({ "outcome": self.outcome, "verdict": self }),
         )?;
-        folder.write("badge.svg", badge::badge(None).as_bytes())?;
+        folder.write(BADGE, badge::badge(None).as_bytes())?;
         let junit = junit::no_verdict(&folder.spec()?, folder.path(), &self.reason)?;
-        Ok(folder.write("junit.xml", junit.as_bytes())?)
+        Ok(folder.write(JUNIT, junit.as_bytes())?)
     }
 }
 

@@ -15,7 +15,7 @@ use crate::cli::commands::recorded::{self, Entry, Kind};
 use crate::cli::commands::{fault, refuse};
 use crate::report::html::{STYLE, status_style};
 use crate::report::terminal::paragraph;
-use crate::store::{RunFolder, SUMMARY, write_atomically};
+use crate::store::{RunFolder, SUMMARY, VERDICT, write_atomically};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 use crate::support::text::{self, direction};
@@ -155,8 +155,7 @@ impl Row {
 /// Reads only what every release stored. A run without a summary may have ended in an error.
 fn of_run(directory: &Path) -> io::Result<Option<(Option<Status>, String, String)>> {
     let folder = RunFolder::open(directory)?;
-    let Some(file) =
-        [SUMMARY, "verdict.json"].into_iter().find(|file| directory.join(file).is_file())
+    let Some(file) = [SUMMARY, VERDICT].into_iter().find(|file| directory.join(file).is_file())
     else {
         return Ok(None);
     };

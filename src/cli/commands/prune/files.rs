@@ -7,22 +7,17 @@ use std::{fs, io};
 
 use chrono::DateTime;
 
-use crate::campaign::hunt::{Record, found};
+use crate::campaign::hunt::{self, Record, found};
 use crate::cli::commands::recorded::{self, Kind, LATEST};
-use crate::store::{AUDIT, KEPT_DATA, RunFolder, WORKLOADS};
+use crate::sandbox::Running;
+use crate::store::{
+    AUDIT, DATA, DRIVER_LOGS, HISTORY, JUNIT, KEPT_DATA, LOG, NODES, RECORD, RUN_FILES, RunFolder,
+    WORKLOADS,
+};
 
-/// The files with fixed names in the directory of a run or of one of its workloads.
-const RUN_FILES: &str = "\
-    after-start.log badge.svg bypasses.jsonl command-faults.json command.json command.log \
-    cost.json crash-points.jsonl data.json exits.json faults.jsonl findings.json history.jsonl \
-    junit.xml leaders.jsonl links.jsonl log log-times.jsonl messages.json messages.jsonl \
-    network.json outside-files.json overloads.json partitions.jsonl plan.yaml prepare.log \
-    probes.jsonl processes.jsonl purpose.json recovery.json report.html run.json schedule-done \
-    setup.log shard-leaders.jsonl sql-errors.json summary.json triggers.jsonl \
-    unconfirmed-options.json verdict.json";
 /// Recipes and servers name the files in these directories, and `workload.yaml` is a likely name for
 /// a user's file. They belong to a run only if they were last modified during it.
-const DATED: [&str; 4] = ["data", "driver", "nodes", "workload.yaml"];
+const DATED: [&str; 4] = [DATA, DRIVER_LOGS, NODES, "workload.yaml"];
 /// Allows for coarse timestamps.
 const TOLERANCE: Duration = Duration::from_secs(2);
 
@@ -61,14 +56,14 @@ impl Files {
         }
         match kind {
             Kind::Run => files.add_run(directory)?,
-            Kind::Audit => files.add_campaign(directory, &["junit.xml", kind.page(), AUDIT])?,
+            Kind::Audit => files.add_campaign(directory, &[JUNIT, kind.page(), AUDIT])?,
             Kind::Hunt => {
                 let findings = Record::read(directory)?.map_or(0, |it| it.findings().len());
                 (0..findings).for_each(|position| files.add_file(found(directory, position)));
                 for family in subdirectories(&directory.with_file_name("."))? {
                     files.add_link(family.join(LATEST), directory);
                 }
-                files.add_campaign(directory, &[kind.page(), "hunt.json"])?;
+                files.add_campaign(directory, &[kind.page(), hunt::RECORD])?;
             }
         }
         files.add_link(directory.with_file_name(LATEST), directory);
@@ -94,10 +89,10 @@ impl Files {
     }
 
     fn add_run(&mut self, run: &Path) -> io::Result<()> {
-        self.has_active_run |= run.join("running.json").exists();
+        self.has_active_run |= Running::path(run).exists();
         let (period, workloads) = (period(run), run.join(WORKLOADS));
         let mut directories = subdirectories(&workloads)?;
-        directories.retain(|it| it.join("history.jsonl").is_file());
+        directories.retain(|it| it.join(HISTORY).is_file());
         if !directories.is_empty() {
             directories.push(workloads);
         }
@@ -106,7 +101,7 @@ impl Files {
             if let Some(period) = &period {
                 DATED.iter().try_for_each(|name| self.add_dated(directory.join(name), period))?;
             }
-            RUN_FILES.split(' ').for_each(|name| self.add_file(directory.join(name)));
+            RUN_FILES.iter().for_each(|name| self.add_file(directory.join(name)));
             self.directories.push(directory);
         }
         Ok(())
@@ -148,7 +143,7 @@ fn period(run: &Path) -> Option<RangeInclusive<SystemTime>> {
     let record = RunFolder::open(run).ok()?.record().ok()?;
     let start = SystemTime::from(DateTime::parse_from_rfc3339(&record.started).ok()?);
     let modified = |name: &str| fs::metadata(run.join(name)).ok()?.modified().ok();
-    let end = ["run.json", "log", KEPT_DATA].into_iter().filter_map(modified).max()?;
+    let end = [RECORD, LOG, KEPT_DATA].into_iter().filter_map(modified).max()?;
     Some((start - TOLERANCE)..=(end + TOLERANCE))
 }
 

@@ -13,7 +13,7 @@ use crate::analysis::Status;
 use crate::campaign::hunt::Record;
 use crate::cli::commands::list::runs::Row;
 use crate::cli::commands::recorded::{self, Kind};
-use crate::store::RunFolder;
+use crate::store::{RunFolder, VERDICT};
 
 /// A run copies its data after its verdict, and a hunt has gaps between its runs.
 const GRACE: Duration = Duration::from_secs(60);
@@ -73,7 +73,7 @@ fn has_finished(row: &Row) -> bool {
         return row.directory.join(row.kind.page()).is_file();
     }
     let record = RunFolder::open(&row.directory).and_then(|run| run.record());
-    record.is_ok_and(|it| it.ending.is_some()) && row.directory.join("verdict.json").is_file()
+    record.is_ok_and(|it| it.ending.is_some()) && row.directory.join(VERDICT).is_file()
 }
 
 /// The directory above it has a copy of its record. Without the original, that directory would count

@@ -1,0 +1,86 @@
+//! The names of the files in a run's directory. `results/README.md` describes their formats.
+
+/// Declares each name and lists it in [`RUN_FILES`], so that `prune` misses none.
+macro_rules! run_files {
+    ($($(#[$doc:meta])* $visibility:vis const $name:ident = $file:literal;)*) => {
+        $($(#[$doc])* $visibility const $name: &str = $file;)*
+
+        /// The files with fixed names in the directory of a run or of one of its workloads.
+        pub(crate) const RUN_FILES: &[&str] = &[$($name),*];
+    };
+}
+
+run_files! {
+    /// Everything that is needed to repeat the run, including the seed.
+    pub const PLAN = "plan.yaml";
+    /// Why the run was made. Without this file, the run is a test.
+    pub(crate) const PURPOSE = "purpose.json";
+    /// The host, the versions, and how the run ended.
+    pub(crate) const RECORD = "run.json";
+    /// The controller's log.
+    pub(crate) const LOG = "log";
+    pub(crate) const SETUP_LOG = "setup.log";
+    pub(crate) const PREPARE_LOG = "prepare.log";
+    /// When the logs of the nodes grew.
+    pub(super) const LOG_TIMES = "log-times.jsonl";
+
+    pub(crate) const HISTORY = "history.jsonl";
+    pub(super) const LINKS = "links.jsonl";
+    pub(super) const PARTITIONS = "partitions.jsonl";
+    pub(super) const FAULTS = "faults.jsonl";
+    /// Whether and when each `when` and `until` fired.
+    pub(super) const TRIGGERS = "triggers.jsonl";
+    /// The calls that the simulated disks saw.
+    pub(crate) const CRASH_POINTS = "crash-points.jsonl";
+    /// The starts and exits of servers.
+    pub(super) const PROCESSES = "processes.jsonl";
+    /// The recovery probes.
+    pub(crate) const PROBES = "probes.jsonl";
+    pub(super) const LEADERS = "leaders.jsonl";
+    pub(super) const SHARD_LEADERS = "shard-leaders.jsonl";
+    /// The containers, hosts and processes that several nodes reached during a partition.
+    pub(super) const BYPASSES = "bypasses.jsonl";
+    /// The message counts, if the driver has any.
+    pub(crate) const MESSAGES = "messages.json";
+    pub(super) const MESSAGE_TRACE = "messages.jsonl";
+    /// The measurements of the baseline network, if the workload has one.
+    pub(crate) const NETWORK = "network.json";
+    /// The intervals in which the host was overloaded.
+    pub(crate) const OVERLOADS = "overloads.json";
+    /// The files that nodes wrote outside their data directories.
+    pub(crate) const OUTSIDE_FILES = "outside-files.json";
+    /// The names of the options that the servers may have ignored.
+    pub(crate) const UNCONFIRMED_OPTIONS = "unconfirmed-options.json";
+    /// The errors that the server found in a workload's SQL.
+    pub(crate) const SQL_ERRORS = "sql-errors.json";
+    /// Describes the kept data directories.
+    pub(crate) const KEPT_DATA = "data.json";
+
+    /// The exit status of the user's command.
+    pub(super) const COMMAND = "command.json";
+    pub(crate) const COMMAND_LOG = "command.log";
+    pub(super) const COMMAND_FAULTS = "command-faults.json";
+    pub(super) const SCHEDULE_DONE = "schedule-done";
+
+    /// Which exits of servers were crashes.
+    pub(super) const EXITS = "exits.json";
+    /// The outages that outlasted the deadline after the last heal.
+    pub(super) const RECOVERY = "recovery.json";
+    /// The result of each checker.
+    pub const FINDINGS = "findings.json";
+    /// The latency cost of consistency, if the run measured it.
+    pub const COST = "cost.json";
+    /// The outcome and the metrics. Only a concluded run has this file.
+    pub const SUMMARY = "summary.json";
+    pub(crate) const VERDICT = "verdict.json";
+    pub(crate) const REPORT = "report.html";
+    pub(crate) const JUNIT = "junit.xml";
+    pub(crate) const BADGE = "badge.svg";
+}
+
+/// The directory with the configuration, the log and the exit status of each node.
+pub(crate) const NODES: &str = "nodes";
+/// The directory with the data of each node of a failed run.
+pub(crate) const DATA: &str = "data";
+/// The directory with the standard error of an external driver.
+pub(crate) const DRIVER_LOGS: &str = "driver";
