@@ -8,6 +8,8 @@
 //! ```
 
 mod flags;
+#[path = "../shared/hermetic.rs"]
+mod hermetic;
 mod plans;
 #[path = "../shared/mod.rs"]
 #[expect(dead_code, reason = "nothing here is retried")]

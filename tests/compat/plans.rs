@@ -6,7 +6,8 @@ use std::path::Path;
 use serde_json::Value;
 use splitbrain::plan::{OWN_TARGETS, Request, WORKLOADS, stored};
 
-use crate::support::{assert_snapshot, load, splitbrain, transcript};
+use crate::hermetic::splitbrain;
+use crate::support::{assert_snapshot, load, transcript};
 
 const SEED: u64 = 7;
 const ADDRESSES: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";

@@ -15,7 +15,8 @@ use serde_json::{Value, json};
 use splitbrain::plan::stored;
 use tempfile::TempDir;
 
-use crate::support::{assert_snapshot, splitbrain, transcript};
+use crate::hermetic::splitbrain;
+use crate::support::{assert_snapshot, transcript};
 
 const SECOND: u64 = 1_000_000_000;
 const NODES: [&str; 3] = ["n1", "n2", "n3"];

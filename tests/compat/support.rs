@@ -1,23 +1,13 @@
-//! The program in a fixed environment, and plans from the public API.
+//! Snapshots, and plans from the public API.
 
 use std::collections::BTreeMap;
-use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::Output;
 
 use serde_json::Value;
 use splitbrain::plan::{self, Able, Mistakes, Plan, Registry, Request, SectionMistake};
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::sql::Dialect;
 use splitbrain_targets::{DriverError, Mistake};
-
-use crate::shared::binary;
-
-/// Runs the program without a terminal, colours, or the user's settings and installed tools.
-pub fn splitbrain(directory: &Path, arguments: &[&str]) -> Output {
-    let mut command = Command::new(binary().canonicalize().unwrap());
-    command.env_clear().env("PATH", "/usr/bin:/bin").env("HOME", directory);
-    command.current_dir(directory).args(arguments).stdin(Stdio::null()).output().unwrap()
-}
 
 /// Standard error, standard output, and the exit code unless it is 0.
 pub fn transcript(output: &Output) -> String {

@@ -2,9 +2,14 @@
 
 mod commands;
 mod generated;
+#[path = "../shared/hermetic.rs"]
+mod hermetic;
 mod links;
 mod markdown;
 mod project;
+#[path = "../shared/mod.rs"]
+#[expect(dead_code, reason = "nothing here is retried")]
+mod shared;
 mod shell;
 
 use std::path::Path;

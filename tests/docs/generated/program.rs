@@ -1,10 +1,11 @@
-//! Runs the program in an empty directory, without a terminal, the user's environment or installed tools.
+//! Runs the program in an empty directory.
 
-use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value;
+
+use crate::hermetic;
 
 pub struct Program(tempfile::TempDir);
 
@@ -18,10 +19,7 @@ impl Program {
     }
 
     pub fn output(&self, arguments: &[&str]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_splitbrain"));
-        command.arg0("splitbrain").args(arguments).current_dir(self.directory()).env_clear();
-        command.env("HOME", self.directory()).env("PATH", self.directory()).env("TZ", "UTC");
-        command.output().unwrap()
+        hermetic::splitbrain(self.directory(), arguments)
     }
 
     /// Standard output. Panics unless the exit code is that of an outcome.
