@@ -410,9 +410,9 @@ async fn cassandra_with_certificates() {
     let data = scene.path().display().to_string();
     let ip = || scene.ip.clone();
     let values = [("ip", ip()), ("seeds", ip()), ("addresses", ip()), ("data", data.clone())];
-    let single = [("hints", "true"), ("index", "1"), ("nodes", "1"), ("datacenters", "1")];
-    let values = values.into_iter().chain(single.map(|(name, value)| (name, value.to_string())));
-    let values = values.map(|(name, value)| (name.to_string(), value)).collect();
+    let values = values.into_iter().chain(["index", "nodes"].map(|name| (name, "1".to_string())));
+    let values = values.map(|(name, value)| (name.to_string(), value));
+    let values = values.chain(crate::support::first_settings(&recipe)).collect();
     for (name, content) in recipe["files"].as_object().unwrap() {
         let mut text = fill(content.as_str().unwrap(), &values);
         if name == "cassandra.yaml" {

@@ -126,7 +126,8 @@ impl Running {
         for (name, list) in recipe["lists"].as_object().into_iter().flatten() {
             let each = list["each"].as_str().unwrap();
             let listed = self.cluster.nodes.iter().skip((list["except"] == "first").into());
-            let pieces = listed.map(|node| fill(each, &of_node(node)));
+            let pieces = listed
+                .map(|node| fill(each, &values.clone().into_iter().chain(of_node(node)).collect()));
             let pieces: Vec<_> = pieces.collect();
             values.insert(name.clone(), pieces.join(list["join"].as_str().unwrap()));
         }
