@@ -179,9 +179,9 @@ pub struct CompareArguments {
 
 const COMPARE_EXIT_CODES: &str = "\
 Exit codes:
-  0  the verdicts are the same
+  0  the verdicts are the same, or both runs pass and need no verdict
   1  the verdicts differ, or only one run has another failure, such as a crash
-  2  a run has no verdict, ended early or had an unverified fault";
+  2  a run lacks a required verdict, ended early or had an unverified fault";
 
 #[derive(Debug, Args)]
 pub struct ListArguments {
