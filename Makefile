@@ -10,7 +10,7 @@ BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
 # Without Rust nothing is installed, and the host check that follows fails.
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
 
-.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole system attached bugs matrix bench fuzz clean
+.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
 
 # Windows has no uname.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
@@ -43,7 +43,8 @@ install:
 
 # The databases that the tests use. `make targets TARGETS="etcd redis"` installs only those named.
 # SAMPLE has Debian and npm packages, which install quickly. Not all versions of Consul and DynamoDB Local are
-# open source, so their tests are skipped until you run `make targets TARGETS="consul dynamodb"`.
+# open source, and rqlite is built with modules of Consul. Their tests are skipped until you run
+# `make targets TARGETS="consul dynamodb rqlite"`.
 SAMPLE := etcd redis redis-sentinel zookeeper postgres mariadb memcached dns unbound varnish crdt
 TARGETS := $(SAMPLE) olric couchdb ferretdb cassandra nats rabbitmq kafka
 

@@ -74,13 +74,13 @@ fn the_operations_of_real_databases_are_verified() {
 #[ignore = "long: make test-all"]
 fn a_store_that_truncates_large_values_fails() {
     let scene = Scene::new();
-    let recipe = text(std::path::Path::new("targets/rqlite/cluster.yaml"));
-    let truncating = recipe.replace("SELECT value FROM", "SELECT substr(value, 1, 500) FROM");
-    let target = scene.file("truncating.yaml", &truncating);
+    let store = include_str!("../../examples/tutorial/store.py");
+    scene.file("store.py", &store.replace("data[key] = value", "data[key] = value[:500]"));
+    let target = scene.file("store.yaml", include_str!("../../examples/tutorial/store.yaml"));
     for (size, exit) in [("500B", 0), ("501B", 1)] {
-        let phases = workload(&["healthy: 3s", "settle: 10s"]);
+        let phases = workload(&["healthy: 3s", "settle: 10s"]).replace(", cas: 2", "");
         let workload = scene.file("w.yaml", &format!("{phases}value-size: {size}\n"));
-        let run = support::run(&scene.results(), &workload, &target, &["--set", "read=strong"]);
+        let run = support::run(&scene.results(), &workload, &target, &[]);
         assert_eq!(run.exit, exit, "{}", run.story());
     }
 }

@@ -17,7 +17,7 @@ pub fn splitbrain() -> Command {
 
 /// Whether the target is missing and `make` installs it only on request. If so, prints the reason.
 pub fn is_skipped(target: &str) -> bool {
-    if !["consul", "dynamodb"].contains(&target) {
+    if !["consul", "dynamodb", "rqlite"].contains(&target) {
         return false;
     }
     let listed = splitbrain().args(["list", "targets", "--json"]).output().unwrap();

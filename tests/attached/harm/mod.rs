@@ -143,7 +143,7 @@ impl Script {
 }
 
 impl Database {
-    /// `None` if the script's `OPTIONAL` program, which requires a conda client, is missing.
+    /// `None` if the script's `OPTIONAL` program is missing.
     fn start(name: &str) -> Option<Database> {
         let namespace = Namespace::new();
         let path = format!("{}/tests/attached/harm/{name}.sh", env!("CARGO_MANIFEST_DIR"));
