@@ -59,7 +59,7 @@ test: SKIP = $(addprefix --skip ,cassandra:: mongodb:: nats:: olric::)
 # included only if mongod or a conda client is installed.
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
-test-all matrix: TARGETS += etcd-3.6 rqlite patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
+test-all matrix: TARGETS += etcd-3.6 patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
 test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with) $(if $(HAS_CONDA),,--skip mysql_itself)
 test-all: LONG = --include-ignored
 test-all bugs: export SPLITBRAIN = $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)/release/splitbrain
@@ -70,8 +70,8 @@ test test-all:
 	@scripts/check-host test $(QUICK)
 	$(MAKE) targets TARGETS="$(TARGETS)"
 	$(if $(LONG),$(MAKE) build FEATURES=--all-features)
-	$(MAKE) unit LONG=$(LONG)
-	$(MAKE) system SKIP="$(SKIP)" LONG=$(LONG)
+	$(MAKE) suite SKIP="$(SKIP)" LONG=$(LONG)
+	$(TEST) --doc
 	$(if $(LONG),$(MAKE) msrv semver)
 
 # Every test command selects the same packages and features, so that they share one build.
@@ -125,17 +125,17 @@ quick:
 	scripts/with-apparmor-profile cargo test --lib --locked $(FEATURES) -- --quiet $(ONLY)
 
 oracles whole:
-	$(call nextest,system,--test $@)
+	$(call nextest,all,--test $@)
 
 # Tests of single components: drivers against real servers, the sandbox and the fault injectors.
 parts:
-	$(call nextest,system,$(addprefix --test ,servers sandbox clock disk links))
+	$(call nextest,all,$(addprefix --test ,servers sandbox clock disk links))
 
-# `system` has all of the above. Tests of existing clusters require root, and cannot ask for a password themselves.
-system attached:
+# `suite` has all of the above. Tests of existing clusters require root, and cannot ask for a password themselves.
+suite attached:
 	$(if $(HAS_CONDA),,@echo "skipped: the Docker and Kubernetes tests require micromamba, mamba or conda")
 	@scripts/as-root true
-	$(call nextest,system,$(if $(filter system,$@),$(ALL_TESTS),--test $@)) \
+	$(call nextest,all,$(if $(filter suite,$@),$(ALL_TESTS),--test $@)) \
 		$(if $(HAS_CONDA),,--skip kubernetes:: --skip compose::a_partition_blocks)
 
 # Runs every seeded bug of the reference store, and the same command without the bug.

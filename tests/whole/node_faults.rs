@@ -79,10 +79,11 @@ fn a_wipe_leaves_only_the_recipes_files() {
                  { power-cut: { node: n3, wipe: true }, from: 500ms }], for: 1500ms }";
     let phases = ["healthy: 1s", phase, "settle: 2s"];
     let mut run = scene.start(&["run", &light(&scene, &phases), "--target", &target]);
-    run.end();
+    let listed = || text(&listings.with_file_name("listings-n3"));
+    run.until("the restart", |it| faults(&it.run()).len() == 2 && listed().lines().count() == 2);
     let seen = faults(&run.run())[1]["seen"].to_string();
     assert!(seen.contains("data file") && !seen.contains(" 0 data"), "{seen}");
-    assert_eq!(text(&listings.with_file_name("listings-n3")), "etc n3\netc n3\n");
+    assert_eq!(listed(), "etc n3\netc n3\n");
 }
 
 #[test]
