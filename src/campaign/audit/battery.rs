@@ -1,4 +1,9 @@
 //! The schedules of an audit. Their files are in `workloads/audit`.
+//!
+//! Most episodes end shortly after a failover. Without one, they end after twice the target's
+//! `failover-allowance` plus 5 s, or after 90 s. The next waits until every node serves again, for at most
+//! twice the allowance plus 30 s. The network class requires sticky clients. `audit/NAME@every-node` is the
+//! variant for an unknown leader, which `run` and `plan` accept too.
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};

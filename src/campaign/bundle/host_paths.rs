@@ -1,4 +1,7 @@
 //! Finds the paths that exist only on this host.
+//!
+//! They are shortened in the evidence. In a copied file they are an error, except for the target's own
+//! directory.
 
 use std::path::{Path, PathBuf};
 

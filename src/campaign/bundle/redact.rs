@@ -2,6 +2,10 @@
 //!
 //! A value is replaced where it stands as a secret. Elsewhere the same text is replaced only if it cannot
 //! mean anything else, so the password `postgres` renames no image.
+//!
+//! The result stays valid: a number or a boolean in JSON, TOML or HCL becomes a string, and a `Basic` header
+//! encodes `USER:redacted`. An `@` in the path of a URL can be mistaken for the end of a password, unless it
+//! is written as `%40`.
 
 use std::ops::Range;
 use std::path::Path;

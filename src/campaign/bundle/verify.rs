@@ -1,4 +1,7 @@
 //! Runs the command line of a bundle in a copy of it, as its reader will.
+//!
+//! A test command reproduces its failure if it has the same exit code and the same first word in its message,
+//! such as `AssertionError`. The copy runs with this user's prerequisites.
 
 use std::fs;
 use std::os::unix::fs::symlink;

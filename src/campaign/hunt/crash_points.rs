@@ -3,6 +3,9 @@
 //! An episode arms many points on one node. Each crash is followed by a restart, in which the next point
 //! can fire, so one episode walks through the node's recovery. It is unknown what leads to a point, so
 //! every [`Cause`] is tried on all points without a crash.
+//!
+//! No node is crashed while it joins the cluster, because a recipe cannot restart a member that has half
+//! joined. The calls that only a joining member makes therefore remain points without a crash.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -3,6 +3,8 @@
 //! Each hunt writes to a directory of its own, `results/hunt/TIME/`. The shared directory above it has
 //! copies of the newest hunt's `hunt.json` and findings. They are not links, so that a finding can be
 //! moved or archived alone.
+//!
+//! Only the first run of a finding keeps its data directories.
 
 use std::fs::{self, File};
 use std::io;

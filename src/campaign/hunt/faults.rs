@@ -1,5 +1,8 @@
 //! The faults that a hunt draws: all that a replicated store should survive. Wiped disks and flipped
 //! bits exceed the usual fault model, and `run` needs a command.
+//!
+//! `hang` is left out because even a store with TCP keepalives cannot detect it. Files are truncated only if
+//! the recipe lists them, on one stopped node per run.
 
 use std::time::Duration;
 

@@ -14,6 +14,12 @@
 //! - `report`: the findings for the terminal, and `hunt.html`
 //! - `directory`: the files of a hunt, and the copies of the newest
 //! - `collect`: combines the parts of a hunt
+//!
+//! A run ends at its first violation, unless it has a command on an existing cluster. A register that is not
+//! linearizable is first read at every replica, to distinguish a lost write from a stale read. A cluster that
+//! has not recovered after half of the recovery deadline gets the other half under light load, and a recovery
+//! in that half is reported as an overload. A hunt can overrun `--for` by one episode, its recovery and the
+//! final reads.
 
 mod audit;
 mod catalog;

@@ -1,4 +1,8 @@
 //! What the recording of a run shows about its episodes.
+//!
+//! Only a log line such as `installing snapshot` shows a snapshot transfer, so a store that logs none never
+//! reaches that state. Of the stress settings, only those for snapshots and compaction have an observable
+//! effect.
 
 use std::ops::Range;
 

@@ -1,4 +1,6 @@
 //! Serves `inject`, `revert` and `status` to the command of a run, while the timeline plays.
+//!
+//! The command's faults are not added to the plan, because the command injects them again in a replay.
 
 use std::thread;
 use std::time::Duration;

@@ -1,5 +1,8 @@
 //! Faults on request: from a control socket or a web page instead of a timeline, as in `splitbrain up`, or from
 //! the command of a run in addition to it.
+//!
+//! The history of `up` goes to disk, and the final check loads all of it. Until then, memory grows mainly
+//! while a fault is being verified.
 
 mod command;
 pub mod ports;

@@ -1,4 +1,6 @@
 //! What the page shows of the history: success rates, manual operations and violations. Pure and bounded.
+//!
+//! The page's C, A and P panels cover the last 2 s, and count a node as unavailable below 90 % success.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
