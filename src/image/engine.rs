@@ -1,4 +1,6 @@
 //! Reads images from the local Docker or Podman engine. It never pulls or builds.
+//!
+//! Without an engine's socket it runs `podman`, which may start Podman's pause process.
 
 use std::error::Error;
 use std::fs::File;

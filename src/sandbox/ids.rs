@@ -1,5 +1,8 @@
 //! The user and group IDs of the sandbox. An ordinary user has one of each, unless the host delegates
 //! more through /etc/subuid and /etc/subgid.
+//!
+//! With one ID, a container starts as the owner of its image's `VOLUME`. An image under `bwrap --unshare-user`
+//! in `start` always has one ID.
 
 use std::fs;
 use std::process::{Command, Stdio};

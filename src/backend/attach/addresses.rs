@@ -7,6 +7,8 @@
 //! No rule is added to the host of a Compose project. A container's rules therefore cover both directions of
 //! its traffic with the host: with `clients`, and with the published ports of other containers. The same holds for
 //! a pod and the API server, whose rules name its ports, because the kubelet's probes may have its address.
+//!
+//! A pod also drops its datagrams from the UDP port of a Service, so their `send` fails with `EPERM`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr, UdpSocket};

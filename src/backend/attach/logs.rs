@@ -1,4 +1,6 @@
 //! Copies the output of a container or a pod to its node's log, with secrets masked.
+//!
+//! `errors` are matched before masking, and `log` triggers after it.
 
 use std::fs::{self, File};
 use std::io::{self, Write};

@@ -1,6 +1,8 @@
 //! Which containers can reach each other directly, and at which addresses. Pure.
 //!
 //! A project may have several networks. Containers without a common one have no link to probe.
+//!
+//! A fault between them is unverified, unless it is a partition that blocked packets to a published port.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};

@@ -1,4 +1,7 @@
 //! The health check of a container: its Compose `healthcheck` over its image's `HEALTHCHECK`.
+//!
+//! Unlike Docker, the sandbox limits an interval to 2 minutes, and allows a start at least 60 s whatever
+//! `retries` says. After the first pass, it checks only while it waits for a recovery.
 
 use std::time::Duration;
 

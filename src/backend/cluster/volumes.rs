@@ -3,6 +3,13 @@
 //! A volume or bind mount is a directory in the writable layer of the node that writes to it, so that the
 //! node's disk faults cover it. Other nodes mount that directory. If several nodes that keep running write
 //! to it, it gets a layer of its own.
+//!
+//! A power cut of only some of those writers discards the unsynced data of their files, but keeps directory
+//! changes and files replaced by a rename or a truncation. It is unverified if a running node also writes to
+//! one of those files. A failed run does not keep such a volume.
+//!
+//! The files of a bind mount belong to the container's user, or to their owner on the host if that user is
+//! root. In a read-only mount of over 32 MiB or 1,000 files, the host user's files appear as root's.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

@@ -1,4 +1,7 @@
 //! The network of a target with services: which names each node resolves, and which nodes it reaches.
+//!
+//! A container has all its addresses on `eth0`, and keeps them when it restarts. Its names resolve before its
+//! first start, but not after an exit. Its default host name is the service's, not a container ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

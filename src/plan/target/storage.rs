@@ -1,4 +1,7 @@
 //! Finds the storage nodes behind a front end, such as the shards behind a mongos.
+//!
+//! A replica group is the nodes with one `--replSet`, the replicas of a service, or services whose names differ
+//! only in the last character.
 
 use std::collections::BTreeMap;
 

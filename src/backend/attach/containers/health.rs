@@ -1,4 +1,6 @@
 //! Whether a container is ready: by its health check, or else by its port.
+//!
+//! The deadline of a recovery is at least the check's `start_period + interval * retries + timeout`.
 
 use std::sync::Arc;
 use std::time::Duration;

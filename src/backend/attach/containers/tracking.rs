@@ -1,5 +1,8 @@
 //! Notices that containers exit and start, and moves rules, probes and clients to their new network
 //! namespaces and addresses.
+//!
+//! While a container starts during a network fault, the others drop packets from all unused addresses of its
+//! networks. A fault of `clients` that overlaps a restart is unverified.
 
 use std::net::IpAddr;
 use std::sync::Arc;

@@ -2,6 +2,9 @@
 //!
 //! The *agent* has the pod's network, and runs the node agent and its watchdog. The *tracer* also has the
 //! processes of the server's container, and exits with them.
+//!
+//! A tracer is added for each start of a container that a fault may hit. Both exit after 15 minutes without a
+//! run.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;

@@ -1,4 +1,6 @@
 //! Reports that a server has exited, or its pod was deleted, although no fault did that.
+//!
+//! `OOMKilled` is attributed to the container's memory limit. Without a limit, the run is unknown.
 
 use std::sync::Arc;
 use std::time::Duration;

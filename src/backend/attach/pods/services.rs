@@ -1,4 +1,6 @@
 //! Tells the drivers which pods the name or cluster IP of a Service leads to. A server may advertise either.
+//!
+//! A Service without a selector is not mapped.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;

@@ -1,4 +1,8 @@
 //! Notices that servers exit and restart, and moves the rules and the clients to replaced pods.
+//!
+//! A partition stays verified across `delete-pod` of one pod at a time, on the API server's side. The other
+//! pods block unused addresses until the replacement has its rules. That must happen before the heal, and
+//! before a cluster IP leads to it, as one with `publishNotReadyAddresses` does early.
 
 use std::convert::Infallible;
 use std::net::IpAddr;

@@ -3,6 +3,9 @@
 //!
 //! `driver:` names a driver, or a built-in target whose requests, settings and operations then apply.
 //! Settings that only affect the start of that target are left out.
+//!
+//! The driver's section is merged over the built-in target's. With a section for a driver that requires no
+//! settings, such as `postgres`, the file has all of the driver's operations and leaves settings to the server.
 
 mod compose;
 mod flags;

@@ -1,4 +1,6 @@
 //! Reads the supporting nodes of an existing cluster that is no Compose project: the field `supporting`.
+//!
+//! The driver `redis-sentinel` uses the services whose names end with `sentinel`.
 
 use std::net::Ipv4Addr;
 

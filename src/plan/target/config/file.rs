@@ -1,4 +1,7 @@
 //! Reads a server's configuration file, and leaves out its reserved lines.
+//!
+//! An option with several parts, such as `wsrep_provider_options`, is dropped as a whole if one part is
+//! reserved.
 
 use std::io::{self, Read};
 use std::ops::Range;

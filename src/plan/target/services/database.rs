@@ -1,4 +1,6 @@
-//! Selects the services that the driver connects to. The rule is in `docs/clusters.md`.
+//! Selects the services that the driver connects to: those with its database's port, name, image or program,
+//! and their peers. Setup jobs, proxies, sentinels and arbiters are left out. If there are front ends, only
+//! those count.
 //!
 //! A missing database node would have no clients and no checks, so a doubtful project is rejected.
 //!

@@ -2,6 +2,8 @@
 //!
 //! It leaves out known proxies such as PgBouncer, pods that declare only other ports, Jobs, and Deployments
 //! without a PersistentVolumeClaim, unless that would leave no pod.
+//!
+//! The operator is the pods whose service account may update the custom resource that owns the database pods.
 
 use std::collections::BTreeSet;
 
