@@ -1,4 +1,6 @@
 //! Counts the violations by kind, fault and node: a card for each kind, and columns of the fault table.
+//!
+//! A violation counts for the last fault that began before it, or a lost write for the nearest fault.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,6 @@
 //! A verdict stands only if the other plausible readings of its file do not contradict it.
+//!
+//! Each reading gets a new `--time-limit`.
 
 use std::collections::{BTreeMap, HashSet, VecDeque};
 

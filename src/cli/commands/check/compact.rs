@@ -1,5 +1,9 @@
 //! The compact path: long histories of registers and transactions are checked without building their
 //! operations, which take several times the time and memory of the check itself.
+//!
+//! `--html`, `--shrink`, `--initial unknown`, values that are maps and names that need a note turn it off.
+//! Porcupine's format, arrays inside an object, rows, times with fractions, UTF-16 and files with
+//! `--skip-lines` or `--order text` are read whole instead of in parallel blocks.
 
 use std::path::Path;
 use std::time::{Duration, Instant};

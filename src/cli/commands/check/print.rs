@@ -1,4 +1,7 @@
 //! The text output of `splitbrain check` for one history.
+//!
+//! Each register operation that observed an impossible value counts as one violation. A violation that only
+//! a search finds counts once per key, and a queue value that overtakes many counts once.
 
 use std::io::{self, IsTerminal};
 

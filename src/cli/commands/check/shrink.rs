@@ -4,6 +4,8 @@
 //! A read whose write was left out looks wrong, too, but for another reason. So a part counts only if
 //! the same is said of the same operations once it is written down and read again, as whoever receives it
 //! will.
+//!
+//! Shrinking gets a `--time-limit` of its own, after that of the check.
 
 mod elements;
 mod revisions;
