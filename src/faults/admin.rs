@@ -1,6 +1,8 @@
 //! `admin`: an administrative operation that the target's recipe defines, such as a leader transfer.
 //!
 //! An operation that the cluster refuses is no harness error. It leaves the fault unverified.
+//!
+//! The phase lasts until the operation has finished, and the run's `log` has its output.
 
 use std::io;
 use std::sync::Arc;

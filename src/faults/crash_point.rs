@@ -3,6 +3,11 @@
 //! The kernel splits a write of more than 1 MiB, and one that starts inside an uncached page and crosses
 //! its end. Each part counts as a call. Calls of `run` and `admin` commands count as the node's, and calls
 //! on a deleted file match nothing.
+//!
+//! The disk holds the call, and every later change by that node, until the fault is injected. After `kill`
+//! or `power-cut` it never returns, but other threads can use the network and mapped memory until SIGKILL
+//! arrives. Under `pause` it takes effect, and returns when the node resumes. Under `partition` or `link`
+//! it proceeds once the fault is in effect. With `plus`, and in `until`, it is not held.
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;

@@ -1,4 +1,11 @@
 //! What a fault was measured to do: the `effect` object of a line in `faults.jsonl`.
+//!
+//! - `unverified` has a `reason`, which is a variant of `Unverified` in kebab case, and that variant's
+//!   fields.
+//! - `dropped` describes a power cut: `files` (`node`, `path`, `bytes`), `more_files`, `directory_changes`
+//!   and `undone` (`node`, `change`, `path`, `to`). Each list has at most 100 entries. `bytes` counts from
+//!   the first to the last changed byte of each discarded sector.
+//! - `trigger` is the call that fired a `file` trigger in `when`: `node`, `file`, `call` and `at`.
 
 use std::cmp::Reverse;
 use std::fmt;

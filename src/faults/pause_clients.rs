@@ -1,5 +1,7 @@
 //! `pause-clients`: the clients of a node are suspended, as in a long garbage collection of the application.
 //! A lock holder then outlives its lease (Kleppmann, "How to do distributed locking", 2016).
+//!
+//! The processes of an external driver are paused too.
 
 use std::io;
 use std::sync::Arc;

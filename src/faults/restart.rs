@@ -1,5 +1,7 @@
 //! `restart`: the node is shut down with SIGTERM and restarted immediately, with other settings if
 //! the fault has `set`.
+//!
+//! Files that the new settings change are copied to `nodes/NODE/set-1/` in the results.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,4 +1,7 @@
 //! The roles by which a fault selects nodes, and their two spellings. Pure.
+//!
+//! In a partition that also names `follower`, `followers` means the remaining ones. In a sharded cluster
+//! without replicas, `follower` is another primary. Faults with the same `from` share one leader lookup.
 
 use splitbrain_checkers::history::Name;
 

@@ -1,4 +1,6 @@
 //! `stop`: the node is shut down with SIGTERM, as for maintenance, and restarted when the fault ends.
+//!
+//! Processes that are left after 20 s are killed.
 
 use std::io;
 

@@ -1,4 +1,10 @@
 //! Events that start or end a fault, and the record of whether they occurred.
+//!
+//! `when` is armed at `from`, and `until` at the injection. A fault on `one` or `follower` hits the node of
+//! the event, if that has the role. A fault is skipped if it needs a leader and there is none, or if its
+//! end comes before its start. A replay waits for the triggers again.
+//!
+//! In `when`, and for a fault on all nodes, `write-elsewhere` fires at a write on any follower.
 
 use std::fmt;
 use std::time::Duration;

@@ -1,4 +1,7 @@
 //! `upgrade`: the node is shut down and restarted on the target's second version, which it then keeps.
+//!
+//! In a sharded cluster, all replicas precede the primaries. A restart that interrupts a dequeue can leave
+//! `total-queue` unknown, because the dequeue may have taken a missing message.
 
 use std::io;
 

@@ -1,4 +1,6 @@
 //! The option `wipe`: a node that a fault has taken down loses its data, as after a disk replacement.
+//!
+//! The recipe's `files` are written again, but `prepare` does not run, and the node keeps its identity.
 
 use std::io;
 

@@ -9,6 +9,8 @@
 //! | deleted, per node | before the fault, and deleted in it, if the workload deletes | before the next fault |
 //!
 //! A canary write follows an acknowledged write of the workload, so a node that is unavailable gets none.
+//!
+//! Each node makes four such writes per second. The polls count towards neither availability nor latency.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,7 @@
 //! The keys of a run, by slot.
+//!
+//! `writes-per-key: auto` also replaces a register after 50 writes. A fifth of the keys stay in use across
+//! faults, because only an old key can show a very stale read. The keys of emulated types stay too.
 
 use std::fmt;
 

@@ -3,6 +3,9 @@
 //! The holder may be partitioned away, so a lock is leased and expires by itself. The lease
 //! ([`Cluster::lock_lease`](splitbrain_targets::driver::Cluster::lock_lease)) outlasts the workload's
 //! `hold`. A release without a response counts as one that may have happened.
+//!
+//! On compare-and-set and on Redis, the lease is `hold` + 2 × `timeout` + 5 s, and at least 10 s. A
+//! target's own `lease` setting is not changed.
 
 use std::time::Duration;
 

@@ -1,4 +1,12 @@
-//! Data types that a database has by its own means.
+//! Data types that a database supports natively.
+//!
+//! - etcd has locks, sets, IDs, names and watches. Consul and ZooKeeper have locks.
+//! - Redis has sets, counters, both queues, IDs and names, and locks with `lock=set-nx`.
+//! - Cassandra has sets, counters and names.
+//! - NATS and Kafka have logs. RabbitMQ, PostgreSQL and MariaDB have queues.
+//! - HTTP and external drivers have the `types` that their target declares.
+//!
+//! Banks, transactions and watches are never emulated.
 
 use std::sync::Arc;
 

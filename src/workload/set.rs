@@ -1,4 +1,8 @@
 //! A set: elements are added and removed, and all of them are read.
+//!
+//! Each `add` has a new element. `re-add` tests idempotence: it always adds the element 0, which no read
+//! may return twice. It has no default weight, because a node that cannot write may still acknowledge it,
+//! which overstates availability.
 
 use rand::{Rng, RngCore};
 use splitbrain_checkers::convergence;

@@ -1,4 +1,8 @@
 //! `available`: which nodes responded to reads and writes during partitions.
+//!
+//! A mismatch or a write conflict counts as served, but a broken node might reject everything that way. If
+//! a node has no success at all, or none in 73 operations in a row, a held lock, a granted item or a
+//! concurrent write must explain each rejection. The user's SQL is exempt.
 
 use splitbrain_checkers::availability::{self, Availability, Period, Settings, bound};
 use splitbrain_checkers::finding::Finding;

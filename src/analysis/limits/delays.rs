@@ -6,6 +6,9 @@
 //! minus the lowest if that is more. On a late link, it is the excess of the p99 delay. A delay that
 //! reaches the timeout or the latency bound over all hops also explains failed requests, conflicts,
 //! elections and `messages-per-op`.
+//!
+//! The host is overloaded in any second in which over 10 % of timer wakeups were late or the CPUs were
+//! under 2 % idle.
 
 use std::collections::HashMap;
 use std::ops::Range;

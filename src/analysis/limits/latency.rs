@@ -1,4 +1,7 @@
 //! Latency percentiles, in the window that a limit names.
+//!
+//! `p50`, `p95` and `p99` need 2, 20 and 100 operations per node. If the percentile falls on a timeout, the
+//! limit fails if the client waited longer than it allows, and is unknown otherwise.
 
 use std::ops::Range;
 use std::time::Duration;

@@ -1,5 +1,8 @@
 //! The metrics `outage`, `outages`, `mttr` and `uptime`. They are only bounds if the end of an outage was not
 //! observed.
+//!
+//! A partition without sides, such as a bridge, isolates the nodes with a blocked link. A ring isolates
+//! none, and nor does a partition of a port or of clients that affects every node.
 
 use std::cmp::Ordering::Less;
 use std::collections::BTreeMap;

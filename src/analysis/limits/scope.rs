@@ -2,6 +2,8 @@
 //!
 //! The run is divided at the start of each fault window. Sides and groups select their nodes anew for each of
 //! these episodes, and the time before the first fault belongs to the first one.
+//!
+//! `majority` leaves out stopped nodes, except in `reads-back` and `writes-back`.
 
 use splitbrain_checkers::availability::{Class, Period};
 use splitbrain_checkers::history::{Name, Time};

@@ -1,4 +1,6 @@
 //! The metrics `errors` and `conflicts`: shares of the operations of all covered nodes together.
+//!
+//! `conflicts` leaves out writes that timed out or failed for another reason.
 
 use splitbrain_checkers::availability::{Class, ServiceRule};
 use splitbrain_checkers::history::{Function, Operation};

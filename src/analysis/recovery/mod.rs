@@ -13,6 +13,10 @@
 //! - a new client was served after the deadline, so the load or a stuck client may be the cause;
 //! - the node refuses as a follower, which no node did before; or
 //! - only some keys or SQL transactions fail, without conflicts, as with a list that reaches a size limit.
+//!
+//! A service that has exited with an error, or a database server that has exited at all after a fault, must
+//! stay up for 10 to 60 s. A supporting service that a fault restarted is watched for at least 10 s. One
+//! with neither a health check nor a port is exempt if it exited with code 0 even before the first fault.
 
 mod rates;
 mod ready;

@@ -1,5 +1,8 @@
 //! Three questions about the replicas: do they agree, on values that were written, and was an acknowledged
 //! write discarded? `eventual` asks the first two, `durable` the third, and `convergent` all.
+//!
+//! In a sharded store, agreement is unknown if one key is on n1 and n2 and another only on n1, because n2
+//! may have lost the second.
 
 mod conflicts;
 mod coverage;

@@ -1,4 +1,7 @@
 //! `link`: network delay, packet loss and other faults on the links between nodes, and to their clients.
+//!
+//! A TCP message is a segment with the PSH flag. Between nodes, a response is a message from the end that
+//! accepted the connection. If the fault selects a link to `clients`, only messages to them are responses.
 
 mod asked;
 mod baseline;

@@ -1,4 +1,6 @@
 //! The field `workloads`: splits a file into an ordinary workload for each of its entries.
+//!
+//! The keys of the first workload contain `w1-`, and so on.
 
 use std::ops::{Range, RangeInclusive};
 

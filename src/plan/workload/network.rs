@@ -1,4 +1,8 @@
 //! The baseline network of a workload: its field `network`, `--latency`, and regions beside a partition.
+//!
+//! A `link` with `regions` becomes the network so that the partitions of its phase keep their CAP verdict.
+//! It stays a fault if it has an option such as `loss`, or if the workload has a `network`, other regions
+//! or a latency limit.
 
 use std::time::Duration;
 

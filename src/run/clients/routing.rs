@@ -3,6 +3,9 @@
 //! What moves is the session: the process number and the driver's session token. Connections, and the
 //! schedule of operations, stay with their node. Every node therefore keeps its load, and an operation is
 //! recorded at the node that it was sent to. A node without a waiting session starts a new one.
+//!
+//! MongoDB with `session=causal`, the reference store and external drivers have tokens. A transaction, a
+//! held lock and a watcher stay with one node. An indeterminate operation ends the session.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem::replace;

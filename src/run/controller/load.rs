@@ -1,4 +1,7 @@
 //! The mean rate of a run, in operations per second of all clients. Pure.
+//!
+//! A replay uses a lowered mean as its fixed rate. A limit that `report --expect` adds to such a run cannot
+//! pass, unless it is `lost` or `made-up`.
 
 /// A run with a smaller share of its planned rate has lowered it.
 const NEARLY: f64 = 0.9;

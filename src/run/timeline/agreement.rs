@@ -1,5 +1,7 @@
 //! Delays the next fault until the replicas agree on the keys that were written in the last one, which it could
 //! otherwise repair. The clients keep running, and the analysis judges the recorded reads.
+//!
+//! There is no wait with `--time`, with `await-recovery: false` or in `findings/`.
 
 use std::rc::Rc;
 use std::time::Duration;

@@ -2,6 +2,10 @@
 //!
 //! A key of the workload is a prefix. [`splitbrain_checkers::watch`] defines the operations. The weights in
 //! `operations` are those of the writes, as watchers run beside the clients.
+//!
+//! Each node has two watchers per prefix: one stays subscribed, and the other keeps reconnecting at past,
+//! current and future revisions. A large `value-size` makes slow watchers exert backpressure. Availability
+//! and latency count only the writes.
 
 mod drain;
 mod process;

@@ -13,8 +13,10 @@ workload:
     set.
   transaction: Number of steps in a transaction, and the share of them that read.
   value-size: "Size of each written value, such as 4KiB. Default: plain numbers."
-  preload: "Data to write before the run: a number of keys, or a total size such as 50MiB."
-  hold: "How long a client holds a lock. Only for `type: lock`."
+  preload: >-
+    Data to write before the run: a number of keys, or a total size such as 50MiB. At most 10 million keys, and 1GiB in
+    the sandbox. An existing cluster requires a driver that can delete.
+  hold: "How long a client holds a lock. Only for `type: lock`. Default: 30ms."
   clients: "Number of clients per node. Default: 5."
   rate: >-
     Operations per second per client. `up to 50/s` is lowered to what the store serves. Default: unlimited if `clients` is
@@ -31,14 +33,19 @@ workload:
   maelstrom-workload: "The Maelstrom workload whose RPCs a `--node` program receives. Default: by `type`."
   assume: "AP, mixed or neither: excuses what that verdict implies, without requiring it."
   diverges: "`true`, or the faults after which replicas stay different by design. It overrides the target's."
-  target: "The target to use without `--target`: a built-in name or a relative path."
+  target: >-
+    The target to use without `--target`: a built-in name or a relative path. With a different `--target`, `set` is
+    ignored and `--control` is rejected.
   set: Settings of the target, as with `--set`.
   config: "The server's own options by the vendor's names, or the path of its configuration file. A key that names a node or a service holds the options of that."
   control: The target or settings with which the workload should pass, for `--control`.
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
   invariants: "For `type: sql`: queries by name, which must never return a row."
-  workloads: Several workloads by name, which share the cluster and the phases. Each has its own clients and checks.
+  workloads: >-
+    Several workloads by name, which share the cluster and the phases. Each has its own clients and checks. Its `set`
+    overrides the top-level `set` and `--set`, but cannot change the servers. On an existing cluster, they share the
+    connection limit equally.
   seed: The default of `--seed` for `run` and `plan`.
   isolation: The isolation level to check. It also sets the target's `isolation`, unless `set` or `--set` does.
   nodes: The number of nodes. It sets the target's `n`, unless `--set` does.
@@ -48,7 +55,9 @@ workload:
   key-choice: >-
     How clients choose among registers: evenly (`uniform`, the default), or with hot and cold keys and reads of the latest
     acknowledged writes (`targeted`).
-  long-timeout: The timeout of up to a third of the requests, so that they see a response that comes after the heal.
+  long-timeout: >-
+    The timeout of up to a third of the requests, so that they see a response that comes after the heal. Connecting, and
+    the timeouts inside a driver, still follow `timeout`.
   routing: >-
     The node that a client uses: its own (`sticky`, the default), the next after an error (`failover`), or a random one
     for each request (`per-request`).
@@ -66,7 +75,9 @@ network:
 transaction:
   length: "Number of steps in a transaction, or a range. Default: 1..4."
   reads: "Share of the steps that read. Default: 50%."
-  appends: "`alone` makes each append a transaction of its own. Default: `mixed`."
+  appends: >-
+    `alone` makes each append a transaction of its own. Default: `mixed`. With `alone`, all other transactions are
+    read-only, so replicas can serve them.
 
 preload:
   keys: Number of keys to write before the run.
@@ -83,7 +94,7 @@ convergent eventual:
   within: The longest time from a heal until the replicas agree.
 
 control:
-  target: The target of the control, if not that of the workload.
+  target: "The target of the control, if not that of the workload. It gets only the control's settings."
   set: The settings with which the workload should pass.
 
 transactions:
@@ -103,7 +114,7 @@ phase:
   faults: Several faults in the same phase.
   for: Duration of a fault phase.
   after: Heal the fault after this long, instead of at the end of the phase.
-  settle: Stop writing and do the final reads, for at most this long.
+  settle: "Stop writing and do the final reads, for at most this long. The repair time that `plan` shows is added."
   random: A schedule of faults chosen by the seed.
   roles: "`fixed`: leader and follower mean the same nodes for the whole phase."
   repeat: Run this phase, or the group in `phases`, this many times.
@@ -137,8 +148,13 @@ random:
 when until:
   event: "The event: new-leader, write-elsewhere or others-end."
   log: Fires when a new line in a node's log contains this text.
-  file: Fires at a `call` on a file that matches this pattern. With a slash it matches the path in the data directory.
-  call: The file system call that a `file` trigger waits for.
+  file: >-
+    Fires at a `call` on a file that matches this pattern. With a slash it matches the path in the data directory.
+    Patterns take `*` and `?`, and `.` is the data directory itself.
+  call: >-
+    The file system call that a `file` trigger waits for. `create` includes directories and links, `fsync` includes
+    `fdatasync` and `msync`, `unlink` includes `rmdir`, and `truncate` includes `O_TRUNC` and `fallocate`. `rename`
+    matches either name, and `write` excludes stores to mapped memory.
   at: Whether a `file` trigger fires before the call has an effect (the default) or after it has succeeded.
   nth: "Which matching call fires a `file` trigger, counted per node. Default: 1."
   node: The node or role whose log or files are watched.
@@ -165,17 +181,21 @@ link:
   loss: Percentage of packets that are dropped.
   duplicate: Percentage of packets that are delivered twice.
   reorder: Percentage of packets that are delayed by another 10 ms, so that later ones overtake them.
-  corrupt: Percentage of packets in which one bit is flipped.
-  rate: Bandwidth limit, such as 10Mbit/s.
+  corrupt: "Percentage of packets in which one bit is flipped. The receiver's checksum then drops them."
+  rate: "Bandwidth limit, such as 10Mbit/s. Packets that would queue for over 200 ms are dropped."
   flaky: A flapping link that starts down, with its `up` and `down` times of at least 100ms.
-  hold: Holds all packets, and releases them in order when the fault ends.
+  hold: "Holds all packets, and releases them in order when the fault ends. Beyond 10,000 per link, they are dropped."
   hang: Connections that are open when the fault starts deliver no more data, even after it ends. New ones work.
-  spare-clients: "Affects only the traffic between servers, as in replica lag. Default: false."
+  spare-clients: >-
+    Affects only the traffic between servers, as in replica lag. Default: false. On an existing cluster, it requires
+    `--compose`.
   reset: Percentage of TCP messages that are dropped, with a reset of their connection.
-  lost-responses: Percentage of TCP responses that are lost, retransmissions included.
+  lost-responses: >-
+    Percentage of TCP responses that are lost, retransmissions included. The connection then delivers nothing to the
+    caller, and is reset at the heal.
   regions: The region of each node, in node order. The links get the round-trip times between them.
   distances: Round-trip times between your own `regions`, each pair once.
-  between: Affects only the links between these groups of nodes.
+  between: "Affects only the links between these groups of nodes. `all` means every node that is in no other group."
   one-way: Affects only packets from `node`, or from an earlier group of `between` to a later one.
   to: Affects only packets to these nodes, or to `clients`.
 
@@ -186,10 +206,14 @@ kill stop restart power-cut:
   wipe: Deletes the node's data directory while it is down.
 
 restart:
-  set: The settings of the target with which the node restarts.
+  set: >-
+    The settings of the target with which the node restarts. It keeps them for the rest of the run, while clients keep
+    the initial ones.
 
 power-cut:
-  keep: "Percentage of the unsynced sectors that survives, which tears writes. Default: 0%."
+  keep: >-
+    Percentage of the unsynced sectors that survives, which tears writes. Default: 0%. Sectors have 512 bytes. The same
+    share of the journal survives, oldest first.
 
 stutter:
   still: Duration of each pause.
@@ -205,7 +229,9 @@ disk:
   full: Calls that need more space fail with ENOSPC.
   slow: Delay of each sync and each uncached read.
   errors: "The calls that fail with EIO: read, write or fsync."
-  truncate: Removes the end of the newest file that matches a pattern, permanently.
+  truncate: >-
+    Removes the end of the newest file that matches a pattern, permanently. It ignores trailing zeros. Without a size,
+    it removes up to half of the file.
   recoverable: The node must start and serve again after `truncate` or `flip`.
   flip: Flips this many bits in the files that match a pattern, permanently.
 
@@ -214,11 +240,15 @@ load:
   memory: Percentage of the node's 1 GiB of memory that is taken.
 
 member:
-  remove: The node to remove from the cluster. It is added back without data when the fault ends.
+  remove: >-
+    The node to remove from the cluster. It is added back without data when the fault ends. Meanwhile its clients pause,
+    and availability ignores it.
   add: The node to remove and add back immediately, without data.
 
 name:
-  of: The node whose name resolves wrongly.
+  of: >-
+    The node whose name resolves wrongly. All nodes are affected unless the fault has `node`. Open connections stay
+    open.
   answers: "What the name resolves to: `nothing`, or another node."
 
 run:

@@ -1,5 +1,16 @@
 //! A workload with `adapt` does without compare-and-set, a leader, `remove` or several keys where the
 //! target lacks them. In any other workload, only omitted fields adapt.
+//!
+//! `adapt` also has these effects:
+//!
+//! - Without a known leader, random nodes replace `leader` and `follower` in faults other than an
+//!   isolation.
+//! - A longer `timeout` of the target applies, and `available` is dropped where it cannot be judged.
+//! - A `settle` phase adds `durable`. A scenario gets that check only if `--fault` stops nodes.
+//! - On an existing cluster or a Compose file, a workload that asks for a CAP verdict awaits recovery. TCP
+//!   connections there can stall after a heal, and the next partition would be blamed for that.
+//! - For a Maelstrom program, a register workload takes the clients and checks of `--set workload=NAME`.
+//!   One with `maelstrom-workload` keeps its own, and runs without faults on a single node.
 
 pub mod audit;
 pub mod decisions;

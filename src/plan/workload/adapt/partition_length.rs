@@ -4,6 +4,8 @@
 //! An operation counts if it is due after the failover allowance and at least one timeout before the heal.
 //! Each node needs [`ENOUGH_FOR_AVAILABLE`] of each class. If a partition cannot be extended that far, the
 //! run gets a [`warning`].
+//!
+//! By default, a partition that the user set to less than a third of that length is not extended.
 
 use std::fmt;
 use std::time::Duration;
