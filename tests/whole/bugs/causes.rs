@@ -17,12 +17,11 @@ fn causes(bug: &str, mode: &str) -> (&'static [&'static str], &'static [&'static
             (&["divergence"], &[])
         }
         ("cas-ignores-expected" | "stale-cache", _) => (&["no-fault-needed"], &[]),
-        ("forget-session" | "ignore-dependencies" | "no-write-back", _) => {
+        ("dirty-read" | "forget-session" | "ignore-dependencies" | "no-write-back", _) => {
             (&[], &["lagging-replica", "no-fault-needed"])
         }
         (
             "commit-without-all-votes"
-            | "dirty-read"
             | "early-progress"
             | "greater-count-wins"
             | "keep-one-sibling"
