@@ -49,8 +49,8 @@ impl Project {
         project
     }
 
-    /// `logs` prints the log of `$service`.
-    fn observe(&self, phases: &str, run: &str, logs: &str) -> Observed {
+    /// `logs` prints the log of `$service`. An unknown run is repeated, unless that is the expected `exit`.
+    fn observe(&self, phases: &str, exit: i32, run: &str, logs: &str) -> Observed {
         self.0
             .write("w.yaml", &format!("phases: [{{ healthy: 2s }}, {phases}, {{ healthy: 2s }}]"));
         let output = decided(
@@ -59,7 +59,10 @@ impl Project {
                     "exec 2>&1; rm -rf results; {SETUP}; {run} --results ../results {COMMAND}"
                 ))
             },
-            |it| (it.status.code() == Some(2)).then(|| String::from_utf8_lossy(&it.stdout).into()),
+            |it| {
+                (exit != 2 && it.status.code() == Some(2))
+                    .then(|| String::from_utf8_lossy(&it.stdout).into())
+            },
         );
         let lines = self.0.succeed(&format!(
             "{SETUP}; for service in $(docker compose config --services); do
@@ -74,12 +77,13 @@ impl Project {
         }
     }
 
-    fn on_docker(&self, phases: &str) -> Observed {
+    fn on_docker(&self, phases: &str, exit: i32) -> Observed {
         let run = format!(
             "docker compose up --detach --force-recreate --timeout 0 || exit {NO_START}
              splitbrain run ../w.yaml --compose demo"
         );
-        let observed = self.observe(phases, &run, "docker compose logs --no-log-prefix $service");
+        let observed =
+            self.observe(phases, exit, &run, "docker compose logs --no-log-prefix $service");
         self.0.succeed(&format!(
             "{SETUP}; docker compose down --volumes --timeout 0; rm -rf ../missing"
         ));
@@ -87,9 +91,9 @@ impl Project {
     }
 
     /// The user's umask and soft limits must not reach the containers.
-    fn in_sandbox(&self, phases: &str) -> Observed {
+    fn in_sandbox(&self, phases: &str, exit: i32) -> Observed {
         let run = "umask 077; ulimit -Sn 1024; splitbrain run ../w.yaml --target .";
-        self.observe(phases, run, "cat ../results/*/latest/nodes/$service/log")
+        self.observe(phases, exit, run, "cat ../results/*/latest/nodes/$service/log")
     }
 
     /// `named` has each fact that differs, with the words of `plan` that explain it.
@@ -123,8 +127,8 @@ impl Project {
         exit: i32,
         named: &[(&str, &str)],
     ) -> BTreeMap<String, String> {
-        let docker = self.on_docker(phases);
-        self.compare(&docker, &self.in_sandbox(phases), exit, named);
+        let docker = self.on_docker(phases, exit);
+        self.compare(&docker, &self.in_sandbox(phases, exit), exit, named);
         docker.facts
     }
 }
@@ -135,10 +139,10 @@ fn a_container_sees_the_same_process_and_files_on_overlayfs_and_on_the_simulated
     let engine = Docker::start();
     assert!(engine.shell().succeed("docker info").contains("io.containerd.snapshotter"));
     let project = Project::of_file(&engine, "container.yaml");
-    let docker = project.on_docker("{ kill: shell, for: 1s }");
+    let docker = project.on_docker("{ kill: shell, for: 1s }", 0);
     let named = [("confined capabilities without MKNOD", "`cap_drop` is not applied: confined")];
     for fault in ["kill", "power-cut"] {
-        let sandbox = project.in_sandbox(&format!("{{ {fault}: shell, for: 1s }}"));
+        let sandbox = project.in_sandbox(&format!("{{ {fault}: shell, for: 1s }}"), 0);
         project.compare(&docker, &sandbox, 0, &named);
     }
     assert_eq!(docker.facts["root /data on the root device"], "failed");
