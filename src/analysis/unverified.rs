@@ -1,8 +1,8 @@
 //! Faults that were requested but not shown to have taken effect. Each prevents a pass.
 //!
 //! - A partition must drop packets at every rule, let no probe or data cross, and leave the other links up.
-//! - A link fault must affect packets, and delay or lose probes as requested. The host may drop at most 0.5
-//!   %.
+//! - A link fault must affect packets, and delay or lose probes as requested. The host may drop at most
+//!   0.5 %.
 //! - A power cut or a wipe needs a node that has written to `{data}`, and a disk fault must affect a call.
 //! - A removed member must rejoin within `ready.within`, and a clock's offset must reach 50 µs.
 //! - With `type: lock`, a paused client must hold a lock.

@@ -9,8 +9,8 @@ workload:
   keys: "Number of keys that are active at a time. Default: 10, or 2 for `type: watch`."
   writes-per-key: >-
     Number of writes after which a key is replaced by a new one, or `auto` to replace keys around each fault.
-    Replaced keys are never overwritten, so the final reads can detect data loss. Default: `auto`, unless `keys` is
-    set.
+    Replaced keys are never overwritten, so the final reads can detect data loss. Default: `auto` with a `settle`
+    phase, unless `keys` is set.
   transaction: Number of steps in a transaction, and the share of them that read.
   value-size: "Size of each written value, such as 4KiB. Default: plain numbers."
   preload: >-
