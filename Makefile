@@ -55,21 +55,24 @@ targets: tested
 test: TARGETS = $(SAMPLE)
 test: SKIP = $(addprefix --skip ,cassandra:: mongodb:: nats:: olric::)
 
-# `test-all` adds the long tests, `msrv`, `semver` and all databases, and tests the optimised program. MongoDB is
-# included only if mongod or a conda client is installed.
+# `test-all` adds the long tests, `msrv`, `semver` and all databases, and tests the program of `make package`.
+# MongoDB is included only if mongod or a conda client is installed.
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
 test-all matrix: TARGETS += etcd-3.6 patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
 test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with) $(if $(HAS_CONDA),,--skip mysql_itself)
 test-all: LONG = --include-ignored
-test-all bugs: export SPLITBRAIN = $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)/release/splitbrain
+ABSOLUTE_BUILT := $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)
+test-all: export SPLITBRAIN = $(ABSOLUTE_BUILT)/$(MUSL)/release/splitbrain
+test-all: export SPLITBRAIN_PACKAGES = $(ABSOLUTE_BUILT)/packages
+bugs: export SPLITBRAIN = $(ABSOLUTE_BUILT)/release/splitbrain
 
 # `make test-all SHARD=1/4` runs the first quarter of the tests.
 test test-all:
 	$(DEPENDENCIES) $@
 	@scripts/check-host test $(QUICK)
 	$(MAKE) targets TARGETS="$(TARGETS)"
-	$(if $(LONG),$(MAKE) build FEATURES=--all-features)
+	$(if $(LONG),$(MAKE) package)
 	$(MAKE) suite SKIP="$(SKIP)" LONG=$(LONG)
 	$(TEST) --doc
 	$(if $(LONG),$(MAKE) msrv semver)

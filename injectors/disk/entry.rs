@@ -4,11 +4,11 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsRawFd;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use nix::libc;
+use nix::fcntl::{OFlag, open};
+use nix::sys::stat::Mode;
 
 /// A name in a folder.
 #[derive(Debug, Clone)]
@@ -42,7 +42,8 @@ pub fn path_of(file: &File) -> PathBuf {
 
 /// Holds on to what is there, be it a file, a folder or a symbolic link, without opening it.
 pub fn hold(path: &Path) -> io::Result<File> {
-    File::options().read(true).custom_flags(libc::O_PATH | libc::O_NOFOLLOW).open(path)
+    // `OpenOptions::custom_flags` drops `O_PATH` on musl, where it is part of `O_ACCMODE`.
+    Ok(open(path, OFlag::O_PATH | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC, Mode::empty())?.into())
 }
 
 /// Every regular file below `root/folder`, relative to `root`, sorted.
