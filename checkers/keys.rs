@@ -133,6 +133,23 @@ mod tests {
     use crate::notation;
 
     #[test]
+    fn a_key_without_an_add_neither_prevents_nor_gives_a_pass() {
+        use crate::counter::EVENTUAL_COUNTER;
+        use crate::set::SET_FULL;
+        for (checker, empty, one) in [(SET_FULL, "[]", "[1]"), (EVENTUAL_COUNTER, "0", "1")] {
+            let check =
+                |lines: &str| checker.run(&notation::history(lines), &Default::default()).validity;
+            let used = format!("0 add@a 1 0..10 \n 0 read@a -> {one} 20..30");
+            let idle = format!("1 add@b 1 0..10 fail \n 1 read@b -> {empty} 20..30");
+            assert!(check(&format!("{used} \n {idle}")).is_valid());
+            assert!(check(&format!("{used} \n 1 read@b -> {one} 20..30")).is_invalid());
+            for lines in [idle, format!("{used} \n 1 add@b 1 0..10")] {
+                assert!(matches!(check(&lines), Validity::Unknown { .. }), "{lines}");
+            }
+        }
+    }
+
+    #[test]
     fn a_key_is_its_text_wherever_it_is_in_memory() {
         let mut history = notation::history(
             "0 write@b 1         0..1

@@ -6,7 +6,7 @@
 //! *final read* (which those are: [`set::final_read`](crate::set::final_read)) has to be the sum of
 //! all acknowledged adds and of some of those without an answer. These may have arrived at one copy
 //! and not yet at another, so two final reads may differ by them. Without a final read the promise
-//! was not exercised.
+//! was not exercised. A key without an add counts neither for nor against a pass.
 //!
 //! # Cost
 //!
@@ -59,12 +59,11 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
         no_sum(read, bounds, &mut tally);
     }
     judge(&mut result, &bounds, &tally, &adds, operations, options);
-    let missing = match adds.reads.is_empty() {
-        true => "no successful read after the last add",
-        false => "nothing was added",
-    };
-    if result.validity.is_valid() && (adds.reads.is_empty() || adds.adds.is_empty()) {
-        result.validity = Validity::Unknown { reason: format!("not exercised: {missing}") };
+    if result.validity.is_valid() && adds.adds.is_empty() {
+        result.observations = 0;
+    } else if result.validity.is_valid() && adds.reads.is_empty() {
+        let reason = "not exercised: no successful read after the last add".to_owned();
+        result.validity = Validity::Unknown { reason };
     }
     result
 }

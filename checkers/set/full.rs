@@ -24,6 +24,9 @@
 //! [final read](super::final_read) has a lost element, the replicas diverged. The counterexample and
 //! [`Anomalies`] then call it missing, and [`lost_everywhere`] omits it.
 //!
+//! A key is unknown if it has known elements and none was read. A key without a known element, such as one
+//! created just before an outage, counts neither for nor against a pass.
+//!
 //! # Algorithm
 //!
 //! Reads are sorted by their beginnings and each element has the list of the reads that have it,
@@ -331,7 +334,7 @@ pub(super) fn check_key(
     if let Some(violation) = tally.worst() {
         let witness = Box::new(explain::explain(violation, &sets, operations, options.clock));
         result.validity = Validity::Invalid { witness };
-    } else if result.observations == 0 {
+    } else if result.observations == 0 && details.never_read > 0 {
         let reason = "not exercised: no read followed an acknowledged add";
         result.validity = Validity::Unknown { reason: reason.to_owned() };
     }
