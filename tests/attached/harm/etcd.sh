@@ -1,5 +1,7 @@
 TARGET='driver: etcd
 nodes: { n1: "127.0.0.1:2379" }'
+# Debian 12's etcd sends premature progress notifications (etcd-io/etcd#15220).
+MAY_FAIL=watch
 
 serve() { exec etcd --data-dir data; }
 

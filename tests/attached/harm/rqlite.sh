@@ -1,7 +1,7 @@
 TARGET='driver: rqlite
 nodes: { n1: "127.0.0.1:4001" }'
-
 OPTIONAL=rqlited
+
 serve() { exec rqlited -http-addr 127.0.0.1:4001 -raft-addr 127.0.0.1:4002 data; }
 
 sql() { curl -sSf -H 'Content-Type: application/json' http://127.0.0.1:4001/db/request -d "[\"$1\"]"; }
