@@ -54,6 +54,9 @@ fn whatever_is_wrong_when_the_controller_is_killed_nothing_is_left() {
     let listed: Value = serde_json::from_slice(&listed.stdout).unwrap();
     let faults = listed.as_array().unwrap().iter().filter(|fault| fault["kind"] != "timing");
     let names = faults.map(|fault| fault["name"].as_str().unwrap());
+    // The reference store has no second version and no pods.
+    let names =
+        names.filter(|name| !name.starts_with("upgrade") && !name.starts_with("delete-pod"));
     let (cuts, others): (Vec<&str>, Vec<&str>) =
         names.partition(|name| name.starts_with("partition: "));
     assert!(others.len() >= 12, "{others:?}");
