@@ -116,8 +116,9 @@ ready:
   within: 60s
 admin:
   transfer-leader: redis-cli -e -h {ip} -p 26379 sentinel failover main
+  # BGSAVE is refused while the server saves for a replica or rewrites its AOF.
   snapshot: >
-    redis-cli -e -h {ip} bgsave &&
+    until redis-cli -e -h {ip} bgsave; do redis-cli -e -h {ip} ping || exit; sleep 0.2; done &&
     while redis-cli -h {ip} info persistence | grep -q rdb_bgsave_in_progress:1; do sleep 0.1; done &&
     redis-cli -h {ip} info persistence | grep rdb_last_bgsave_status:ok
   compact: >

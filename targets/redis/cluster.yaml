@@ -125,8 +125,9 @@ admin:
     replica=$(redis-cli -h {ip} cluster replicas $id | sed -n '1s/^[^ ]* \([^:]*\):[0-9].*/\1/p') &&
     if [ "$replica" ]; then redis-cli -e -h $replica cluster failover;
     else echo "{node} has no replica"; exit 1; fi
+  # BGSAVE is refused while the server saves for a replica or rewrites its AOF.
   snapshot: >
-    redis-cli -e -h {ip} bgsave &&
+    until redis-cli -e -h {ip} bgsave; do redis-cli -e -h {ip} ping || exit; sleep 0.2; done &&
     while redis-cli -h {ip} info persistence | grep -q rdb_bgsave_in_progress:1; do sleep 0.1; done &&
     redis-cli -h {ip} info persistence | grep rdb_last_bgsave_status:ok
   compact: >
