@@ -1,6 +1,6 @@
-//! The cookbook: the questions and answers of the examples' index, each with its file and command.
+//! The cookbook: the questions and answers of the examples' index, each with its file, command and output.
 
-use super::{fenced, read};
+use super::{fenced, read, samples};
 
 const DIRECTORY: &str = "examples/questions";
 
@@ -20,6 +20,8 @@ pub fn recipes() -> String {
             let workload = fenced("yaml", workload);
             let command = fenced("console", &format!("$ splitbrain run {path}"));
             text += &format!("\n### {question}\n\n{}\n\n{workload}\n{command}", answer.trim());
+            let run = format!("questions/{}", name.trim_end_matches(".yaml"));
+            text += &format!("\n{}", samples::report(&run, &[samples::HEADLINE, "checks"]));
         }
     }
     text

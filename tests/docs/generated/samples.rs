@@ -1,12 +1,15 @@
 //! Sample outputs from the runs in tests/docs/runs. `scripts/store-sample` adds a run.
 //!
-//! Times in the longer histories are truncated to microseconds, so that they compress better.
+//! Times in some histories are truncated to microseconds, so that they compress better.
 
 use std::fs::File;
 
 use super::fenced;
 use super::program::Program;
 use crate::PROJECT;
+
+/// Selects the first paragraph of a summary, whatever the outcome.
+pub const HEADLINE: &str = "";
 
 /// Runs a command on copies of stored runs.
 fn output(command: &str, runs: &[&str], flags: &[&str]) -> String {
