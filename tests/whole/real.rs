@@ -89,7 +89,8 @@ fn redis_cluster_loses_acknowledged_writes_and_is_not_ap() {
     assert_eq!(run.finding("linearizable"), "invalid", "{}", run.story());
     assert_eq!(run.finding("convergent"), "invalid", "{}", run.story());
     assert!(run.witness("convergent").contains("acknowledged"), "{}", run.story());
-    assert_eq!(standing_of(&run, "eventual").unwrap(), "refuted", "{}", run.story());
+    // The replicas agree, although on older values.
+    assert_eq!(standing_of(&run, "eventual").unwrap(), "not-refuted", "{}", run.story());
     assert_eq!(run.kind(), "neither", "{}", run.story());
 }
 
