@@ -143,6 +143,13 @@ impl RunFolder {
         Ok(RunFolder::at(create_unique(&family(results, "audit", target))?))
     }
 
+    /// Whether the run is still in the directory that is named after its workload and target.
+    pub(crate) fn is_in_family(&self) -> io::Result<bool> {
+        let plan = self.spec()?;
+        let name = family(Path::new(""), &plan.workload.name, &plan.target.name);
+        Ok(self.path.canonicalize()?.parent().is_some_and(|it| it.ends_with(name)))
+    }
+
     /// The newest run of this plan's workload and target.
     pub(crate) fn latest(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         RunFolder::open(&family(results, &plan.workload.name, &plan.target.name).join("latest"))

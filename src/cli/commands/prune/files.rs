@@ -1,6 +1,7 @@
 //! Finds and removes the files that splitbrain wrote for a run, an audit or a hunt.
 
 use std::ops::RangeInclusive;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 use std::{fs, io};
@@ -16,7 +17,7 @@ use crate::store::{
 };
 
 /// Recipes and servers name the files in these directories, and `workload.yaml` is a likely name for
-/// a user's file. They belong to a run only if they were last modified during it.
+/// a user's file. They belong to a run only if they date from its [`Period`].
 const DATED: [&str; 4] = [DATA, DRIVER_LOGS, NODES, "workload.yaml"];
 /// Allows for coarse timestamps.
 const TOLERANCE: Duration = Duration::from_secs(2);
@@ -29,6 +30,7 @@ pub(super) struct Files {
     directories: Vec<PathBuf>,
     /// The `latest` links that would dangle.
     links: Vec<PathBuf>,
+    /// On disk, where data files are sparse.
     pub bytes: u64,
     /// The last change to any of the files.
     pub modified: Option<SystemTime>,
@@ -55,7 +57,10 @@ impl Files {
             return Err(io::ErrorKind::NotADirectory.into());
         }
         match kind {
-            Kind::Run => files.add_run(directory)?,
+            Kind::Run => {
+                files.add_run(directory)?;
+                files.directories.extend(directory.canonicalize()?.parent().map(PathBuf::from));
+            }
             Kind::Audit => files.add_campaign(directory, &[JUNIT, kind.page(), AUDIT])?,
             Kind::Hunt => {
                 let findings = Record::read(directory)?.map_or(0, |it| it.findings().len());
@@ -90,7 +95,7 @@ impl Files {
 
     fn add_run(&mut self, run: &Path) -> io::Result<()> {
         self.has_active_run |= Running::path(run).exists();
-        let (period, workloads) = (period(run), run.join(WORKLOADS));
+        let (period, workloads) = (Period::of(run), run.join(WORKLOADS));
         let mut directories = subdirectories(&workloads)?;
         directories.retain(|it| it.join(HISTORY).is_file());
         if !directories.is_empty() {
@@ -107,14 +112,14 @@ impl Files {
         Ok(())
     }
 
-    fn add_dated(&mut self, path: PathBuf, period: &RangeInclusive<SystemTime>) -> io::Result<()> {
+    fn add_dated(&mut self, path: PathBuf, period: &Period) -> io::Result<()> {
         let Ok(metadata) = fs::symlink_metadata(&path) else { return Ok(()) };
         if metadata.is_dir() {
             for child in fs::read_dir(&path)? {
                 self.add_dated(child?.path(), period)?;
             }
             self.directories.push(path);
-        } else if period.contains(&metadata.modified()?) {
+        } else if period.includes(&metadata)? {
             self.add_file(path);
         }
         Ok(())
@@ -123,7 +128,7 @@ impl Files {
     /// Ignores anything but a regular file.
     fn add_file(&mut self, path: PathBuf) {
         if let Some(metadata) = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file) {
-            self.bytes += metadata.len();
+            self.bytes += metadata.blocks() * 512;
             self.modified = self.modified.max(metadata.modified().ok());
             self.files.push(path);
         }
@@ -138,13 +143,33 @@ impl Files {
     }
 }
 
-/// From the start of a run to its last recorded file. Reports do not count: `report` rewrites them.
-fn period(run: &Path) -> Option<RangeInclusive<SystemTime>> {
-    let record = RunFolder::open(run).ok()?.record().ok()?;
-    let start = SystemTime::from(DateTime::parse_from_rfc3339(&record.started).ok()?);
-    let modified = |name: &str| fs::metadata(run.join(name)).ok()?.modified().ok();
-    let end = [RECORD, LOG, KEPT_DATA].into_iter().filter_map(modified).max()?;
-    Some((start - TOLERANCE)..=(end + TOLERANCE))
+/// When a run wrote its files.
+struct Period {
+    /// From its start to its last recorded file. Reports do not count: `report` rewrites them.
+    modified: RangeInclusive<SystemTime>,
+    /// Its end, or when its directory was copied. A user's backup may have an old modification time,
+    /// but was created later.
+    created_by: SystemTime,
+}
+
+impl Period {
+    fn of(run: &Path) -> Option<Period> {
+        let record = RunFolder::open(run).ok()?.record().ok()?;
+        let start = SystemTime::from(DateTime::parse_from_rfc3339(&record.started).ok()?);
+        let modified = |name: &str| fs::metadata(run.join(name)).ok()?.modified().ok();
+        let end = [RECORD, LOG, KEPT_DATA].into_iter().filter_map(modified).max()?;
+        let created = fs::metadata(run).ok()?.created().unwrap_or(end);
+        Some(Period {
+            modified: (start - TOLERANCE)..=(end + TOLERANCE),
+            created_by: end.max(created) + TOLERANCE,
+        })
+    }
+
+    /// Some file systems have no creation time.
+    fn includes(&self, file: &fs::Metadata) -> io::Result<bool> {
+        let is_later = file.created().is_ok_and(|it| it > self.created_by);
+        Ok(!is_later && self.modified.contains(&file.modified()?))
+    }
 }
 
 /// Symbolic links are not followed. Empty if the path is not a directory.

@@ -9,7 +9,7 @@ use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use chrono::{Local, TimeDelta};
-use clap::Args;
+use clap::{ArgGroup, Args};
 
 use super::{consent, fault, refuse};
 use crate::support::exit::Exit;
@@ -18,12 +18,13 @@ use crate::support::text;
 use select::Selection;
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("limit").required(true).multiple(true)))]
 pub(crate) struct PruneArgs {
     /// Remove runs that started longer ago than this, such as 12h, 30d or 2w
-    #[arg(long, value_name = "AGE", value_parser = parse_age, required_unless_present = "keep")]
+    #[arg(long, value_name = "AGE", value_parser = parse_age, group = "limit")]
     older_than: Option<TimeDelta>,
     /// Keep the newest N runs. An audit or a hunt counts as one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", group = "limit")]
     keep: Option<usize>,
     /// Also remove failed runs and audits, and hunts with findings
     #[arg(long)]

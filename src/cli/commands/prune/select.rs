@@ -60,12 +60,18 @@ fn removable_files(row: &Row, include_failures: bool, now: SystemTime) -> Result
         "failed, or no readable outcome (see `--include-failures`)"
     } else if files.modified.is_some_and(|it| it > now - GRACE) {
         "written in the last minute"
+    } else if row.kind == Kind::Run && !is_in_family(&row.directory) {
+        "moved, or no readable plan"
     } else if is_newest_hunt(&row.directory) {
         "the newest hunt"
     } else {
         return Ok(files);
     };
     Err(reason.into())
+}
+
+fn is_in_family(run: &Path) -> bool {
+    RunFolder::open(run).and_then(|it| it.is_in_family()).unwrap_or(false)
 }
 
 fn has_finished(row: &Row) -> bool {

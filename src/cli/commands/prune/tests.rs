@@ -26,7 +26,7 @@ fn write(directory: &Path, name: &str, text: &str, time: DateTime<Local>) {
 
 fn stored_run(results: &Path, age_in_days: i64, status: &str) -> PathBuf {
     let time = days_ago(age_in_days);
-    let run = results.join(time.format("kill-etcd/%Y%m%dT%H%M%S").to_string());
+    let run = results.join(time.format("restart-store/%Y%m%dT%H%M%S").to_string());
     let plan = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/runs/84dd4ce-crash/plan.yaml");
     let record = json!({
         "splitbrain": "0.2.0", "started": time.to_rfc3339(), "ended": "complete",
@@ -76,9 +76,13 @@ fn active_renamed_and_matrix_runs_are_kept() {
     fs::remove_file(unchecked.join("verdict.json")).unwrap();
     let renamed = original.with_extension("baseline");
     fs::rename(original, &renamed).unwrap();
+    let moved = stored_run(&results.path().join("old"), 5, "pass");
+    let saved = results.path().join("saved");
+    fs::rename(moved.parent().unwrap(), &saved).unwrap();
+    let moved = saved.join(moved.file_name().unwrap());
     let matrix = stored_run(&results.path().join("matrix"), 4, "pass");
     prune(results.path(), "--keep 0 --include-failures");
-    for run in [recent, active, unchecked, renamed, matrix] {
+    for run in [recent, active, unchecked, renamed, moved, matrix] {
         assert!(run.join("log").exists(), "{}", run.display());
     }
 }
@@ -100,6 +104,19 @@ fn added_files_and_the_targets_of_links_are_kept() {
 }
 
 #[test]
+fn a_backup_with_the_original_modification_time_is_kept() {
+    let (results, time) = (tempdir().unwrap(), days_ago(5));
+    let run = stored_run(results.path(), 5, "pass");
+    if run.metadata().unwrap().created().is_err() {
+        return println!("skipped: the file system has no creation times");
+    }
+    std::thread::sleep(std::time::Duration::from_millis(2100));
+    write(&run, "nodes/n1/log.bak", "", time);
+    prune(results.path(), "--keep 0");
+    assert!(run.join("nodes/n1/log.bak").exists() && !run.join("nodes/n1/log").exists());
+}
+
+#[test]
 fn the_latest_link_is_removed_only_with_its_run() {
     let results = tempdir().unwrap();
     let [newest, _] = [1, 2].map(|age| stored_run(results.path(), age, "pass"));
@@ -108,7 +125,7 @@ fn the_latest_link_is_removed_only_with_its_run() {
     prune(results.path(), "--keep 1");
     assert!(link.exists());
     prune(results.path(), "--keep 0");
-    assert!(!link.is_symlink());
+    assert_eq!(fs::read_dir(results.path()).unwrap().count(), 0);
 }
 
 #[test]
