@@ -1,7 +1,7 @@
 # Is etcd still CP when it loses one of three data centres?
 #
-# The distances are round-trip times, 40 ms each way. Under `network` they are no fault, so the partition gets a
-# CAP verdict.
+# The distances are round-trip times, 40 ms each way. The delays of `network` do not count as a fault, so the
+# partition still gets a CAP verdict.
 target: etcd
 type: register
 nodes: 5

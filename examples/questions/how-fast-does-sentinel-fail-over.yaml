@@ -1,6 +1,6 @@
 # Does a counter in Redis Sentinel accept increments within 15 s of a crash of the primary?
 #
-# The fault lasts longer than the limit, so the return of the old primary cannot meet it.
+# The old primary stays down for longer than the limit, so only a failover can pass.
 target: redis-sentinel
 type: counter
 operations: { add: 90%, read: 10% }
