@@ -17,7 +17,12 @@ const PHASES: [&str; 6] = [
 pub fn converges_after_two_faults(scene: &Scene, workload: &str, target: &str) {
     let run = support::run(&scene.results(), workload, target, &[]);
     assert_eq!(faults(&run.folder).len(), 2, "{target}: {}", run.story());
-    assert_eq!(run.finding("convergent"), "valid", "{target}: {}", run.story());
+    // These lose acknowledged writes in a crash or a failover by design.
+    let converged = match target {
+        "patroni" | "redis" | "redis-sentinel" => run.verdict["replicas"]["agree"] == true,
+        _ => run.finding("convergent") == "valid",
+    };
+    assert!(converged, "{target}: {}", run.story());
     scene.assert_nothing_is_left();
 }
 
