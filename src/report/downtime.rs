@@ -178,6 +178,7 @@ pub fn of_cuts_a_year(data: &RunData, faults: u32) -> String {
     let such = text::count(faults as usize, &format!("such {kind}"), &format!("such {kind}s"));
     let outages = data.outages();
     let nodes = &data.availability.nodes;
+    // This includes the time for which a fault kept the node down.
     let of_nodes = |class| nodes.iter().flat_map(|node| outages.node(node, class)).collect();
     let cluster = longest(data, |class| outages.cluster(class));
     let (Some(node), Some(cluster)) = (longest(data, of_nodes), cluster) else {
