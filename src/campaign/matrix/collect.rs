@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::{Audited, Row, System, UncutRun, audits};
 use crate::analysis::{Cost, Summary, judge_run};
-use crate::spec::{RatePolicy, RunSpec, Site, TargetSpec, WorkloadSpec};
+use crate::spec::{RatePolicy, RunSpec, Site, Survey, TargetSpec, WorkloadSpec};
 use crate::store::{COST, RunFolder, SUMMARY, finished_runs};
 
 /// A run that could be read.
@@ -136,6 +136,7 @@ fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
     let target = |plan: &RunSpec| {
         let mut target =
             TargetSpec { folder: None, version: None, needs: Vec::new(), ..plan.target.clone() };
+        forget_reports(&mut target, &row.target);
         // They only describe the files and commands of the nodes.
         target.config.deviations.clear();
         // Only `plan` uses them.
@@ -161,6 +162,16 @@ fn has_the_same_target(row: &RunSpec, run: &RunSpec) -> bool {
         target
     };
     target(row) == target(run) && (&row.command, row.fail_fast) == (&run.command, run.fail_fast)
+}
+
+/// Removes what the cluster reported when the run started, which `planned` cannot have.
+fn forget_reports(target: &mut TargetSpec, planned: &TargetSpec) {
+    target.survey = Survey::default();
+    for node in target.nodes.all_mut() {
+        let Some(planned) = planned.nodes.get(&node.name) else { continue };
+        node.roles = planned.roles.and(node.roles);
+        node.beside.retain(|port| planned.beside.contains(port));
+    }
 }
 
 /// A configuration file without `#` comments, XML comments and blank lines.

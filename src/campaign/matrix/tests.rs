@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use splitbrain_checkers::verdict::Kind;
+use splitbrain_targets::members::Roles;
 
 use super::sample::{self, row, run};
 use super::{Row, Standing, System, UncutRun, collect, systems};
@@ -136,6 +137,21 @@ fn a_run_belongs_to_its_row_after_it_lowered_its_rate() {
     let left_out = collect(&mut systems, &[folder.path().into()], 1).unwrap();
     assert_eq!(systems[0].rows[0].verdict_in_words(), "CP");
     assert_eq!(left_out.len(), 1, "another planned rate is another measurement");
+}
+
+#[test]
+fn a_run_belongs_to_its_row_after_the_cluster_reported_its_members() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut systems = measured(&format!("{TARGET}roles: {{ n3: [votes] }}\n"), &[]);
+    let mut plan = systems[0].rows[0].plan.clone();
+    plan.target.nodes.add_reported_roles(&[("n1".into(), Roles::ALL)].into());
+    plan.target.survey.refusal = Some("n2: permission denied".into());
+    finish(folder.path(), &plan, Kind::CP);
+    plan.target.nodes.set_roles(&[("n3".into(), Roles::ALL)].into());
+    finish(folder.path(), &plan, Kind::Neither);
+    let left_out = collect(&mut systems, &[folder.path().into()], 1).unwrap();
+    assert_eq!(systems[0].rows[0].verdict_in_words(), "CP");
+    assert_eq!(left_out.len(), 1, "other stated roles are another measurement");
 }
 
 #[test]
