@@ -29,6 +29,9 @@ use crate::support::moves::{AddressBook, Moves};
 use crate::workload::REGISTER;
 use crate::workload::preload::PRELOADED;
 
+/// How long a run that ended early waits before the sweep. It may have just healed a fault, and a write that
+/// the fault delayed would recreate a deleted key.
+pub(crate) const DRAIN: Duration = Duration::from_secs(3);
 /// How long failed deletions are retried after a normal end of the run, and after a crash.
 const TOLD: Duration = Duration::from_secs(10);
 const SILENT: Duration = Duration::from_secs(30);

@@ -45,7 +45,7 @@ use crate::backend::attach::Attached;
 use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
 use crate::backend::cluster::references::Expanded;
-use crate::backend::sweeper::Sweeper;
+use crate::backend::sweeper::{self, Sweeper};
 use crate::backend::{Backend, Sandboxed};
 pub use crate::compat::run::run;
 use crate::drivers;
@@ -239,6 +239,9 @@ impl Run<'_> {
         let closed = backend.close(clock, played.is_ok()).await;
         let flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
         if plan.target.is_attached() && plan.target.driver.is_some() {
+            if self.sweeper.is_some() && !matches!(played, Ok(Ok(Ending::Complete))) {
+                tokio::time::sleep(sweeper::DRAIN).await;
+            }
             self.sweep(closed.is_ok()).await;
         }
         // An error of the run comes first: the others often follow from it.
