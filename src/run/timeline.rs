@@ -306,7 +306,7 @@ impl<'a> Timeline<'a> {
         };
         let stretch = Stretch { purpose: Purpose::Faults, least: phase.length(), most };
         let duration = async {
-            schedule.opened().await;
+            self.controller.update_during(schedule.opened()).await?;
             let limit = Instant::now() + stretch.least;
             tokio::select! {
                 waited = self.wait(stretch, awaited) => waited?,

@@ -18,12 +18,13 @@ mod sample;
 mod seen;
 mod workload;
 
+use std::pin::pin;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::verdict::Missing;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 pub use self::seen::Seen;
 use self::workload::WorkloadControl;
@@ -117,6 +118,16 @@ impl<'a> Controller<'a> {
     /// checks.
     pub fn missing(&mut self) -> Option<Missing> {
         self.workloads.iter_mut().map(WorkloadControl::missing).fold(None, Option::or)
+    }
+
+    /// Keeps adapting the rate until `step` is done. An injection can take seconds, in which a rate that has
+    /// just been raised would overload the store.
+    pub async fn update_during(&mut self, step: impl Future) -> Result<(), HarnessFault> {
+        let mut step = pin!(step);
+        while timeout(self.interval(), &mut step).await.is_err() {
+            self.update()?;
+        }
+        Ok(())
     }
 
     pub fn in_flight(&self, since: Time) -> Option<Time> {

@@ -150,6 +150,12 @@ async fn slow_injections_and_heals_change_no_verdict() {
     assert_no_wrong_verdict(0..4, slow).await;
 }
 
+/// With this seed, the rate rises above the store's capacity just before the first partition.
+#[tokio::test(start_paused = true)]
+async fn the_rate_adapts_during_a_slow_injection() {
+    assert_no_wrong_verdict(36..37, slow).await;
+}
+
 #[tokio::test(start_paused = true)]
 #[ignore = "long: make test-all"]
 async fn slow_injections_and_heals_change_the_verdict_of_none_of_a_hundred_clusters() {
