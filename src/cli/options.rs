@@ -63,7 +63,8 @@ pub struct RunOptions {
     /// Run as `hunt` does: compare the replicas after each episode, and stop if the cluster does not recover
     #[arg(long)]
     pub(crate) for_hunt: bool,
-    /// Time limit of the command, from its start [default: until 60s after the schedule]
+    /// Time limit of the command, from its start [default: until 60s after the schedule,
+    /// or 5m with --after-recovery]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
     pub command_timeout: Option<Duration>,
     /// Run the command before the faults and after each recovery, instead of during the faults. For
@@ -116,7 +117,8 @@ impl OverrideOptions {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct CommandOptions {
-    /// Time limit of the command in each run, from its start [default: until 60s after the schedule]
+    /// Time limit of the command in each run, from its start [default: until 60s after the schedule,
+    /// or 5m with --after-recovery]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
     pub command_timeout: Option<Duration>,
     /// Run the command before the faults and after each recovery, instead of during the faults. For
