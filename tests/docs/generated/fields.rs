@@ -112,7 +112,7 @@ impl<'a> Writer<'a> {
             if let Some((_, place)) = earlier {
                 meaning += &format!(" It has the fields of {place}.");
             }
-            self.text += &row(&[&format!("`{path}`"), (meaning + &example).trim()]);
+            self.text += &row(&[format!("`{path}`").as_str(), (meaning + &example).trim()]);
             if earlier.is_none() && !nested.is_empty() {
                 self.written
                     .push((nested.clone(), format!("`{path}` under {}", link(self.section))));

@@ -86,7 +86,7 @@ pub fn settings() -> String {
             let values = all("values").map(|it| format!("`{it}`"));
             let values = Vec::from_iter(values.chain(all("ranges").map(|it| format!("or {it}"))));
             let name = format!("`{}`", string(&setting["name"]));
-            text += &row(&[&name, &values.join(", "), string(&setting["about"])]);
+            text += &row(&[name.as_str(), &values.join(", "), string(&setting["about"])]);
         }
     }
     text
