@@ -15,16 +15,14 @@ def is_served() -> bool:
     try:
         with socket.create_connection(address, 0.2):
             return True
-    except ConnectionRefusedError:
+    except OSError:  # A killed node refuses the connection, and one without power lets it time out.
         return False
-    except OSError:
-        return True
 
 down_since = None
 while not os.path.exists(os.environ["SPLITBRAIN_DONE"]):
     down_since = None if is_served() else down_since or time.monotonic()
     if down_since and time.monotonic() - down_since >= float(sys.argv[1]):
-        sys.exit("n1 refuses connections")
+        sys.exit("n1 is unreachable")
     time.sleep(0.02)
 "#;
 
@@ -66,7 +64,7 @@ fn reproduce(printed: &str) -> &str {
 fn a_hunt_fails_with_its_command_and_only_then() {
     let (hunt, scene) = ("hunt kill.yaml --for 1ms --no-shrink", Scene::new());
     let printed = run(&scene, hunt, "python3 test.py 0", 1);
-    assert!(flat(&printed).contains("n1 refuses connections"), "{printed}");
+    assert!(flat(&printed).contains("n1 is unreachable"), "{printed}");
     assert!(reproduce(&printed).ends_with(" -- python3 test.py 0"), "{printed}");
     let stored = shell(&scene, "splitbrain run results/hunt/found.yaml");
     assert_eq!(stored.status.code(), Some(254), "{stored:?}");
@@ -114,7 +112,9 @@ fn a_drawn_failure_of_the_command_is_shrunk_and_reproduced() {
 fn an_audit_fails_with_its_command_and_only_then() {
     let (audit, scene) = ("audit --only disk", Scene::new());
     let printed = flat(&run(&scene, audit, "python3 test.py 0", 1));
-    for expected in ["a failed command after a power cut", "n1 refuses", "-- python3 test.py 0"] {
+    for expected in
+        ["a failed command after a power cut", "n1 is unreachable", "-- python3 test.py 0"]
+    {
         assert!(printed.contains(expected), "{expected}: {printed}");
     }
     run(&scene, audit, "python3 test.py 30", 0);

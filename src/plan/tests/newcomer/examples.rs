@@ -11,10 +11,22 @@ use crate::plan::target::layer::LAYER;
 /// Files that have what some fields require, by kind.
 const CONTEXTS: &str = include_str!("contexts.yaml");
 
-/// Their examples stand for the user's own files, variables, checksums and versions.
-const EXTERNAL: [&str; 13] = [
-    "compose", "env-file", "profiles", "without", "programs", "tls", "password", "conda", "go",
-    "maven", "npm", "pypi", "upgrade",
+/// Their examples stand for the user's own files, variables, checksums, versions and pods.
+const EXTERNAL: [&str; 14] = [
+    "compose",
+    "env-file",
+    "profiles",
+    "without",
+    "programs",
+    "tls",
+    "password",
+    "conda",
+    "go",
+    "maven",
+    "npm",
+    "pypi",
+    "upgrade",
+    "delete-pod",
 ];
 
 /// A field, by the keys above it. `*` stands for a free name.
