@@ -127,6 +127,7 @@ impl Running {
             let each = list["each"].as_str().unwrap();
             let listed = self.cluster.nodes.iter().skip((list["except"] == "first").into());
             let pieces = listed
+                .filter(|node| list["except"] != "self" || index != Some(node.index - 1))
                 .map(|node| fill(each, &values.clone().into_iter().chain(of_node(node)).collect()));
             let pieces: Vec<_> = pieces.collect();
             values.insert(name.clone(), pieces.join(list["join"].as_str().unwrap()));
