@@ -53,7 +53,7 @@ targets: tested
 
 # The unit tests and a sample of the other tests.
 test: TARGETS = $(SAMPLE)
-test: SKIP = $(addprefix --skip ,cassandra:: mongodb:: nats:: olric::)
+test: FILTER = not (binary(servers) & test(/^(cassandra|mongodb|nats|olric)::/))
 
 # `test-all` adds the long tests, `msrv`, `semver` and all databases, and tests the program of `make package`.
 # MongoDB is included only if mongod or a conda client is installed.
@@ -73,7 +73,7 @@ test test-all:
 	@scripts/check-host test $(QUICK)
 	$(MAKE) targets TARGETS="$(TARGETS)"
 	$(if $(LONG),$(MAKE) package)
-	$(MAKE) suite SKIP="$(SKIP)" LONG=$(LONG)
+	$(MAKE) suite FILTER="$(FILTER)" SKIP="$(SKIP)" LONG=$(LONG)
 	$(TEST) --doc
 	$(if $(LONG),$(MAKE) msrv semver)
 
@@ -82,7 +82,7 @@ TEST := scripts/with-apparmor-profile cargo test --workspace --all-features --pr
 ALL_TESTS := --lib --bins --examples --test '*'
 # The arguments are a profile of .config/nextest.toml, and Cargo's targets.
 nextest = scripts/nextest $(1) --workspace --all-features --cargo-profile quick --locked $(2) \
-	$(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(SKIP) $(ONLY)
+	$(if $(FILTER),--filterset '$(FILTER)') $(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(SKIP) $(ONLY)
 
 # Builds all tests, and the program with all drivers.
 tested:
