@@ -32,7 +32,7 @@ pub const ALL: [(&str, Check); 15] = [
     ("foreign rules stay", foreign_rules),
     ("without user namespaces", without_user_namespaces),
     ("a shell inside a node", shell),
-    ("the doctor tries everything", doctor),
+    ("the doctor tries everything and leaves nothing", doctor),
     ("kill -9 leaves nothing", killed),
     (MEASURED, measured),
 ];
@@ -221,7 +221,8 @@ fn processes(mark: &str) -> usize {
     fs::read_dir("/proc").unwrap().flatten().filter(|process| marked(&process.path())).count()
 }
 
-/// Network devices, named namespaces and mounts of the machine itself.
+/// Network devices, named namespaces and mounts of the machine itself. Other tests change them, so a
+/// check that compares them needs `leaves nothing` in its name: .config/nextest.toml runs those alone.
 fn host() -> BTreeSet<String> {
     let mut things = BTreeSet::new();
     for folder in ["/sys/class/net", "/run/netns", "/var/run/netns"] {
