@@ -1,6 +1,8 @@
 //! Every world comes up, does what it is for, and leaves nothing.
 
+use std::fs::File;
 use std::io::{BufRead, BufReader};
+use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -15,14 +17,19 @@ use crate::support::{ask, holds_within, need, post, splitbrain_in, succeed};
 
 /// What could be left of a namespace.
 struct Traces {
-    identity: u64,
+    /// Held open, so that the kernel does not reuse its inode number for a concurrent test.
+    namespace: File,
     folder: PathBuf,
 }
 
 impl Traces {
     fn of(namespace: &Namespace) -> Traces {
-        assert!(namespace.folder().is_dir());
-        Traces { identity: namespace.identity(), folder: namespace.folder().to_path_buf() }
+        Traces::of_process(namespace.process(), namespace.folder().to_path_buf())
+    }
+
+    fn of_process(process: u32, folder: PathBuf) -> Traces {
+        assert!(folder.is_dir());
+        Traces { namespace: File::open(format!("/proc/{process}/ns/net")).unwrap(), folder }
     }
 
     fn of_all(network: &Network) -> Vec<Traces> {
@@ -30,8 +37,12 @@ impl Traces {
         nodes.chain([Traces::of(network.controller())]).collect()
     }
 
+    fn processes(&self) -> Vec<u32> {
+        processes_in(self.namespace.metadata().unwrap().ino())
+    }
+
     fn are_gone(&self) -> bool {
-        processes_in(self.identity).is_empty() && !self.folder.exists()
+        self.processes().is_empty() && !self.folder.exists()
     }
 }
 
@@ -199,9 +210,9 @@ fn a_killed_test_leaves_nothing() {
         // Would outlive its parents, and ignores the signals that shells send.
         let stray = "trap '' HUP TERM INT; setsid sleep 60 > /dev/null 2>&1 &";
         succeed(hosts.ssh(0).arg(stray));
-        for traces in Traces::of_all(hosts.network()) {
+        for namespace in [hosts.network().node(0), hosts.network().controller()] {
             // In a line of its own, whatever the harness has begun.
-            println!("\ntraces {} {}", traces.identity, traces.folder.display());
+            println!("\ntraces {} {}", namespace.process(), namespace.folder().display());
         }
         println!("complete");
         thread::sleep(Duration::from_secs(60));
@@ -217,12 +228,12 @@ fn a_killed_test_leaves_nothing() {
     let lines = BufReader::new(test.stdout.take().unwrap()).lines().map(Result::unwrap);
     let lines: Vec<_> = lines.take_while(|line| line != "complete").collect();
     let traces = lines.iter().filter_map(|line| {
-        let (identity, folder) = line.strip_prefix("traces ")?.split_once(' ')?;
-        Some(Traces { identity: identity.parse().unwrap(), folder: folder.into() })
+        let (process, folder) = line.strip_prefix("traces ")?.split_once(' ')?;
+        Some(Traces::of_process(process.parse().unwrap(), folder.into()))
     });
     let traces: Vec<_> = traces.collect();
     assert_eq!(traces.len(), 2, "{lines:?}");
-    assert!(traces.iter().all(|traces| !processes_in(traces.identity).is_empty()));
+    assert!(traces.iter().all(|traces| !traces.processes().is_empty()));
     test.kill().unwrap();
     test.wait().unwrap();
     holds_within(Duration::from_secs(10), || traces.iter().all(Traces::are_gone));

@@ -6,7 +6,7 @@
 //! `SPLITBRAIN_KILLS=20` kills more often, `SPLITBRAIN_KILLS_SEED` kills at the same instants
 //! again.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::thread::sleep;
 use std::time::Duration;
@@ -99,7 +99,7 @@ fn kill_after(delay: Duration) -> usize {
     received
 }
 
-fn assert_nobody_inside(namespaces: &BTreeSet<String>) {
+fn assert_nobody_inside(namespaces: &processes::Namespaces) {
     eventually("the end of all in the sandbox", || processes::inside(namespaces).is_empty());
 }
 

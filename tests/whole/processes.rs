@@ -1,7 +1,8 @@
 //! Which processes there are, as /proc tells it.
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt;
 
 /// Every process whose command line or environment contains `marker`, this test aside.
 /// Environments are inherited, so a marker in one finds everything that was started from there.
@@ -36,24 +37,30 @@ pub fn command_line(pid: i32) -> String {
     String::from_utf8_lossy(&read(pid, "cmdline")).replace('\0', " ").trim().to_string()
 }
 
+/// Namespaces by inode number. They are held open, because the kernel would reuse the number of a freed
+/// namespace for one of a concurrent test.
+pub type Namespaces = BTreeMap<u64, File>;
+
 /// The namespaces of these processes that this test is not in itself.
-pub fn namespaces(pids: &[i32]) -> BTreeSet<String> {
+pub fn namespaces(pids: &[i32]) -> Namespaces {
     let own = namespaces_of(std::process::id() as i32);
-    pids.iter().flat_map(|&pid| namespaces_of(pid)).filter(|space| !own.contains(space)).collect()
+    let all = pids.iter().flat_map(|&pid| namespaces_of(pid));
+    all.filter(|(inode, _)| !own.contains_key(inode)).collect()
 }
 
 /// Processes in one of these namespaces.
-pub fn inside(namespaces: &BTreeSet<String>) -> Vec<String> {
-    let is_inside =
-        |pid: &i32| parent(*pid).is_some() && !namespaces_of(*pid).is_disjoint(namespaces);
+pub fn inside(namespaces: &Namespaces) -> Vec<String> {
+    let is_inside = |pid: &i32| {
+        parent(*pid).is_some() && namespaces_of(*pid).keys().any(|it| namespaces.contains_key(it))
+    };
     all().into_iter().filter(is_inside).map(name).collect()
 }
 
-fn namespaces_of(pid: i32) -> BTreeSet<String> {
+fn namespaces_of(pid: i32) -> Namespaces {
     ["user", "mnt", "net", "pid", "ipc", "uts"]
         .iter()
-        .filter_map(|kind| fs::read_link(format!("/proc/{pid}/ns/{kind}")).ok())
-        .map(|link| link.to_string_lossy().into_owned())
+        .filter_map(|kind| File::open(format!("/proc/{pid}/ns/{kind}")).ok())
+        .map(|file| (file.metadata().expect("an open namespace").ino(), file))
         .collect()
 }
 
