@@ -29,9 +29,8 @@ use crate::support::moves::{AddressBook, Moves};
 use crate::workload::REGISTER;
 use crate::workload::preload::PRELOADED;
 
-/// How long a run that ended early waits before the sweep. It may have just healed a fault, and a write that
-/// the fault delayed would recreate a deleted key.
-pub(crate) const DRAIN: Duration = Duration::from_secs(3);
+/// How long delayed writes get to arrive before the sweep.
+const DRAIN: Duration = Duration::from_secs(3);
 /// How long failed deletions are retried after a normal end of the run, and after a crash.
 const TOLD: Duration = Duration::from_secs(10);
 const SILENT: Duration = Duration::from_secs(30);
@@ -46,6 +45,17 @@ const TRACKING: [&str; 5] = [
     "JENKINS_NODE_COOKIE",
     "HUDSON_COOKIE",
 ];
+
+/// The state in which a run releases the cluster.
+#[derive(Debug, Clone, Copy)]
+pub enum ClusterState {
+    /// The run played its whole timeline.
+    Settled,
+    /// The run ended early. A write that a fault delayed could still recreate a deleted key.
+    JustHealed,
+    /// A partition may remain.
+    Unhealed,
+}
 
 /// The process that deletes the keys of this run.
 #[derive(Debug)]
@@ -96,21 +106,24 @@ impl Sweeper {
         self.say(&format!("{workload} {key}"));
     }
 
-    /// Lets it delete the keys, and waits for that. `healed`: no link is cut any more. Returns how many
-    /// remain.
+    /// Lets it delete the keys, and waits for that. Returns how many remain.
     ///
     /// # Errors
     /// What remains and why, or that deletion is postponed.
-    pub fn sweep(&self, healed: bool) -> Result<usize, String> {
-        if healed {
-            self.say("");
+    pub fn sweep(&self, cluster: ClusterState) -> Result<usize, String> {
+        let close_input = || drop(self.keys.lock().unwrap_or_else(PoisonError::into_inner).take());
+        match cluster {
+            ClusterState::Settled => {}
+            ClusterState::JustHealed => thread::sleep(DRAIN),
+            ClusterState::Unhealed => {
+                close_input();
+                return Err(
+                    "they will be deleted within a minute, once any partition has expired".into()
+                );
+            }
         }
-        drop(self.keys.lock().unwrap_or_else(PoisonError::into_inner).take());
-        if !healed {
-            return Err(
-                "they will be deleted within a minute, once any partition has expired".into()
-            );
-        }
+        self.say("");
+        close_input();
         let mut process = self.process.lock().unwrap_or_else(PoisonError::into_inner);
         let said = process.stdout.take().map(io::read_to_string).transpose();
         // It ends with what it says; the kernel forgets it with us.
@@ -366,4 +379,36 @@ async fn delete_at(
         keys.pop();
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Sweeps with `cat` as the process. Returns its input, and how long that took to end.
+    fn input_after(cluster: ClusterState) -> (String, Duration) {
+        let mut process =
+            Command::new("cat").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let (keys, echo) = (Mutex::new(process.stdin.take()), process.stdout.take().unwrap());
+        let sweeper = Sweeper { process: Mutex::new(process), keys, tables: TableNames::default() };
+        sweeper.hear(0, &"a".into());
+        let start = Instant::now();
+        thread::scope(|scope| {
+            scope.spawn(|| sweeper.sweep(cluster));
+            (io::read_to_string(echo).unwrap(), start.elapsed())
+        })
+    }
+
+    #[test]
+    fn delayed_writes_drain_before_the_sweep() {
+        let (input, delay) = input_after(ClusterState::JustHealed);
+        assert_eq!(input, "0 a\n\n");
+        assert!(delay >= DRAIN, "{delay:?}");
+    }
+
+    #[test]
+    fn only_a_healed_cluster_is_announced_as_healed() {
+        assert_eq!(input_after(ClusterState::Settled).0, "0 a\n\n");
+        assert_eq!(input_after(ClusterState::Unhealed).0, "0 a\n");
+    }
 }

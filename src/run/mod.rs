@@ -45,7 +45,7 @@ use crate::backend::attach::Attached;
 use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
 use crate::backend::cluster::references::Expanded;
-use crate::backend::sweeper::{self, Sweeper};
+use crate::backend::sweeper::{ClusterState, Sweeper};
 use crate::backend::{Backend, Sandboxed};
 pub use crate::compat::run::run;
 use crate::drivers;
@@ -239,10 +239,12 @@ impl Run<'_> {
         let closed = backend.close(clock, played.is_ok()).await;
         let flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
         if plan.target.is_attached() && plan.target.driver.is_some() {
-            if self.sweeper.is_some() && !matches!(played, Ok(Ok(Ending::Complete))) {
-                tokio::time::sleep(sweeper::DRAIN).await;
-            }
-            self.sweep(closed.is_ok()).await;
+            let cluster = match (&closed, &played) {
+                (Err(_), _) => ClusterState::Unhealed,
+                (Ok(()), Ok(Ok(Ending::Complete))) => ClusterState::Settled,
+                (Ok(()), _) => ClusterState::JustHealed,
+            };
+            self.sweep(cluster).await;
         }
         // An error of the run comes first: the others often follow from it.
         let ending = self.ending(played?, clock)?;
@@ -438,12 +440,12 @@ impl Run<'_> {
         })
     }
 
-    /// Leaves no key in a cluster that others use, or says what stays. `healed`: no link is cut.
-    async fn sweep(&self, healed: bool) {
+    /// Deletes the run's keys from an existing cluster, or reports what remains.
+    async fn sweep(&self, cluster: ClusterState) {
         let stay = match self.sweeper.clone() {
             None => "not deleted, because this driver cannot delete keys".to_string(),
             Some(sweeper) => {
-                let swept = tokio::task::spawn_blocking(move || sweeper.sweep(healed)).await;
+                let swept = tokio::task::spawn_blocking(move || sweeper.sweep(cluster)).await;
                 match swept.unwrap_or_else(|error| Err(error.to_string())) {
                     Ok(0) => return,
                     Ok(left) => format!("{left} could not be deleted"),
