@@ -10,7 +10,7 @@ use super::record::{Record, is_at};
 use super::{Event, EventKind, Liveness};
 use crate::analysis::describe::is_routed;
 use crate::analysis::violations::end;
-use crate::analysis::{LeaderSpan, Status};
+use crate::analysis::{self, LeaderSpan, Status};
 use crate::store::exits::Exit;
 use crate::support::text::{self, seconds};
 
@@ -74,8 +74,11 @@ impl Record<'_> {
             all => format!(" after {all} faults"),
         };
         let outcome = &self.run.outcome;
-        let text = match outcome.status {
-            Status::Pass => format!("the run passed{faults}"),
+        let text = match (outcome.status, outcome.reasons.first()) {
+            (Status::Pass, _) => format!("the run passed{faults}"),
+            (_, Some(it)) if it.source == analysis::Source::Incomplete => {
+                self.labelled(&it.message)
+            }
             _ => format!("the run ended{faults}: {}", self.labelled(&outcome.headline)),
         };
         Event::new(EventKind::End, self.run.history.end.max(previous), text)

@@ -529,3 +529,11 @@ fn the_value_of_a_rejected_write_is_not_called_invented() {
     result.anomaly = Some(Anomaly::Invention { with_divergence: false });
     assert_eq!(result.label(), "rejected writes applied");
 }
+
+#[test]
+fn an_early_end_is_stated_once() {
+    let mut run = synthetic::consistent();
+    run.incomplete = Some("the run ended early: no disk".into());
+    run.outcome = crate::analysis::Outcome::of(&run);
+    assert_eq!(of_run(&run).steps.pop().map(|it| it.event.text), run.incomplete);
+}
