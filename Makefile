@@ -60,7 +60,7 @@ test: FILTER = not (binary(servers) & test(/^(cassandra|mongodb|nats|olric)::/))
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
 test-all matrix: TARGETS += etcd-3.6 patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
-test-all: SKIP = $(if $(HAS_MONGODB),,--skip mongodb_itself --skip mongodb_with) $(if $(HAS_CONDA),,--skip mysql_itself)
+test-all: FILTER = all() $(if $(HAS_MONGODB),,- test(/mongodb_(itself|with)/)) $(if $(HAS_CONDA),,- test(mysql_itself))
 test-all: LONG = --include-ignored
 ABSOLUTE_BUILT := $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)
 test-all: export SPLITBRAIN = $(ABSOLUTE_BUILT)/$(MUSL)/release/splitbrain
@@ -73,16 +73,18 @@ test test-all:
 	@scripts/check-host test $(QUICK)
 	$(MAKE) targets TARGETS="$(TARGETS)"
 	$(if $(LONG),$(MAKE) package)
-	$(MAKE) suite FILTER="$(FILTER)" SKIP="$(SKIP)" LONG=$(LONG)
+	$(MAKE) suite FILTER="$(FILTER)" LONG=$(LONG)
 	$(TEST) --doc
 	$(if $(LONG),$(MAKE) msrv semver)
 
 # Every test command selects the same packages and features, so that they share one build.
 TEST := scripts/with-apparmor-profile cargo test --workspace --all-features --profile quick --locked
 ALL_TESTS := --lib --bins --examples --test '*'
-# The arguments are a profile of .config/nextest.toml, and Cargo's targets.
+# FILTER is a nextest filterset, as in `make suite FILTER='binary(docs)'`.
+FILTER := all()
+# The arguments are a profile of .config/nextest.toml, Cargo's targets, and optionally a filterset to leave out.
 nextest = scripts/nextest $(1) --workspace --all-features --cargo-profile quick --locked $(2) \
-	$(if $(FILTER),--filterset '$(FILTER)') $(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(SKIP) $(ONLY)
+	--filterset '($(FILTER))$(if $(3), - ($(3)))' $(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(ONLY)
 
 # Builds all tests, and the program with all drivers.
 tested:
@@ -134,12 +136,13 @@ oracles whole:
 parts:
 	$(call nextest,all,$(addprefix --test ,servers sandbox clock disk links))
 
+NEEDS_CONDA := binary(attached) & test(/^(kubernetes::|compose::a_partition_blocks)/)
+
 # `suite` has all of the above. Tests of existing clusters require root, and cannot ask for a password themselves.
 suite attached:
 	$(if $(HAS_CONDA),,@echo "skipped: the Docker and Kubernetes tests require micromamba, mamba or conda")
 	@scripts/as-root true
-	$(call nextest,all,$(if $(filter suite,$@),$(ALL_TESTS),--test $@)) \
-		$(if $(HAS_CONDA),,--skip kubernetes:: --skip compose::a_partition_blocks)
+	$(call nextest,all,$(if $(filter suite,$@),$(ALL_TESTS),--test $@),$(if $(HAS_CONDA),,$(NEEDS_CONDA)))
 
 # Runs every seeded bug of the reference store, and the same command without the bug.
 bugs: build
