@@ -69,8 +69,8 @@ pub(crate) async fn discover(target: &TargetSpec) -> Result<Vec<Discovered>, Str
         };
         let members = explorer.ask(node).await.ok_or_else(unsupported)?.map_err(|error| {
             format!(
-                "{} did not report its members: {error}\nCheck the address, the target and the login, or \
-                 remove `--discover` and list every node",
+                "{} did not report its members: {error}\nCheck the address, the target, the login and \
+                 `tls`, or remove `--discover` and list every node",
                 node.address()
             )
         })?;
