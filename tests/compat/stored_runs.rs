@@ -3,7 +3,7 @@
 //! `runs/COMMIT/` has the small files of a run. `plan.yaml` and `partitions.jsonl` were recorded by those
 //! commits, except for 624a6d3; all other files are synthetic. The history is generated here.
 //! `runs/37b4dee-*/` are real runs, with the history compressed and without reports.
-//! `runs/84dd4ce-*/` also keep the `summary.json` and `findings.json` that this release wrote.
+//! `runs/84dd4ce-*/` and `runs/cf0bbec-*/` also keep the `summary.json` and `findings.json` of their release.
 //! `campaign::hunt` has the test of stored hunts.
 
 use std::fs::{self, File};
@@ -158,8 +158,8 @@ fn assert_exit(directory: &TempDir, arguments: &[&str], exit: i32) {
     assert_eq!(output.status.code(), Some(exit), "{}", transcript(&output));
 }
 
-fn read_json(run: &TempDir, name: &str) -> Value {
-    serde_json::from_slice(&fs::read(run.path().join(name)).unwrap()).unwrap()
+fn read_json(run: impl AsRef<Path>, name: &str) -> Value {
+    serde_json::from_slice(&fs::read(run.as_ref().join(name)).unwrap()).unwrap()
 }
 
 /// Asserts that the run can be replayed, and its exit code, CAP verdict and check results.
@@ -186,7 +186,7 @@ fn recorded_runs_keep_their_outcome() {
 }
 
 /// What the reports of a run conclude, without their wording.
-fn conclusions(run: &TempDir) -> Value {
+fn conclusions(run: &Path) -> Value {
     let (summary, findings) = (read_json(run, "summary.json"), read_json(run, "findings.json"));
     let columns = |list: &Value, fields: &[&str]| -> Value {
         let row = |item: &Value| Value::from_iter(fields.iter().map(|it| item[it].clone()));
@@ -209,21 +209,36 @@ fn conclusions(run: &TempDir) -> Value {
 #[test]
 fn canaries_a_crash_an_outage_and_pods_keep_the_conclusions_of_their_release() {
     for (name, exit) in [("canaries", 0), ("crash", 1), ("outage", 2), ("pods", 0)] {
-        let run = copy(&format!("84dd4ce-{name}"));
-        let (released, summary) = (conclusions(&run), read_json(&run, "summary.json"));
-        for report in ["summary.json", "findings.json"] {
-            fs::remove_file(run.path().join(report)).unwrap();
-        }
-        assert_exit(&run, &["report", "."], exit);
-        assert_eq!(conclusions(&run), released, "{name}");
-        let current = read_json(&run, "summary.json");
-        for field in summary.as_object().unwrap().keys() {
+        assert_conclusions(&format!("84dd4ce-{name}"), exit, &["."]);
+    }
+}
+
+#[test]
+fn several_workloads_config_roles_and_a_cache_keep_the_conclusions_of_their_release() {
+    assert_conclusions("cf0bbec-workloads", 0, &["workloads/counters", "workloads/registers"]);
+    for (name, exit) in [("config", 0), ("roles", 0), ("cache", 1)] {
+        assert_conclusions(&format!("cf0bbec-{name}"), exit, &["."]);
+    }
+}
+
+/// `workloads` are the directories with reports.
+fn assert_conclusions(name: &str, exit: i32, workloads: &[&str]) {
+    let (run, released) = (copy(name), copy(name));
+    for report in ["summary.json", "findings.json"] {
+        workloads.iter().for_each(|it| fs::remove_file(run.path().join(it).join(report)).unwrap());
+    }
+    assert_exit(&run, &["report", "."], exit);
+    for workload in workloads {
+        let [current, released] = [&run, &released].map(|it| it.path().join(workload));
+        assert_eq!(conclusions(&current), conclusions(&released), "{name}");
+        let [current, released] = [current, released].map(|it| read_json(it, "summary.json"));
+        for field in released.as_object().unwrap().keys() {
             assert!(current.get(field).is_some(), "{name}: summary.json lacks `{field}`");
         }
-        // A replay on pods would ask their cluster.
-        if name != "pods" {
-            assert_exit(&run, &["plan", ".", "--rules"], 0);
-        }
+    }
+    // A replay on pods would ask their cluster.
+    if !name.ends_with("pods") {
+        assert_exit(&run, &["plan", ".", "--rules"], 0);
     }
 }
 
