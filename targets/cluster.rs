@@ -1,7 +1,7 @@
 //! The cluster as a driver sees it: its nodes, settings and partitions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
@@ -23,6 +23,7 @@ pub struct Node {
     pub name: Name,
     /// Starts at 1.
     pub index: usize,
+    /// May be the [alias](crate::loopback) of `::1`.
     pub ip: Ipv4Addr,
     /// The client port. `None` means the database's default port.
     pub port: Option<u16>,
@@ -32,6 +33,11 @@ impl Node {
     /// The client address. `usual` is the database's default port.
     pub fn address(&self, usual: u16) -> SocketAddrV4 {
         SocketAddrV4::new(self.ip, self.port.unwrap_or(usual))
+    }
+
+    /// The address to connect to: [`address`](Self::address), or the port on `::1` that it stands for.
+    pub fn endpoint(&self, usual: u16) -> SocketAddr {
+        crate::loopback::endpoint(self.address(usual))
     }
 }
 

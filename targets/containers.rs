@@ -90,8 +90,9 @@ impl Cluster {
     /// The node that a server means by an address, which may be valid only inside the containers or only on
     /// this host. `usual` is the database's default port.
     pub(crate) fn node_advertised_as(&self, host: &str, port: u16, usual: u16) -> Option<&Node> {
-        let is_exact =
-            |node: &&Node| host.parse() == Ok(node.ip) && node.address(usual).port() == port;
+        let is_exact = |node: &&Node| {
+            crate::loopback::parse(host) == Some(node.ip) && node.address(usual).port() == port
+        };
         if let Some(node) = self.nodes.iter().find(is_exact) {
             return Some(node);
         }

@@ -37,6 +37,7 @@ pub mod kafka;
 #[cfg(any(feature = "kafka", feature = "rabbitmq"))]
 mod leaders;
 pub mod login;
+pub mod loopback;
 pub mod maelstrom;
 pub mod members;
 #[cfg(feature = "memcached")]

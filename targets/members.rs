@@ -1,6 +1,6 @@
 //! The members of a cluster and their roles, as a server [reports](crate::driver::Driver::members) them.
 
-use std::net::{IpAddr, SocketAddrV4};
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,61 @@ impl Roles {
     }
 }
 
+/// A server's part in replication.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Replication {
+    /// It is a primary or the leader.
+    Primary,
+    /// It receives the changes of others.
+    Running,
+    /// It should receive changes, but does not. The text has the server's state, and where to look.
+    Stopped(String),
+}
+
+impl Replication {
+    pub(crate) fn running_if(is_running: bool, state: impl Into<String>) -> Replication {
+        if is_running { Replication::Running } else { Replication::Stopped(state.into()) }
+    }
+}
+
+/// How much of a replication log a server has. Offsets in different logs are not comparable.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Position {
+    /// Empty if the cluster has only one log.
+    pub log: String,
+    /// In the vendor's unit, such as bytes or transactions.
+    pub offset: u64,
+}
+
+impl Position {
+    pub fn new(log: &str, offset: u64) -> Position {
+        Position { log: log.into(), offset }
+    }
+}
+
+/// What a server reports about itself, as far as its protocol allows.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Status {
+    /// The built-in target or the driver that fits the server, such as `galera`.
+    pub variant: Option<&'static str>,
+    /// The same for all members of one cluster.
+    pub cluster_id: Option<String>,
+    /// The port on which it listens for clients. Through a proxy, it is reached at another.
+    pub listening_port: Option<u16>,
+    /// Of a router such as mongos: the addresses of each shard, separated by commas. Empty without the privilege.
+    pub shards: Option<Vec<String>>,
+    pub replication: Option<Replication>,
+    pub position: Option<Position>,
+    /// How long it is configured to wait before it applies a change.
+    pub delay: Duration,
+    /// It discards its log although a disconnected replica may need it. The text is the fix.
+    pub discards_log: Option<&'static str>,
+}
+
 /// One server of a cluster. Most protocols report only some of these fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -56,6 +111,12 @@ pub struct Member {
     pub is_supporting: bool,
     /// Other clusters may depend on it, as on Patroni's etcd.
     pub is_shared: bool,
+    /// The cluster may promote it, although it does not vote.
+    pub is_electable: bool,
+    /// The asked server is connected to it by a Unix socket, which no firewall rule affects.
+    pub uses_unix_socket: bool,
+    /// Of the server that was asked. Of another member, at most that it is a primary.
+    pub status: Status,
 }
 
 impl Member {
@@ -71,11 +132,14 @@ impl Member {
             is_self: false,
             is_supporting: false,
             is_shared: false,
+            is_electable: false,
+            uses_unix_socket: false,
+            status: Status::default(),
         }
     }
 
     /// The server that was asked, at the address by which the driver reached it.
-    pub(crate) fn asked(kind: &str, roles: Roles, address: SocketAddrV4) -> Member {
+    pub(crate) fn asked(kind: &str, roles: Roles, address: SocketAddr) -> Member {
         let member = Member::new(kind, roles, &address.ip().to_string(), Some(address.port()));
         Member { is_self: true, ..member }
     }

@@ -109,6 +109,15 @@ impl<'a> Section<'a> {
         self.fields.contains_key(field)
     }
 
+    /// A boolean that is false by default.
+    #[cfg(any(feature = "mysql", feature = "postgres"))]
+    pub(crate) fn take_switch(&mut self, field: &'static str, mistakes: &mut Vec<Mistake>) -> bool {
+        let Some(json) = self.take(field) else { return false };
+        mistakes
+            .extend((!json.is_boolean()).then(|| self.not_accepted(field, json, "true or false")));
+        json == true
+    }
+
     /// An optional field that is a string.
     pub fn take_text(
         &mut self,

@@ -1,6 +1,6 @@
 //! The nodes of a ring, from `system.local` and `system.peers_v2`.
 
-use std::net::{IpAddr, SocketAddrV4};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use scylla::client::session::Session;
@@ -16,7 +16,7 @@ const PEERS: &str =
 /// Before Cassandra 4.0, and at ScyllaDB.
 const PEERS_WITHOUT_PORTS: &str = "SELECT host_id, tokens, peer, rpc_address FROM system.peers";
 
-pub async fn ask(login: &Login, address: SocketAddrV4) -> Result<Vec<Member>, String> {
+pub async fn ask(login: &Login, address: SocketAddr) -> Result<Vec<Member>, String> {
     let (session, _way) = connect(login, address, Arc::default(), CONNECT_LIMIT).await?;
     let local = rows(&session, LOCAL).await?;
     let peers = match rows(&session, PEERS).await {

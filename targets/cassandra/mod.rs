@@ -104,7 +104,7 @@ impl CassandraDriver {
         let mut all = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
         let session = all.entry(place).or_insert_with(|| {
             let limit = cluster.surroundings.connect_limit();
-            let (login, address) = (self.login.clone(), node.address(PORT));
+            let (login, address) = (self.login.clone(), node.endpoint(PORT));
             let times = Arc::new(Timestamps::new(self.times, self.clocks.of(&node.name)));
             Arc::new(Session::new(login, address, self.levels, times, limit))
         });
@@ -149,7 +149,7 @@ impl Driver for CassandraDriver {
         _cluster: &Cluster,
         node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
-        Some(members::ask(&self.login, node.address(PORT)).await)
+        Some(members::ask(&self.login, node.endpoint(PORT)).await)
     }
 
     fn set_clock(&self, node: &Name, clock: ClientClock) {
@@ -226,7 +226,7 @@ impl Driver for CassandraDriver {
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {
         let limit = cluster.surroundings.connect_limit();
-        session::version(&self.login, node.address(PORT), limit).await
+        session::version(&self.login, node.endpoint(PORT), limit).await
     }
 }
 

@@ -24,7 +24,7 @@ pub struct Schema {
 
 /// Fails until the node accepts clients, which it does once it has joined the ring.
 pub async fn has_joined(node: &Node) -> Result<(), CreateError> {
-    let address = node.address(PORT);
+    let address = node.endpoint(PORT);
     let connected = TcpStream::connect(address).await.map(drop);
     connected.map_err(|error| CreateError::Starting(format!("{} ({address}): {error}", node.name)))
 }
@@ -33,7 +33,7 @@ impl Schema {
     pub async fn open(login: &Login, cluster: &Cluster, node: &Node) -> Result<Schema, String> {
         let limit = cluster.surroundings.connect_limit();
         let (session, _way) =
-            session::connect(login, node.address(PORT), Arc::default(), limit).await?;
+            session::connect(login, node.endpoint(PORT), Arc::default(), limit).await?;
         Ok(Schema { session, _way })
     }
 

@@ -1,7 +1,7 @@
 //! The session of a node's clients: every request goes to that node, once.
 
 use std::collections::HashMap;
-use std::net::{SocketAddr, SocketAddrV4};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ pub struct Levels {
 pub struct Session {
     login: Login,
     /// The one node that it talks to.
-    address: SocketAddrV4,
+    address: SocketAddr,
     levels: Levels,
     times: Arc<Timestamps>,
     /// How long the node may take to accept a connection.
@@ -63,7 +63,7 @@ pub struct Open {
 impl Session {
     pub fn new(
         login: Login,
-        address: SocketAddrV4,
+        address: SocketAddr,
         levels: Levels,
         times: Arc<Timestamps>,
         connect_limit: Duration,
@@ -104,7 +104,7 @@ impl Session {
 impl Open {
     async fn new(
         login: &Login,
-        address: SocketAddrV4,
+        address: SocketAddr,
         levels: Levels,
         times: Arc<Timestamps>,
         limit: Duration,
@@ -161,7 +161,7 @@ async fn prepare(
 }
 
 /// What the node says of its version.
-pub async fn version(login: &Login, address: SocketAddrV4, limit: Duration) -> Option<String> {
+pub async fn version(login: &Login, address: SocketAddr, limit: Duration) -> Option<String> {
     let (session, _way) = connect(login, address, Arc::default(), limit).await.ok()?;
     let asked = session.query_unpaged("SELECT release_version FROM system.local", ());
     let rows = asked.await.ok()?.into_rows_result().ok()?;
@@ -172,13 +172,13 @@ pub async fn version(login: &Login, address: SocketAddrV4, limit: Duration) -> O
 /// use, it gives each write the client's time.
 pub async fn connect(
     login: &Login,
-    address: SocketAddrV4,
+    address: SocketAddr,
     times: Arc<Timestamps>,
     limit: Duration,
 ) -> Result<(scylla::client::session::Session, Way), String> {
-    let way = login.way(address).await.map_err(|error| error.to_string())?;
+    let way = login.way_to(address).await.map_err(|error| error.to_string())?;
     // The node tells its address, and the library takes the port from its own connection.
-    let told = SocketAddr::from((*address.ip(), way.address.port()));
+    let told = SocketAddr::from((address.ip(), way.endpoint().port()));
     let own_node = NodeIdentifier::NodeAddress(told);
     let profile = ExecutionProfile::builder()
         .load_balancing_policy(SingleTargetLoadBalancingPolicy::new(own_node, None))
@@ -192,8 +192,8 @@ pub async fn connect(
         builder = builder.user(user, password.reveal());
     }
     let session = builder
-        .known_node_addr(way.address.into())
-        .address_translator(Arc::new(HashMap::from([(told, way.address.into())])))
+        .known_node_addr(way.endpoint())
+        .address_translator(Arc::new(HashMap::from([(told, way.endpoint())])))
         .host_filter(Arc::new(filter))
         .default_execution_profile_handle(profile.into_handle())
         .timestamp_generator(times)

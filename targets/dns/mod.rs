@@ -5,7 +5,7 @@
 mod message;
 
 use std::collections::{BTreeMap, HashMap};
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -112,7 +112,7 @@ struct DnsClient {
     options: Options,
     /// Runs what carries the connections, and ends it when it is dropped.
     tasks: TokioRuntimeProvider,
-    connections: HashMap<SocketAddrV4, Connection>,
+    connections: HashMap<SocketAddr, Connection>,
 }
 
 #[async_trait]
@@ -157,7 +157,7 @@ impl DnsClient {
             let text = format!("{} is partitioned from {}", server.name, self.own.name);
             return Err(NoAnswer::Unsent(text));
         }
-        let address = server.address(PORT);
+        let address = server.endpoint(PORT);
         let time = self.cluster.surroundings.time_to_connect();
         let mut held = self.connections.remove(&address);
         loop {
@@ -180,11 +180,11 @@ impl DnsClient {
 }
 
 async fn open(
-    address: SocketAddrV4,
+    address: SocketAddr,
     time: TimeToConnect,
     tasks: TokioRuntimeProvider,
 ) -> Result<Connection, String> {
-    let connecting = TcpClientStream::exchange(address.into(), None, ANSWER_LIMIT, None, tasks);
+    let connecting = TcpClientStream::exchange(address, None, ANSWER_LIMIT, None, tasks);
     time.connect(address, connecting).await
 }
 

@@ -187,7 +187,7 @@ impl Start {
     pub fn new(login: &login::Login, cluster: &Cluster, node: Option<&Node>) -> Start {
         let server = |node: &Node| Server {
             name: node.name.to_string(),
-            ip: node.ip.to_string(),
+            ip: crate::loopback::actual(node.ip).to_string(),
             port: node.port,
         };
         let mut settings = cluster.settings.clone();

@@ -1,7 +1,7 @@
 //! `members: etcd`: the members of an etcd cluster, from the `Status` and `MemberList` calls of its JSON gateway.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use serde_json::{Value as Json, json};
 
@@ -10,7 +10,9 @@ use super::primary;
 use super::template::Scope;
 use crate::driver::Node;
 use crate::login::Login;
-use crate::members::{Member, Roles, correct_ports, is_wildcard, split_address};
+use crate::members::{
+    Member, Position, Replication, Roles, Status, correct_ports, is_wildcard, split_address,
+};
 use crate::section::{Mistake, Section};
 
 const FIELD: &str = "members";
@@ -55,28 +57,53 @@ impl EtcdMembers {
         &self,
         link: &Link,
         node: &Node,
-        address: SocketAddrV4,
+        address: SocketAddr,
     ) -> Result<Vec<Member>, String> {
         // A learner rejects logins too, and without a token it serves no reads.
         let learner_roles = Roles::new(false, link.token.is_none(), false);
-        match send(&self.list, link, node, address).await {
-            Ok(list) => listed(&list, address, learner_roles)
-                .ok_or_else(|| format!("{address}: the server is not in its own member list")),
+        let (mut members, response) = match send(&self.list, link, node, address).await {
+            Ok(list) => {
+                let members = listed(&list, address, learner_roles).ok_or_else(|| {
+                    format!("{address}: the server is not in its own member list")
+                })?;
+                (members, send(&self.status, link, node, address).await)
+            }
             Err(error) if error.contains(REJECTED_BY_LEARNER) => {
                 let anonymous = Link { token: None, ..link.clone() };
                 // From 3.6, `Status` requires a token if authentication is enabled.
-                let status = send(&self.status, &anonymous, node, address).await;
-                let id = status.ok().and_then(|status| id(&status["header"]["member_id"]));
-                Ok(vec![Member { id, ..Member::asked("learner", learner_roles, address) }])
+                let response = send(&self.status, &anonymous, node, address).await;
+                let id = response.as_ref().ok().and_then(|it| id(&it["header"]["member_id"]));
+                (vec![Member { id, ..Member::asked("learner", learner_roles, address) }], response)
             }
-            Err(error) => Err(format!("{address}: MemberList: {error}")),
+            Err(error) => return Err(format!("{address}: MemberList: {error}")),
+        };
+        if let Some(own) = members.iter_mut().find(|member| member.is_self) {
+            let status = response.map(|it| status(&it)).unwrap_or_default();
+            own.status = Status { variant: Some(API), ..status };
         }
+        Ok(members)
     }
 }
 
-async fn send(call: &Call, link: &Link, node: &Node, to: SocketAddrV4) -> Result<Json, String> {
+async fn send(call: &Call, link: &Link, node: &Node, to: SocketAddr) -> Result<Json, String> {
     let response = primary::ask(call, link, node, &to.to_string(), &[]).await?;
     response.json.ok_or_else(|| "the response is not JSON".into())
+}
+
+/// From the response to `Status`. The gateway omits fields that are zero.
+fn status(response: &Json) -> Status {
+    let replication = match id(&response["leader"]).filter(|it| it != "0") {
+        None => Replication::Stopped("the member has no leader; see its log".into()),
+        leader if leader == id(&response["header"]["member_id"]) => Replication::Primary,
+        Some(_) => Replication::Running,
+    };
+    let index = response["raftIndex"].as_str().and_then(|it| it.parse().ok());
+    Status {
+        cluster_id: id(&response["header"]["cluster_id"]),
+        replication: Some(replication),
+        position: index.map(|index| Position::new("", index)),
+        ..Status::default()
+    }
 }
 
 /// In hexadecimal, as etcdctl prints it. The gateway sends a 64-bit integer as a decimal string.
@@ -92,7 +119,7 @@ fn addresses(urls: &Json) -> Vec<(&str, u16)> {
 
 /// `None` if the response does not list its sender. A member that was added but never started has no client
 /// URL, and already counts towards the quorum.
-fn listed(list: &Json, asked: SocketAddrV4, learner_roles: Roles) -> Option<Vec<Member>> {
+fn listed(list: &Json, asked: SocketAddr, learner_roles: Roles) -> Option<Vec<Member>> {
     let own = id(&list["header"]["member_id"])?;
     let member = |json: &Json| {
         let (kind, roles) = match json["isLearner"] == true {

@@ -4,7 +4,7 @@
 //! What a client beside a node can do is what that node's side of a cut can do. So every operation
 //! begins at the client's own node, and goes on only to nodes that no cut separates from it.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use hyper::header::LOCATION;
@@ -15,6 +15,7 @@ use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::Place;
 use super::template::Scope;
 use crate::driver::{Cluster, Node};
+use crate::loopback;
 use crate::section::Mistake;
 
 /// Nodes that one request is sent to. More are asked only while leadership moves.
@@ -109,16 +110,12 @@ pub async fn named(text: &str, cluster: &Cluster, usual: Option<u16>) -> Result<
     if let Some(node) = cluster.node_known_as(host) {
         return Ok(node.clone());
     }
-    let ips: Vec<Ipv4Addr> = match host.parse() {
-        Ok(ip) => vec![ip],
-        Err(_) if host.is_empty() => Vec::new(),
-        Err(_) => {
-            let found = tokio::net::lookup_host((host, 0)).await;
-            let v4 = |found: std::net::SocketAddr| match found.ip() {
-                IpAddr::V4(ip) => Some(ip),
-                IpAddr::V6(_) => None,
-            };
-            found.map(|found| found.filter_map(v4).collect()).unwrap_or_default()
+    let ips: Vec<Ipv4Addr> = match loopback::parse(host) {
+        Some(ip) => vec![ip],
+        None if host.is_empty() => Vec::new(),
+        None => {
+            let found = tokio::net::lookup_host((host, 0)).await.into_iter().flatten();
+            found.filter_map(|it| loopback::aliased(it.ip())).collect()
         }
     };
     let there: Vec<&Node> = nodes.iter().filter(|node| ips.contains(&node.ip)).collect();

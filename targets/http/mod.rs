@@ -178,7 +178,7 @@ impl Driver for HttpDriver {
     }
 
     async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
-        let (members, address) = (self.members.as_ref()?, node.address(self.described.port?));
+        let (members, address) = (self.members.as_ref()?, node.endpoint(self.described.port?));
         Some(members.ask(&self.link(cluster), node, address).await)
     }
 

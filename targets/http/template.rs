@@ -183,7 +183,7 @@ impl Default for Sent {
 
 /// `{address}` of a node; `usual` is the section's `port`. Empty without one.
 pub fn address_of(node: &Node, usual: Option<u16>) -> String {
-    usual.map_or_else(String::new, |port| node.address(port).to_string())
+    usual.map_or_else(String::new, |port| node.endpoint(port).to_string())
 }
 
 impl Arguments<'_> {
@@ -206,7 +206,7 @@ impl Arguments<'_> {
             Slot::Value => scalar(self.value),
             Slot::Expected | Slot::Position => scalar(self.expected),
             Slot::New | Slot::Character => scalar(self.new),
-            Slot::Ip => Json::from(self.node.ip.to_string()),
+            Slot::Ip => Json::from(crate::loopback::url_host(self.node.ip)),
             Slot::Address => Json::from(self.address),
             Slot::Node => Json::from(&*self.node.name),
             Slot::Index => Json::from(self.node.index),

@@ -49,7 +49,7 @@ impl Brokers {
                 continue;
             }
             let on_host = self.on_host(&broker.host, nodes).await;
-            let has_port = |node: &&Node| i32::from(node.address(PORT).port()) == broker.port;
+            let has_port = |node: &&Node| i32::from(node.endpoint(PORT).port()) == broker.port;
             let on_port: Vec<&Node> = nodes.iter().filter(has_port).collect();
             let same_host = brokers.iter().filter(|other| other.host == broker.host).count();
             let same_port = brokers.iter().filter(|other| other.port == broker.port).count();
@@ -80,7 +80,7 @@ impl Brokers {
                 ips
             }
         };
-        nodes.iter().filter(|node| ips.contains(&node.ip.into())).collect()
+        nodes.iter().filter(|node| ips.contains(&crate::loopback::actual(node.ip))).collect()
     }
 }
 

@@ -119,7 +119,7 @@ impl KafkaClient {
         let failed = |error: anyhow::Error| format!("{}: {error}", node.name);
         let mut connection = match self.connections.remove(&node.name) {
             Some(connection) => connection,
-            None => self.driver.connector.open(node.address(PORT)).await.map_err(failed)?,
+            None => self.driver.connector.open(node.endpoint(PORT)).await.map_err(failed)?,
         };
         let answer = connection.ask(request, version).await.map_err(failed)?;
         self.connections.insert(node.name.clone(), connection);

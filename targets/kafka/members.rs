@@ -1,6 +1,6 @@
 //! The brokers of a cluster, and the voters of its KRaft quorum.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use kafka_protocol::messages::describe_quorum_request::{PartitionData, TopicData};
 use kafka_protocol::messages::{
@@ -15,7 +15,7 @@ use super::wire::Connection;
 use super::{PORT, requests};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
-use crate::members::{CONNECT_LIMIT, Member, Roles};
+use crate::members::{CONNECT_LIMIT, Member, Replication, Roles, Status};
 
 const CONTROLLER_PORT: u16 = 9093;
 /// The first version with the voters' addresses, from Kafka 3.9.
@@ -49,14 +49,14 @@ pub async fn ask(
 
 /// A node without a port of its own may be a controller. That port is not tried with a password, which an unrelated
 /// program would learn.
-async fn connect(connector: &Connector, node: &Node) -> Result<(Connection, SocketAddrV4), String> {
+async fn connect(connector: &Connector, node: &Node) -> Result<(Connection, SocketAddr), String> {
     let time = TimeToConnect::new(CONNECT_LIMIT);
-    let open = async |address: SocketAddrV4| -> Result<_, String> {
+    let open = async |address: SocketAddr| -> Result<_, String> {
         Ok((time.connect(address, connector.open(address)).await?, address))
     };
-    match open(node.address(PORT)).await {
+    match open(node.endpoint(PORT)).await {
         Err(error) if node.port.is_none() && !connector.has_password() => {
-            open(node.address(CONTROLLER_PORT)).await.map_err(|_| error)
+            open(node.endpoint(CONTROLLER_PORT)).await.map_err(|_| error)
         }
         opened => opened,
     }
@@ -71,7 +71,7 @@ async fn query(
         |key: ApiKey| apis.iter().find(|it| it.api_key == key as i16).map(|it| it.max_version);
     let (mut metadata, mut quorum) = (None, None);
     if newest(ApiKey::Metadata).is_some() {
-        let request = requests::metadata(Some(&[]));
+        let request = requests::metadata(None);
         metadata = Some(connection.ask(&request, requests::METADATA_VERSION).await?);
     }
     if let Some(version) = newest(ApiKey::DescribeQuorum) {
@@ -94,12 +94,25 @@ fn described(response: &DescribeQuorumResponse) -> Option<Quorum> {
     Some(Quorum { leader: partition.leader_id, voters: voters.collect() })
 }
 
+fn status(metadata: &MetadataResponse, broker: BrokerId) -> Status {
+    let mut partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
+    let is_in_sync =
+        partitions.all(|it| it.isr_nodes.contains(&broker) || !it.replica_nodes.contains(&broker));
+    let state =
+        "the broker is out of sync; see `kafka-topics.sh --describe --under-replicated-partitions`";
+    Status {
+        cluster_id: metadata.cluster_id.as_ref().map(ToString::to_string),
+        replication: Some(Replication::running_if(is_in_sync, state)),
+        ..Status::default()
+    }
+}
+
 /// Without a known quorum, every broker counts as a voter.
 fn members(
     metadata: &MetadataResponse,
     quorum: Option<&Quorum>,
     own: BrokerId,
-    asked: SocketAddrV4,
+    asked: SocketAddr,
 ) -> Vec<Member> {
     let voters = quorum.map_or(&[][..], |quorum| &quorum.voters);
     let brokers = metadata.brokers.iter().map(|broker| {
@@ -107,7 +120,8 @@ fn members(
         let is_self = broker.node_id == own;
         let port = if is_self { Some(asked.port()) } else { u16::try_from(broker.port).ok() };
         let member = Member::new("broker", Roles::new(votes, true, true), &broker.host, port);
-        Member { id: Some(broker.node_id.0.to_string()), is_self, ..member }
+        let status = if is_self { status(metadata, own) } else { Status::default() };
+        Member { id: Some(broker.node_id.0.to_string()), is_self, status, ..member }
     });
     let is_broker = |id: &BrokerId| metadata.brokers.iter().any(|broker| broker.node_id == *id);
     let controllers = voters.iter().filter(|(id, _)| !is_broker(id)).map(|(id, address)| {

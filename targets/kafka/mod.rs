@@ -81,7 +81,7 @@ impl KafkaDriver {
             let (connector, request) = (self.connector.clone(), requests::metadata(topics));
             async move {
                 let asked = async {
-                    let mut connection = connector.open(node.address(PORT)).await?;
+                    let mut connection = connector.open(node.endpoint(PORT)).await?;
                     connection.ask(&request, requests::METADATA_VERSION).await
                 };
                 time.connect(&node.name, asked).await
@@ -103,7 +103,7 @@ impl Driver for KafkaDriver {
 
     /// Connections are opened on demand, except those that find the SASL mechanism.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
-        let negotiated = self.connector.negotiate(node.address(PORT)).await;
+        let negotiated = self.connector.negotiate(node.endpoint(PORT)).await;
         negotiated.map_err(|error| format!("{}: {error}", node.name))?;
         Ok(Box::new(KafkaClient::new(self.clone(), cluster.clone(), node.name.clone())))
     }

@@ -4,7 +4,7 @@
 //! tried in turn, each on a new connection, because the broker closes it after a rejection.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
@@ -65,7 +65,7 @@ impl Connector {
     }
 
     /// Connects and logs in.
-    pub async fn open(&self, address: SocketAddrV4) -> anyhow::Result<Connection> {
+    pub async fn open(&self, address: SocketAddr) -> anyhow::Result<Connection> {
         let tls = self.login.tls.as_ref();
         let Some((user, password)) = self.credentials() else {
             return Connection::open(tls, address).await;
@@ -96,7 +96,7 @@ impl Connector {
     ///
     /// # Errors
     /// The broker rejects the login. An unreachable broker is no error, because another one may respond.
-    pub async fn negotiate(&self, address: SocketAddrV4) -> Result<(), String> {
+    pub async fn negotiate(&self, address: SocketAddr) -> Result<(), String> {
         if self.credentials().is_none() || self.negotiation().accepted.is_some() {
             return Ok(());
         }

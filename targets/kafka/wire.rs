@@ -1,7 +1,7 @@
 //! Requests of Kafka's protocol over one connection, one at a time.
 
 use std::fmt::Debug;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use bytes::{Buf, Bytes, BytesMut};
 use kafka_protocol::messages::{RequestHeader, ResponseHeader};
@@ -31,11 +31,11 @@ pub struct Connection {
 
 impl Connection {
     /// Connects without logging in.
-    pub async fn open(tls: Option<&Tls>, address: SocketAddrV4) -> anyhow::Result<Connection> {
+    pub async fn open(tls: Option<&Tls>, address: SocketAddr) -> anyhow::Result<Connection> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         let stream: Box<dyn Stream> = match tls {
-            Some(tls) => Box::new(tls.protect(stream, *address.ip()).await?),
+            Some(tls) => Box::new(tls.protect(stream, address.ip()).await?),
             None => Box::new(stream),
         };
         Ok(Connection { stream, requests: 0 })

@@ -14,6 +14,7 @@ use tokio::time::{sleep, timeout};
 use tokio_rustls::client::TlsStream;
 
 use super::{Login, Tls};
+use crate::loopback;
 
 /// How often, and how far apart, it is looked whose a connection is.
 const LOOKS: usize = 10;
@@ -43,7 +44,12 @@ impl Login {
     /// # Errors
     /// Why the server cannot be reached by TLS.
     pub async fn way(&self, server: SocketAddrV4) -> io::Result<Way> {
-        let Some(tls) = &self.tls else { return Ok(Way { address: server, forwarder: None }) };
+        self.way_to(loopback::endpoint(server)).await
+    }
+
+    /// As [`Login::way`], for the [endpoint](crate::driver::Node::endpoint) of a node.
+    pub(crate) async fn way_to(&self, server: SocketAddr) -> io::Result<Way> {
+        let Some(tls) = &self.tls else { return Way::direct(server) };
         // Of a connection that fails later the library would say only that it ended.
         let first = connect(tls, server).await?;
         Way::forwarded(tls, server, Some(first), Duration::MAX)
@@ -55,22 +61,28 @@ impl Login {
     /// # Errors
     /// If no local port can be opened.
     #[cfg_attr(not(feature = "mongodb"), expect(dead_code))]
-    pub(crate) fn lazy_way(
-        &self,
-        server: SocketAddrV4,
-        connect_limit: Duration,
-    ) -> io::Result<Way> {
+    pub(crate) fn lazy_way(&self, server: SocketAddr, connect_limit: Duration) -> io::Result<Way> {
         match &self.tls {
             Some(tls) => Way::forwarded(tls, server, None, connect_limit),
-            None => Ok(Way { address: server, forwarder: None }),
+            None => Way::direct(server),
         }
     }
 }
 
 impl Way {
+    fn direct(server: SocketAddr) -> io::Result<Way> {
+        let ip = loopback::aliased(server.ip()).ok_or(io::ErrorKind::AddrNotAvailable)?;
+        Ok(Way { address: SocketAddrV4::new(ip, server.port()), forwarder: None })
+    }
+
+    /// The address that the library connects to.
+    pub(crate) fn endpoint(&self) -> SocketAddr {
+        loopback::endpoint(self.address)
+    }
+
     fn forwarded(
         tls: &Tls,
-        server: SocketAddrV4,
+        server: SocketAddr,
         first: Option<TlsStream<TcpStream>>,
         connect_limit: Duration,
     ) -> io::Result<Way> {
@@ -103,16 +115,16 @@ impl Drop for Way {
     }
 }
 
-async fn connect(tls: &Tls, server: SocketAddrV4) -> io::Result<TlsStream<TcpStream>> {
+async fn connect(tls: &Tls, server: SocketAddr) -> io::Result<TlsStream<TcpStream>> {
     let stream = TcpStream::connect(server).await?;
     stream.set_nodelay(true)?;
-    tls.protect(stream, *server.ip()).await
+    tls.protect(stream, server.ip()).await
 }
 
 /// Until it is aborted, and every connection with it.
 async fn forward(
     tls: Tls,
-    server: SocketAddrV4,
+    server: SocketAddr,
     listener: TcpListener,
     first: Option<TlsStream<TcpStream>>,
     connect_limit: Duration,

@@ -66,7 +66,8 @@ impl Driver for MemcachedDriver {
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {
-        let mut connection = Connection::new(format!("tcp://{}", node.address(PORT))).await.ok()?;
+        let mut connection =
+            Connection::new(format!("tcp://{}", node.endpoint(PORT))).await.ok()?;
         connection.version().await.ok()
     }
 }
@@ -147,7 +148,7 @@ async fn connection<'a>(
     match connections.entry(server.name.clone()) {
         Entry::Occupied(held) => Ok(held.into_mut()),
         Entry::Vacant(free) => {
-            let address = format!("tcp://{}", server.address(PORT));
+            let address = format!("tcp://{}", server.endpoint(PORT));
             let time = cluster.surroundings.time_to_connect();
             Ok(free.insert(time.connect(&address, Connection::new(&address)).await?))
         }

@@ -1,17 +1,18 @@
 //! The members of a replica set, from its configuration or else from the handshake.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
+use std::time::Duration;
 
 use mongodb::bson::{Document, deserialize_from_document, doc};
 use mongodb::error::ErrorKind;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use super::account::Account;
 use super::view::{Concerns, PORT, View};
 use crate::driver::{Cluster, Node};
-use crate::login::Login;
-use crate::members::{CONNECT_LIMIT, Member, Roles, split_address};
+use crate::members::{CONNECT_LIMIT, Member, Position, Replication, Roles, Status, split_address};
 
 /// The response to `isMaster`, which servers before 4.4.2 know too.
 #[derive(Debug, Default, Deserialize)]
@@ -22,12 +23,49 @@ struct Handshake {
     /// The server was started for a replica set, and is not a member of one.
     isreplicaset: bool,
     me: Option<String>,
+    set_name: Option<String>,
+    ismaster: bool,
+    secondary: bool,
+    #[serde(alias = "slaveDelay")]
+    secondary_delay_secs: u64,
+    last_write: Document,
     arbiter_only: bool,
     /// The members that can be elected, all of which vote.
     hosts: Vec<String>,
     /// The members of priority 0 that are not hidden. They may or may not vote.
     passives: Vec<String>,
     arbiters: Vec<String>,
+}
+
+impl Handshake {
+    fn status(&self) -> Status {
+        let replication = match self.ismaster {
+            true => Replication::Primary,
+            false => {
+                Replication::running_if(self.secondary, "it is no secondary; see `rs.status()`")
+            }
+        };
+        let written = self.last_write.get_document("opTime").and_then(|it| it.get_timestamp("ts"));
+        let offset = written.ok().map(|it| u64::from(it.time) << 32 | u64::from(it.increment));
+        Status {
+            cluster_id: self.set_name.clone(),
+            replication: (!self.arbiter_only).then_some(replication),
+            position: offset.map(|offset| Position::new("", offset)),
+            delay: Duration::from_secs(self.secondary_delay_secs),
+            ..Status::default()
+        }
+    }
+}
+
+#[derive(Default, Deserialize)]
+struct ShardList {
+    shards: Vec<Shard>,
+}
+
+#[derive(Deserialize)]
+struct Shard {
+    /// `SET/HOST:PORT,...`
+    host: String,
 }
 
 #[derive(Deserialize)]
@@ -55,37 +93,49 @@ enum Failure {
     Other(String),
 }
 
-pub async fn ask(login: &Login, node: &Node) -> Result<Vec<Member>, String> {
-    let address = node.address(PORT);
+pub async fn ask(account: &Account, node: &Node) -> Result<Vec<Member>, String> {
+    let address = node.endpoint(PORT);
     // The handshake needs no login, and an arbiter has no users.
-    let anonymous = Login { user: None, password: None, ..login.clone() };
+    let anonymous = account.anonymous();
     let handshake: Handshake = match run(&anonymous, node, doc! { "isMaster": 1 }).await {
         Ok(handshake) => handshake,
         Err(Failure::Rejected(error) | Failure::Other(error)) => {
             return Err(format!("{address}: {error}"));
         }
     };
-    let Some(own) = &handshake.me else { return alone(&handshake, address) };
-    let login = if handshake.arbiter_only { &anonymous } else { login };
-    let configs = match run(login, node, doc! { "replSetGetConfig": 1 }).await {
+    let Some(own) = &handshake.me else {
+        let mut members = alone(&handshake, address)?;
+        if let Some(shards) = &mut members[0].status.shards {
+            let list: ShardList =
+                run(account, node, doc! { "listShards": 1 }).await.unwrap_or_default();
+            shards.extend(
+                list.shards.iter().filter_map(|it| Some(it.host.rsplit('/').next()?.into())),
+            );
+        }
+        return Ok(members);
+    };
+    let account = if handshake.arbiter_only { &anonymous } else { account };
+    let configs = match run(account, node, doc! { "replSetGetConfig": 1 }).await {
         Ok(ConfigResponse { config }) => config.members,
         Err(Failure::Rejected(error)) => implied(&handshake).ok_or_else(|| {
             format!("{address}: replSetGetConfig requires the role `clusterMonitor`: {error}")
         })?,
         Err(Failure::Other(error)) => return Err(format!("{address}: {error}")),
     };
-    Ok(configs.iter().map(|config| member(config, own, address)).collect())
+    let mut members = Vec::from_iter(configs.iter().map(|config| member(config, own, address)));
+    members.iter_mut().filter(|it| it.is_self).for_each(|it| it.status = handshake.status());
+    Ok(members)
 }
 
 async fn run<T: DeserializeOwned>(
-    login: &Login,
+    account: &Account,
     node: &Node,
     command: Document,
 ) -> Result<T, Failure> {
     let mut cluster = Cluster::new(vec![node.clone()], BTreeMap::new());
     // A view waits less than half of the timeout for its server.
     cluster.surroundings.timeout = 2 * CONNECT_LIMIT;
-    let view = View::open(login, &cluster, None, &Concerns { write: None, read: None });
+    let view = View::open(account, &cluster, None, &Concerns { write: None, read: None });
     let view = view.map_err(Failure::Other)?;
     let response = view.client(&node.name).database("admin").run_command(command).await;
     let response = response.map_err(|error| match *error.kind {
@@ -97,12 +147,15 @@ async fn run<T: DeserializeOwned>(
 
 /// A server outside a replica set. A mongos counts as holding data, because final reads reach the shards only
 /// through it.
-fn alone(handshake: &Handshake, address: SocketAddrV4) -> Result<Vec<Member>, String> {
+fn alone(handshake: &Handshake, address: SocketAddr) -> Result<Vec<Member>, String> {
     if handshake.isreplicaset {
         return Err(format!("{address}: the server has not joined a replica set, or was removed"));
     }
-    let kind = if handshake.msg == "isdbgrid" { "mongos" } else { "standalone" };
-    Ok(vec![Member::asked(kind, Roles::NON_VOTER, address)])
+    let (kind, status) = match &*handshake.msg {
+        "isdbgrid" => ("mongos", Status { shards: Some(Vec::new()), ..Status::default() }),
+        _ => ("standalone", handshake.status()),
+    };
+    Ok(vec![Member { status, ..Member::asked(kind, Roles::NON_VOTER, address) }])
 }
 
 /// The members that certainly vote. `None` if the handshake shows that there are others, unless it is that of an
@@ -121,7 +174,7 @@ fn implied(handshake: &Handshake) -> Option<Vec<MemberConfig>> {
 }
 
 /// Its `host` identifies a member, because the handshake has no `_id`.
-fn member(config: &MemberConfig, own: &str, asked: SocketAddrV4) -> Member {
+fn member(config: &MemberConfig, own: &str, asked: SocketAddr) -> Member {
     let votes = config.votes > 0.0;
     let (kind, roles) = match config {
         MemberConfig { arbiter_only: true, .. } => ("arbiter", Roles::new(votes, false, false)),
@@ -139,7 +192,7 @@ mod tests {
     use super::*;
     use crate::members::tests::lines;
 
-    fn asked() -> SocketAddrV4 {
+    fn asked() -> SocketAddr {
         "10.0.0.1:27017".parse().unwrap()
     }
 

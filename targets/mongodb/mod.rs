@@ -4,6 +4,7 @@
 //! knows members only by their internal names. The driver connects to each server directly and finds the
 //! primary itself. Retries are off, except for commits, where the library cannot turn them off.
 
+mod account;
 mod causal;
 mod members;
 mod outcome;
@@ -21,15 +22,15 @@ use mongodb::options::{ReadConcern, ReadPreference, WriteConcern};
 use mongodb::{ClientSession, Collection};
 use splitbrain_checkers::history::{Function, Name, Value};
 
+use self::account::Account;
 use self::causal::CausalSession;
 use self::outcome::{of_a_read, of_a_write};
 use self::schema::DATABASE_ENTRY;
 use self::transactions::Transactions;
-use self::view::{COLLECTION, Concerns, View};
+use self::view::{Concerns, View};
 use crate::driver::{
     Client, Cluster, CreateError, Driver, Node, Reply, Request, SessionToken, TableState,
 };
-use crate::login::Login;
 use crate::members::Member;
 use crate::section::Mistake;
 use crate::tables::TableFit;
@@ -39,7 +40,7 @@ use crate::transaction;
 /// Servers that speak MongoDB's protocol: a replica set, a standalone server, or the routers of a sharded cluster.
 #[derive(Debug)]
 pub struct MongodbDriver {
-    login: Login,
+    account: Account,
     concerns: Concerns,
     /// Reads are answered by the client's own node, whether it leads or not.
     reads_nearest: bool,
@@ -59,7 +60,7 @@ type Place = (tokio::runtime::Id, Option<Name>);
 impl MongodbDriver {
     /// A target without one of the settings leaves that to the server, or reads at the primary.
     ///
-    /// `config` is the login, or null.
+    /// `config` has the login, `database` and `auth-source`, or is null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -68,8 +69,7 @@ impl MongodbDriver {
         settings: &BTreeMap<String, String>,
     ) -> Result<MongodbDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
-        let login = Login::alone("mongodb", config, &mut mistakes);
-        login.require_password("mongodb", &mut mistakes);
+        let account = Account::read(config, &mut mistakes);
         let mut choose = |name: &str, accepted: &[&str]| {
             crate::choose_if_set(settings, name, accepted, &mut mistakes)
         };
@@ -91,7 +91,7 @@ impl MongodbDriver {
             }),
         };
         Ok(MongodbDriver {
-            login,
+            account,
             concerns,
             reads_nearest: preference == Some(1),
             in_transactions: cas == Some(1),
@@ -108,7 +108,7 @@ impl MongodbDriver {
         if let Some(view) = views.get(&place) {
             return Ok(view.clone());
         }
-        let view = Arc::new(View::open(&self.login, cluster, own, &self.concerns)?);
+        let view = Arc::new(View::open(&self.account, cluster, own, &self.concerns)?);
         views.insert(place, view.clone());
         Ok(view)
     }
@@ -151,7 +151,8 @@ impl Driver for MongodbDriver {
     }
 
     fn tables(&self) -> Vec<&'static str> {
-        vec![COLLECTION, DATABASE_ENTRY]
+        let database = self.account.owns_database().then_some(DATABASE_ENTRY);
+        [self.account.collection()].into_iter().chain(database).collect()
     }
 
     async fn create_tables(
@@ -162,7 +163,11 @@ impl Driver for MongodbDriver {
     ) -> Result<(), CreateError> {
         let view = self.view(cluster, Some(&node.name))?;
         let server = view.primary().await.map_err(CreateError::Starting)?;
-        if view.is_router(&server) { schema::shard(view.client(&server)).await } else { Ok(()) }
+        if view.is_router(&server) {
+            schema::shard(view.client(&server), &self.account).await
+        } else {
+            Ok(())
+        }
     }
 
     async fn table_state(
@@ -176,7 +181,7 @@ impl Driver for MongodbDriver {
         match table {
             DATABASE_ENTRY if !view.is_router(&server) => Ok(TableState::Missing),
             DATABASE_ENTRY => schema::database_state(view.client(&server)).await,
-            _ => schema::collection_state(view.client(&server)).await,
+            _ => schema::collection_state(view.client(&server), &self.account).await,
         }
     }
 
@@ -187,7 +192,9 @@ impl Driver for MongodbDriver {
         table: &str,
     ) -> Result<TableFit, String> {
         let view = self.view(cluster, Some(&node.name))?;
-        if table == COLLECTION && schema::is_capped(view.client(&view.primary().await?)).await? {
+        if table != DATABASE_ENTRY
+            && schema::is_capped(view.client(&view.primary().await?), &self.account).await?
+        {
             return Ok(TableFit::Foreign("it is capped, so writes would evict documents".into()));
         }
         self.table_state(cluster, node, table).await.map(TableFit::of_state)
@@ -195,7 +202,7 @@ impl Driver for MongodbDriver {
 
     async fn drop_table(&self, cluster: &Cluster, node: &Node, table: &str) -> Result<(), String> {
         let view = self.view(cluster, Some(&node.name))?;
-        schema::remove(view.client(&view.primary().await?), table).await
+        schema::remove(view.client(&view.primary().await?), &self.account, table).await
     }
 
     /// The server that says so of itself; of several the one that was elected last.
@@ -208,7 +215,7 @@ impl Driver for MongodbDriver {
         _cluster: &Cluster,
         node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
-        Some(members::ask(&self.login, node).await)
+        Some(members::ask(&self.account, node).await)
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

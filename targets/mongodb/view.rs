@@ -12,11 +12,10 @@ use mongodb::{Client, Collection};
 use splitbrain_checkers::history::Name;
 use tokio::sync::watch;
 
+use super::account::Account;
 use crate::driver::{Barrier, Cluster, Node};
-use crate::login::{Login, Way};
+use crate::login::Way;
 
-pub const DATABASE: &str = "splitbrain";
-pub const COLLECTION: &str = "registers";
 /// Where a node listens unless it says otherwise.
 pub(super) const PORT: u16 = 27017;
 /// The shortest interval that the protocol allows.
@@ -48,6 +47,7 @@ enum Role {
 pub struct View {
     /// `None`: from outside, with every node in reach.
     own: Option<Name>,
+    account: Account,
     barrier: Barrier,
     selection_limit: Duration,
     servers: BTreeMap<Name, Client>,
@@ -57,7 +57,7 @@ pub struct View {
 impl View {
     /// Begins to watch every server, on the runtime of whoever calls this.
     pub fn open(
-        login: &Login,
+        account: &Account,
         cluster: &Cluster,
         own: Option<&Name>,
         concerns: &Concerns,
@@ -66,12 +66,13 @@ impl View {
         let mut servers = BTreeMap::new();
         let connect_limit = cluster.surroundings.connect_limit();
         for node in &cluster.nodes {
-            let options = options(login, node, concerns, connect_limit, sender.clone())?;
+            let options = options(account, node, concerns, connect_limit, sender.clone())?;
             let client = Client::with_options(options).map_err(|error| error.to_string())?;
             servers.insert(node.name.clone(), client);
         }
         Ok(View {
             own: own.cloned(),
+            account: account.clone(),
             barrier: cluster.barrier.clone(),
             selection_limit: selection_limit(connect_limit),
             servers,
@@ -81,7 +82,7 @@ impl View {
 
     /// The documents as this server has them.
     pub fn registers(&self, server: &Name) -> Collection<Document> {
-        self.servers[server].database(DATABASE).collection(COLLECTION)
+        self.servers[server].database(&self.account.database).collection(self.account.collection())
     }
 
     pub fn client(&self, server: &Name) -> &Client {
@@ -147,7 +148,7 @@ fn selection_limit(connect_limit: Duration) -> Duration {
 
 /// For one server, whatever it says of others. It may miss its heartbeat for `connect_limit`, too.
 fn options(
-    login: &Login,
+    Account { login, auth_source, .. }: &Account,
     node: &Node,
     concerns: &Concerns,
     connect_limit: Duration,
@@ -155,8 +156,8 @@ fn options(
 ) -> Result<ClientOptions, String> {
     // The library's own TLS takes no custom certificate verifier. The handler keeps the forwarder alive.
     let way =
-        login.lazy_way(node.address(PORT), connect_limit).map_err(|error| error.to_string())?;
-    let address = way.address;
+        login.lazy_way(node.endpoint(PORT), connect_limit).map_err(|error| error.to_string())?;
+    let address = way.endpoint();
     let host = ServerAddress::Tcp { host: address.ip().to_string(), port: Some(address.port()) };
     let name = node.name.clone();
     let handler = EventHandler::callback(move |event| note(&name, event, &way, &heard));
@@ -178,6 +179,7 @@ fn options(
         let mut credential = Credential::default();
         credential.username = Some(user.clone());
         credential.password = Some(password.reveal().to_string());
+        credential.source.clone_from(auth_source);
         options.credential = Some(credential);
     }
     Ok(options)

@@ -27,6 +27,7 @@ pub struct Account {
     pub table: Option<&'static str>,
     selects_database: bool,
     pub max_connections: usize,
+    pub writes_to_replicas: bool,
 }
 
 impl Account {
@@ -50,11 +51,19 @@ impl Account {
         let table = take_name(&mut section, "table", &mut mistakes);
         let max_connections = section.take_count("max-connections", &mut mistakes);
         let max_connections = max_connections.unwrap_or(MAX_CONNECTIONS);
+        let writes_to_replicas = section.take_switch("write-to-replicas", &mut mistakes);
         section.finish(&mut mistakes);
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
-        Ok(Account { login, database, table, selects_database: true, max_connections })
+        Ok(Account {
+            login,
+            database,
+            table,
+            selects_database: true,
+            max_connections,
+            writes_to_replicas,
+        })
     }
 
     /// For connections that must also work before the driver has created its own database.
@@ -64,7 +73,7 @@ impl Account {
 
     /// One connection, without a limit on how long an answer may take: that is the caller's.
     pub async fn open(&self, node: &Node, time: TimeToConnect) -> Result<Conn, String> {
-        let address = node.address(PORT);
+        let address = node.endpoint(PORT);
         let options = OptsBuilder::default()
             .ip_or_hostname(address.ip().to_string())
             .tcp_port(address.port())
@@ -81,14 +90,6 @@ impl Account {
             None => time.connect(address, Conn::new(options)).await,
         }
     }
-
-    /// Whether the node accepts writes.
-    pub async fn is_writable(&self, node: &Node, time: TimeToConnect) -> Result<bool, String> {
-        let mut connection = self.before_creation().open(node, time).await?;
-        let asked = connection.query_first::<String, _>("SELECT @@global.read_only");
-        let read_only = time.connect(&node.name, asked).await?;
-        Ok(read_only.as_deref().is_some_and(is_off))
-    }
 }
 
 /// Passes a new connection on unless the server has less than a fifth of its connections left.
@@ -104,22 +105,5 @@ pub async fn leave_room(mut connection: Conn) -> Result<Conn, String> {
             "the server has {used} of {most} connections in use, and the rest are left to other clients"
         )),
         _ => Ok(connection),
-    }
-}
-
-/// Whether `read_only` is off. It is 0 or 1, and from MariaDB 12 on OFF, ON, NO_LOCK or
-/// NO_LOCK_NO_ADMIN.
-fn is_off(read_only: &str) -> bool {
-    ["0", "OFF"].contains(&read_only)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn writes_are_accepted_only_where_read_only_is_off() {
-        assert!(["0", "OFF"].iter().all(|value| is_off(value)));
-        assert!(!["1", "ON", "NO_LOCK", "NO_LOCK_NO_ADMIN"].iter().any(|value| is_off(value)));
     }
 }

@@ -1,112 +1,106 @@
 //! The members of a Galera cluster or a replication group, or else a server's replicas and sources.
 
-use std::collections::{BTreeSet, HashMap};
-use std::net::SocketAddrV4;
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::time::Duration;
 
-use mysql_async::prelude::Queryable;
-use mysql_async::{Conn, Error, Row};
+use mysql_async::{Conn, Error};
 
 use super::account::{Account, PORT};
+use super::fields::{self, Fields, is_denied, is_off, is_unsupported, rows};
 use crate::connecting::TimeToConnect;
 use crate::driver::Node;
-use crate::members::{CONNECT_LIMIT, Member, Roles, is_wildcard, split_address};
+use crate::members::{
+    CONNECT_LIMIT, Member, Position, Replication, Roles, Status, is_wildcard, split_address,
+};
 
-const SYNTAX_ERROR: u16 = 1064;
-/// Access denied to a table, and to an operation.
-const ACCESS_DENIED: [u16; 2] = [1142, 1227];
-
-/// Neither statement needs a privilege.
-const STATE: [&str; 2] = [
-    "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_incoming_addresses', 'wsrep_local_index', \
-     'wsrep_cluster_size', 'Slaves_connected', 'Slaves_running')",
-    "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('server_id', 'server_uuid', 'version', \
-     'group_replication_group_name')",
-];
-const GROUP: &str = "SELECT member_id, member_host, member_port \
+const GROUP: &str = "SELECT member_id, member_host, member_port, member_state \
                      FROM performance_schema.replication_group_members";
 /// MariaDB and MySQL before 8.0.22 know only the second spelling, and MySQL 8.4 only the first.
 const REPLICAS: [&str; 2] = ["SHOW REPLICAS", "SHOW SLAVE HOSTS"];
-const SOURCES: [&str; 3] = ["SHOW ALL SLAVES STATUS", "SHOW REPLICA STATUS", "SHOW SLAVE STATUS"];
-
-/// A row by column, or status variables by name. Names are in lower case, and use MySQL's current terms.
-#[derive(Debug, Default)]
-struct Fields(HashMap<String, String>);
-
-impl Fields {
-    fn new<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Fields {
-        let renamed = |name: &str| {
-            name.to_lowercase().replace("master", "source").replace("slave", "replica")
-        };
-        Fields(pairs.into_iter().map(|(name, value)| (renamed(name), value.into())).collect())
-    }
-
-    fn of_row(row: &Row) -> Fields {
-        let pair = |(index, column): (usize, &mysql_async::Column)| {
-            let value: Option<String> = row.get_opt(index).and_then(Result::ok);
-            (column.name_str().into_owned(), value.unwrap_or_default())
-        };
-        let pairs: Vec<_> = row.columns_ref().iter().enumerate().map(pair).collect();
-        Fields::new(pairs.iter().map(|(name, value)| (&**name, &**value)))
-    }
-
-    /// Empty if it is missing or null.
-    fn get(&self, name: &str) -> &str {
-        self.0.get(name).map_or("", String::as_str)
-    }
-
-    fn port(&self, name: &str) -> Option<u16> {
-        self.get(name).parse().ok().filter(|port| *port != 0)
-    }
-}
 
 /// `None` for a compatible server without these statements, such as TiDB.
 pub async fn ask(account: &Account, node: &Node) -> Result<Option<Vec<Member>>, String> {
-    let address = node.address(PORT);
+    let address = node.endpoint(PORT);
     let connection = &mut account.open(node, TimeToConnect::new(CONNECT_LIMIT)).await?;
-    let mut pairs: Vec<(String, String)> = Vec::new();
-    for statement in STATE {
-        let rows = connection.query::<(String, String), _>(statement).await;
-        pairs.extend(rows.map_err(|error| format!("{address}: {error}"))?);
-    }
-    let state = Fields::new(pairs.iter().map(|(name, value)| (&**name, &**value)));
+    let state = fields::state(connection).await.map_err(|error| format!("{address}: {error}"))?;
     if !state.get("wsrep_incoming_addresses").is_empty() {
         return of_galera(&state, address).map(Some);
     }
-    let (members, privileges) = if !state.get("group_replication_group_name").is_empty() {
+    let (members, privileges) = if state.get("group_replication_group_name").is_empty() {
+        (ask_replication(connection, &state, address).await, state.replication_privileges())
+    } else {
         let members = rows(connection, &[GROUP]).await.map(|rows| of_group(&state, &rows, address));
         (members, "SELECT ON performance_schema.replication_group_members")
-    } else if state.get("version").contains("MariaDB") {
-        let members = ask_replication(connection, &state, address).await;
-        (members, "REPLICATION MASTER ADMIN, REPLICA MONITOR ON *.*")
-    } else {
-        let members = ask_replication(connection, &state, address).await;
-        (members, "REPLICATION SLAVE, REPLICATION CLIENT ON *.*")
     };
     match members {
         Ok(members) => Ok(Some(members)),
-        Err(Error::Server(error)) if error.code == SYNTAX_ERROR => Ok(None),
-        Err(Error::Server(error)) if ACCESS_DENIED.contains(&error.code) => {
+        Err(error) if is_unsupported(&error) => Ok(None),
+        Err(error) if is_denied(&error) => {
             Err(format!("{address}: the account needs `GRANT {privileges}` to list the members"))
         }
         Err(error) => Err(format!("{address}: {error}")),
     }
 }
 
-/// The result of the first of these spellings that the server knows.
-async fn rows(connection: &mut Conn, spellings: &[&str]) -> Result<Vec<Fields>, Error> {
-    let mut result = Ok(Vec::new());
-    for statement in spellings {
-        result = connection.query::<Row, _>(*statement).await;
-        if !matches!(&result, Err(Error::Server(error)) if error.code == SYNTAX_ERROR) {
-            break;
-        }
+fn status(state: &Fields, variant: &'static str, replication: Replication) -> Status {
+    let (variant, replication) = (Some(variant), Some(replication));
+    Status { variant, replication, listening_port: state.port("port"), ..Status::default() }
+}
+
+fn galera_status(state: &Fields) -> Status {
+    let [component, own] =
+        ["wsrep_cluster_status", "wsrep_local_state_comment"].map(|it| state.get(it));
+    let is_running = component == "Primary" && ["Synced", "Donor/Desynced"].contains(&own);
+    let replication =
+        Replication::running_if(is_running, format!("{component}, {own}; see its log"));
+    let cluster_id = Some(state.get("wsrep_cluster_state_uuid").into());
+    Status { cluster_id, ..status(state, "galera", replication) }
+}
+
+fn group_status(state: &Fields, rows: &[Fields]) -> Status {
+    let own = rows.iter().find(|row| row.get("member_id") == state.get("server_uuid"));
+    let replication = match own.map_or("OFFLINE", |row| row.get("member_state")) {
+        "ONLINE" if is_off(state.get("read_only")) => Replication::Primary,
+        "ONLINE" => Replication::Running,
+        other => Replication::Stopped(format!("the member is {other}; restart group replication")),
+    };
+    let cluster_id = Some(state.get("group_replication_group_name").into());
+    Status { cluster_id, ..status(state, "mysql-group", replication) }
+}
+
+fn replication_status(state: &Fields, channels: &[Fields], has_replicas: bool) -> Status {
+    let stopped = channels.iter().find_map(|it| {
+        let [io, sql] = ["replica_io_running", "replica_sql_running"].map(|name| it.get(name));
+        // Only the number, because the message can quote the application's data.
+        let error = match it.number("last_sql_errno").max(it.number("last_io_errno")) {
+            0 => String::new(),
+            number => format!(", error {number}"),
+        };
+        ([io, sql] != ["Yes"; 2]).then(|| {
+            format!("IO thread: {io}, SQL thread: {sql}{error}; see `SHOW REPLICA STATUS`")
+        })
+    });
+    let is_promoted =
+        has_replicas && channels.iter().all(|it| it.get("replica_io_running") == "No");
+    let replication = match channels.is_empty() || is_promoted {
+        true => Replication::Primary,
+        false => stopped.map_or(Replication::Running, Replication::Stopped),
+    };
+    // MariaDB's `DOMAIN-SERVER-SEQUENCE,...`
+    let gtids = state.get("gtid_current_pos").split(',');
+    let applied = gtids.map(|it| it.rsplit('-').next()?.parse::<u64>().ok()).sum::<Option<u64>>();
+    let delay = channels.iter().map(|it| it.number("sql_delay")).max().unwrap_or(0);
+    Status {
+        position: applied.map(|offset| Position::new("", offset)),
+        delay: Duration::from_secs(delay),
+        ..status(state, if state.is_mariadb() { "mariadb" } else { "mysql" }, replication)
     }
-    Ok(result?.iter().map(Fields::of_row).collect())
 }
 
 /// All members list the addresses in the same order, so the position is the ID. An arbitrator has an empty
 /// address, or none at Percona, where `wsrep_local_index` then does not apply to the list.
-fn of_galera(status: &Fields, asked: SocketAddrV4) -> Result<Vec<Member>, String> {
+fn of_galera(status: &Fields, asked: SocketAddr) -> Result<Vec<Member>, String> {
     let mut addresses: Vec<&str> = status.get("wsrep_incoming_addresses").split(',').collect();
     let size = status.get("wsrep_cluster_size").parse().unwrap_or(0).max(addresses.len());
     let own = match addresses.len() == size {
@@ -120,7 +114,9 @@ fn of_galera(status: &Fields, asked: SocketAddrV4) -> Result<Vec<Member>, String
         // A node that cannot determine its address announces `AUTO`.
         let host = if host == "AUTO" || is_wildcard(host) { "" } else { host };
         let member = match address {
-            _ if index == own => Member::asked("node", Roles::ALL, asked),
+            _ if index == own => {
+                Member { status: galera_status(status), ..Member::asked("node", Roles::ALL, asked) }
+            }
             "" => {
                 Member { is_supporting: true, ..Member::new("arbitrator", Roles::VOTER, "", None) }
             }
@@ -132,30 +128,32 @@ fn of_galera(status: &Fields, asked: SocketAddrV4) -> Result<Vec<Member>, String
 }
 
 /// A server that has not joined its group lists only itself, or a row without an ID.
-fn of_group(variables: &Fields, rows: &[Fields], asked: SocketAddrV4) -> Vec<Member> {
+fn of_group(variables: &Fields, rows: &[Fields], asked: SocketAddr) -> Vec<Member> {
     let own = variables.get("server_uuid");
     let others = rows.iter().filter(|row| !["", own].contains(&row.get("member_id")));
     let others = others.map(|row| Member {
         id: Some(row.get("member_id").into()),
         ..Member::new("member", Roles::ALL, row.get("member_host"), row.port("member_port"))
     });
-    let own = Member { id: Some(own.into()), ..Member::asked("member", Roles::ALL, asked) };
+    let status = group_status(variables, rows);
+    let own = Member { id: Some(own.into()), status, ..Member::asked("member", Roles::ALL, asked) };
     [own].into_iter().chain(others).collect()
 }
 
 async fn ask_replication(
     connection: &mut Conn,
     state: &Fields,
-    asked: SocketAddrV4,
+    asked: SocketAddr,
 ) -> Result<Vec<Member>, Error> {
     // MariaDB's counters spare a standalone server the privileges.
-    let (mut replicas, mut sources, mut processes) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut replicas, mut processes) = (Vec::new(), Vec::new());
     if state.get("replicas_connected") != "0" {
         replicas = rows(connection, &REPLICAS).await?;
     }
-    if state.get("replicas_running") != "0" {
-        sources = rows(connection, &SOURCES).await?;
-    }
+    let sources = match fields::channels(connection).await {
+        Err(error) if is_denied(&error) && state.get("replicas_running") == "0" => Vec::new(),
+        sources => sources?,
+    };
     if replicas.iter().any(|replica| replica.get("host").is_empty()) {
         processes = rows(connection, &["SHOW PROCESSLIST"]).await?;
     }
@@ -176,8 +174,9 @@ fn of_replication(
     sources: &[Fields],
     replicas: &[Fields],
     unreported_host: Option<&str>,
-    asked: SocketAddrV4,
+    asked: SocketAddr,
 ) -> Vec<Member> {
+    let status = replication_status(variables, sources, !replicas.is_empty());
     // A source that was never reached has the ID 0.
     let id = |server_id: &str| (server_id != "0").then(|| format!("server_id {server_id}"));
     let server = |kind, server_id, host, port| Member {
@@ -191,10 +190,10 @@ fn of_replication(
     let mut members: Vec<Member> = sources.collect();
     let kind = if members.is_empty() { "source" } else { "replica" };
     let own = Member::asked(kind, Roles::NON_VOTER, asked);
-    members.insert(0, Member { id: id(variables.get("server_id")), ..own });
+    members.insert(0, Member { id: id(variables.get("server_id")), status, ..own });
     for replica in replicas {
         // Binlog readers register with no port or no UUID, if at all. MariaDB has no such column.
-        let is_server = replica.0.get("replica_uuid").is_none_or(|uuid| !uuid.is_empty());
+        let is_server = !replica.has("replica_uuid") || !replica.get("replica_uuid").is_empty();
         let host = Some(replica.get("host")).filter(|host| !host.is_empty()).or(unreported_host);
         let replica =
             server("replica", replica.get("server_id"), host.unwrap_or(""), replica.port("port"));
@@ -212,7 +211,7 @@ mod tests {
     use super::*;
     use crate::members::tests::lines;
 
-    fn asked() -> SocketAddrV4 {
+    fn asked() -> SocketAddr {
         "10.0.0.1:3306".parse().unwrap()
     }
 

@@ -4,6 +4,7 @@
 //! writable server, which is its own node if possible. Register operations are single autocommit statements.
 
 mod account;
+mod fields;
 mod members;
 mod outcome;
 mod queue;
@@ -12,6 +13,7 @@ mod routes;
 mod schema;
 mod sql;
 mod tls;
+mod topology;
 mod transactions;
 
 use std::collections::BTreeMap;
@@ -27,7 +29,7 @@ use self::account::{Account, leave_room};
 use self::outcome::{of_a_read, of_a_write};
 use self::queue::QueueClient;
 use self::registers::Registers;
-use self::routes::{Routes, find_writable};
+use self::routes::Routes;
 use self::schema::Schema;
 use self::sql::SqlSession;
 use self::transactions::Transactions;
@@ -222,7 +224,11 @@ impl Driver for MysqlDriver {
     /// The server that accepts writes; of several the first to answer.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         let time = cluster.surroundings.time_to_connect();
-        find_writable(&self.routes.account, cluster.nodes.clone(), time).await
+        self.routes.find_writable(cluster, cluster.nodes.clone(), time).await
+    }
+
+    async fn check(&self, cluster: &Cluster) -> Result<(), String> {
+        self.routes.check(cluster).await
     }
 
     async fn members(
@@ -356,7 +362,10 @@ impl MysqlClient {
     async fn writable(&mut self) -> Result<&mut Conn, String> {
         // The firewall does not end the connection of a client that runs outside the nodes.
         let is_partitioned = self.cluster.barrier.is_between(&self.node.name, &self.writable_node);
-        let connection = match self.writable.take().filter(|_| !is_partitioned) {
+        let is_existing = self.cluster.connection_limit().is_some();
+        let is_demoted =
+            is_existing && self.routes.is_demoted(&self.cluster, &self.node, &self.writable_node);
+        let connection = match self.writable.take().filter(|_| !is_partitioned && !is_demoted) {
             Some(connection) => connection,
             None => {
                 let (node, opened) = self.routes.open(&self.cluster, &self.node).await?;

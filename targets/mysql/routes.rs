@@ -1,7 +1,7 @@
 //! Which server accepts writes, as seen from each node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use mysql_async::Conn;
@@ -9,8 +9,10 @@ use splitbrain_checkers::history::Name;
 use tokio::task::JoinSet;
 
 use super::account::Account;
+use super::topology::{Server, Topology};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
+use crate::members::CONNECT_LIMIT;
 use crate::primary::no_leader;
 
 /// How long an answer counts. Every client that gave up needs a new connection, and a login costs
@@ -23,11 +25,12 @@ pub struct Routes {
     pub account: Account,
     /// From a node to where its clients write, and when that was asked for.
     known: Mutex<BTreeMap<Name, (Name, Instant)>>,
+    topology: Mutex<Topology>,
 }
 
 impl Routes {
     pub fn new(account: Account) -> Routes {
-        Routes { account, known: Mutex::default() }
+        Routes { account, known: Mutex::default(), topology: Mutex::default() }
     }
 
     /// A connection to the node itself if that accepts writes, else to another that does. Where it
@@ -44,15 +47,30 @@ impl Routes {
             None => (self.ask(cluster, own, time).await?, true),
         };
         if !fresh {
-            let (routes, cluster, own) = (self.clone(), cluster.clone(), own.clone());
-            tokio::spawn(async move { routes.ask(&cluster, &own, time).await });
+            self.refresh(cluster, own);
         }
         match cluster.nodes.iter().find(|node| node.name == name) {
+            _ if self.topology().is_replica(&name) => Err(format!("{name} has become a replica")),
             Some(node) if !cluster.barrier.is_between(&own.name, &name) => {
                 Ok((name, self.account.open(node, time).await?))
             }
             _ => Err(format!("the primary {name} is partitioned from {}", own.name)),
         }
+    }
+
+    /// Whether a server on which the clients of `own` write has become a replica. No error would tell them,
+    /// because `read_only` may be off, or not apply to the account.
+    pub fn is_demoted(self: &Arc<Self>, cluster: &Cluster, own: &Node, server: &Name) -> bool {
+        if self.known_from(own).is_some_and(|(_, is_fresh)| !is_fresh) {
+            self.refresh(cluster, own);
+        }
+        self.topology().is_replica(server)
+    }
+
+    fn refresh(self: &Arc<Self>, cluster: &Cluster, own: &Node) {
+        let time = cluster.surroundings.time_to_connect();
+        let (routes, cluster, own) = (self.clone(), cluster.clone(), own.clone());
+        tokio::spawn(async move { routes.ask(&cluster, &own, time).await });
     }
 
     /// Where the clients of a node write, and whether that was asked for lately. Whoever hears
@@ -67,9 +85,9 @@ impl Routes {
         Some((name.clone(), fresh))
     }
 
-    /// Asks the node itself, and if it is read-only all others that are not beyond a cut.
+    /// Asks the node itself, and if it is not writable, the others on its side of a partition.
     async fn ask(
-        &self,
+        self: &Arc<Self>,
         cluster: &Cluster,
         own: &Node,
         time: TimeToConnect,
@@ -77,45 +95,85 @@ impl Routes {
         let in_reach = |other: &&Node| {
             other.name != own.name && !cluster.barrier.is_between(&own.name, &other.name)
         };
-        let name = if self.account.is_writable(own, time).await? {
+        let name = if self.is_writable(&cluster.nodes, own, time).await? {
             own.name.clone()
         } else {
             let others = cluster.nodes.iter().filter(in_reach).cloned().collect();
-            let found = find_writable(&self.account, others, time).await?;
+            let found = self.find_writable(cluster, others, time).await?;
             found.ok_or_else(|| format!("no writable server is reachable from {}", own.name))?
         };
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.insert(own.name.clone(), (name.clone(), Instant::now()));
         Ok(name)
     }
-}
 
-/// Asks all of these nodes at once: the first that accepts writes, `None` if those that answer do
-/// not.
-///
-/// # Errors
-/// No node responded, or one that may be writable rejected the query.
-pub async fn find_writable(
-    account: &Account,
-    nodes: Vec<Node>,
-    time: TimeToConnect,
-) -> Result<Option<Name>, String> {
-    let mut questions = JoinSet::new();
-    for node in nodes {
-        let account = account.clone();
-        questions.spawn(async move { (account.is_writable(&node, time).await, node.name) });
+    fn topology(&self) -> MutexGuard<'_, Topology> {
+        self.topology.lock().unwrap_or_else(PoisonError::into_inner)
     }
-    let (mut answered, mut errors) = (false, Vec::new());
-    while let Some(joined) = questions.join_next().await {
-        match joined.map_err(|error| format!("leader discovery failed: {error}"))? {
-            (Ok(true), name) => return Ok(Some(name)),
-            (Ok(false), _) => answered = true,
-            (Err(error), _) => errors.push(error),
+
+    /// Asks a node, and updates the topology.
+    async fn inspect(self: Arc<Self>, node: Node, time: TimeToConnect) -> Result<Server, String> {
+        let mut connection = self.account.before_creation().open(&node, time).await?;
+        let asked = Server::ask(&mut connection, self.account.writes_to_replicas);
+        let server = time.connect(&node.name, asked).await?;
+        self.topology().update(&node.name, server.clone());
+        Ok(server)
+    }
+
+    /// Asks the nodes that have never responded. A partition would delay any later query.
+    async fn complete_topology(self: &Arc<Self>, nodes: &[Node], time: TimeToConnect) {
+        let unknown = nodes.iter().filter(|node| !self.topology().knows(&node.name));
+        let queries = JoinSet::from_iter(unknown.map(|it| self.clone().inspect(it.clone(), time)));
+        queries.join_all().await;
+    }
+
+    async fn is_writable(
+        self: &Arc<Self>,
+        all: &[Node],
+        node: &Node,
+        time: TimeToConnect,
+    ) -> Result<bool, String> {
+        if self.clone().inspect(node.clone(), time).await?.depends_on_others() {
+            self.complete_topology(all, time).await;
         }
+        Ok(self.topology().is_writable(&node.name))
     }
-    if answered {
-        no_leader(&errors)
-    } else {
-        Err(format!("no node responded: {}", errors.join("; ")))
+
+    /// Fails with the [rejection](Topology::rejection) of an existing cluster.
+    pub async fn check(self: &Arc<Self>, cluster: &Cluster) -> Result<(), String> {
+        self.complete_topology(&cluster.nodes, TimeToConnect::new(CONNECT_LIMIT)).await;
+        self.topology().rejection().map_or(Ok(()), Err)
+    }
+
+    /// Asks all of these nodes at once: the first that accepts writes, `None` if those that answer do
+    /// not.
+    ///
+    /// # Errors
+    /// No node responded, or one that may be writable rejected the query.
+    pub async fn find_writable(
+        self: &Arc<Self>,
+        cluster: &Cluster,
+        nodes: Vec<Node>,
+        time: TimeToConnect,
+    ) -> Result<Option<Name>, String> {
+        let mut questions = JoinSet::new();
+        for node in nodes {
+            let (routes, all) = (self.clone(), cluster.nodes.clone());
+            questions
+                .spawn(async move { (routes.is_writable(&all, &node, time).await, node.name) });
+        }
+        let (mut answered, mut errors) = (false, Vec::new());
+        while let Some(joined) = questions.join_next().await {
+            match joined.map_err(|error| format!("leader discovery failed: {error}"))? {
+                (Ok(true), name) => return Ok(Some(name)),
+                (Ok(false), _) => answered = true,
+                (Err(error), _) => errors.push(error),
+            }
+        }
+        if answered {
+            no_leader(&errors)
+        } else {
+            Err(format!("no node responded: {}", errors.join("; ")))
+        }
     }
 }

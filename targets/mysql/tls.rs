@@ -5,7 +5,7 @@
 //! Phase" of the MySQL source documentation.
 
 use std::io;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use mysql_async::{Conn, OptsBuilder};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -24,7 +24,7 @@ const ERROR: u8 = 0xff;
 /// `caching_sha2_password` sends this before its OK, and expects no reply.
 const FAST_AUTH_SUCCESS: [u8; 2] = [0x01, 0x03];
 
-pub async fn connect(tls: &Tls, address: SocketAddrV4, options: OptsBuilder) -> io::Result<Conn> {
+pub async fn connect(tls: &Tls, address: SocketAddr, options: OptsBuilder) -> io::Result<Conn> {
     let server = TcpStream::connect(address).await?;
     server.set_nodelay(true)?;
     let name = format!("\0splitbrain-mysql-{:032x}", rand::random::<u128>());
@@ -55,7 +55,7 @@ async fn log_in(
     tls: &Tls,
     client: &mut UnixStream,
     mut server: TcpStream,
-    address: SocketAddrV4,
+    address: SocketAddr,
 ) -> io::Result<TlsStream<TcpStream>> {
     let (_, greeting) = read(&mut server).await?;
     if let [ERROR, _, _, message @ ..] = &greeting[..] {
@@ -69,7 +69,7 @@ async fn log_in(
     let request = response.get_mut(..SSL_REQUEST_LENGTH).ok_or(io::ErrorKind::InvalidData)?;
     request[1] |= CLIENT_SSL;
     write(&mut server, 1, request).await?;
-    let mut server = tls.protect(server, *address.ip()).await?;
+    let mut server = tls.protect(server, address.ip()).await?;
     write(&mut server, 2, &response).await?;
     loop {
         let (number, packet) = read(&mut server).await?;

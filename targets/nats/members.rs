@@ -3,7 +3,7 @@
 //! Without the system account, a client learns their IDs from a request that every server responds to, and their
 //! addresses from `connect_urls`, but not which address belongs to which ID.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use async_nats::{Client, ServerInfo};
@@ -33,10 +33,12 @@ struct Server {
     #[serde(default)]
     host: String,
     cluster: Option<String>,
+    #[serde(default)]
+    jetstream: bool,
 }
 
 pub async fn ask(login: &Login, cluster: &Cluster, node: &Node) -> Result<Vec<Member>, String> {
-    let asked = node.address(PORT);
+    let asked = node.endpoint(PORT);
     let client = &open(login, &asked.to_string(), CONNECT_LIMIT).await?.client();
     let info = client.server_info();
     let mut peers = Vec::new();
@@ -65,23 +67,33 @@ async fn ping(client: &Client) -> Result<Vec<Server>, async_nats::Error> {
     Ok(servers)
 }
 
-/// The peers by ID, which shows exactly whether the `listed` nodes are all of them. If there are too few for that,
+/// A server without JetStream only passes messages on.
+fn roles(has_jetstream: bool) -> Roles {
+    Roles::new(has_jetstream, has_jetstream, true)
+}
+
+/// The peers by ID, which shows exactly whether the `listed` nodes are all voters. If there are too few for that,
 /// by address, so that the caller can find the rest.
-fn members(info: &ServerInfo, peers: &[Server], asked: SocketAddrV4, listed: usize) -> Vec<Member> {
-    let own = Member::asked("server", Roles::ALL, asked);
+fn members(info: &ServerInfo, peers: &[Server], asked: SocketAddr, listed: usize) -> Vec<Member> {
+    let mut own = Member::asked("server", roles(info.jetstream), asked);
+    own.status.cluster_id.clone_from(&info.cluster);
     let own = Member { id: Some(info.server_id.clone()), ..own };
     let by_id = |peer: &Server| {
         let host = if is_wildcard(&peer.host) { "" } else { &peer.host };
-        Member { id: Some(peer.id.clone()), ..Member::new("server", Roles::ALL, host, None) }
+        Member {
+            id: Some(peer.id.clone()),
+            ..Member::new("server", roles(peer.jetstream), host, None)
+        }
     };
-    let by_address = by_address(info, peers.len(), asked).filter(|_| listed <= peers.len());
+    let voters = peers.iter().filter(|peer| peer.jetstream).count() + usize::from(info.jetstream);
+    let by_address = by_address(info, peers.len(), asked).filter(|_| listed < voters.max(2));
     let peers = by_address.unwrap_or_else(|| peers.iter().map(by_id).collect());
     [own].into_iter().chain(peers).collect()
 }
 
 /// `None` unless each of the `count` peers has one address. A server lists itself first, and one that listens on
 /// all interfaces has a URL for each.
-fn by_address(info: &ServerInfo, count: usize, asked: SocketAddrV4) -> Option<Vec<Member>> {
+fn by_address(info: &ServerInfo, count: usize, asked: SocketAddr) -> Option<Vec<Member>> {
     let mut urls = info.connect_urls.iter().filter_map(|url| split_address(url));
     let (own_host, _) = urls.next()?;
     let mut urls: Vec<(&str, u16)> = urls.collect();
@@ -109,9 +121,14 @@ mod tests {
     /// The two peers of the server at 127.0.0.1:4222.
     fn peers(urls: &[&str], listed: usize) -> Vec<String> {
         let connect_urls = urls.iter().map(|url| url.to_string()).collect();
-        let info = ServerInfo { server_id: "A".into(), connect_urls, ..ServerInfo::default() };
+        let info = ServerInfo {
+            server_id: "A".into(),
+            connect_urls,
+            jetstream: true,
+            ..ServerInfo::default()
+        };
         let peer = |id: &str| {
-            let server = serde_json::json!({ "name": "n", "host": "0.0.0.0", "id": id, "cluster": "c", "seq": 7 });
+            let server = serde_json::json!({ "name": "n", "host": "0.0.0.0", "id": id, "cluster": "c", "jetstream": true });
             serde_json::from_value(server).unwrap()
         };
         let mut all = lines(&members(

@@ -102,7 +102,7 @@ impl NatsDriver {
         NatsClient {
             stream: self.bucket,
             login: self.login.clone(),
-            address: node.address(PORT).to_string(),
+            address: node.endpoint(PORT).to_string(),
             connect_limit: cluster.surroundings.connect_limit(),
             reads: self.reads,
             context: None,
@@ -141,7 +141,7 @@ impl Driver for NatsDriver {
         let best = best_answer(cluster, |node| {
             let (login, bucket, logs) = (self.login.clone(), self.bucket, self.logs);
             async move {
-                let context = open(&login, &node.address(PORT).to_string(), limit).await?;
+                let context = open(&login, &node.endpoint(PORT).to_string(), limit).await?;
                 let stream = in_use(&context, bucket, logs).await?;
                 let group = stream.cached_info().cluster.clone();
                 // Server names need not be node names, so only the leader itself can identify its node.
@@ -181,9 +181,15 @@ impl Driver for NatsDriver {
         node: &Node,
     ) -> Result<(), CreateError> {
         let context = self.client(cluster, node).context().await?;
-        self.bucket.create(&context, cluster.nodes.len()).await?;
+        let lacks_jetstream = cluster.nodes.iter().map(|node| async move {
+            let context = self.client(cluster, node).context().await;
+            context.is_ok_and(|it| !it.client().server_info().jetstream)
+        });
+        let lacking = futures::future::join_all(lacks_jetstream).await;
+        let replicas = lacking.into_iter().filter(|lacks| !lacks).count();
+        self.bucket.create(&context, replicas).await?;
         if self.types().contains(&data_type) {
-            self.logs.create(&context, cluster.nodes.len()).await?;
+            self.logs.create(&context, replicas).await?;
         }
         Ok(())
     }
@@ -203,7 +209,7 @@ impl Driver for NatsDriver {
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {
         let limit = cluster.surroundings.connect_limit();
-        let context = open(&self.login, &node.address(PORT).to_string(), limit).await.ok()?;
+        let context = open(&self.login, &node.endpoint(PORT).to_string(), limit).await.ok()?;
         Some(context.client().server_info().version)
     }
 }

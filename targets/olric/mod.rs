@@ -52,7 +52,7 @@ impl Driver for OlricDriver {
 
     /// A connection is opened when a request needs it.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
-        let address = node.address(PORT).to_string();
+        let address = node.endpoint(PORT).to_string();
         let surroundings = cluster.surroundings.clone();
         Ok(Box::new(OlricClient {
             login: self.login.clone(),

@@ -1,6 +1,7 @@
 //! The neighbours of a server in streaming replication: its standbys and its upstream.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
+use std::time::Duration;
 
 use serde::Deserialize;
 
@@ -9,7 +10,7 @@ use super::session::Session;
 use super::{Account, PORT};
 use crate::connecting::TimeToConnect;
 use crate::driver::Node;
-use crate::members::{CONNECT_LIMIT, Member, Roles};
+use crate::members::{CONNECT_LIMIT, Member, Position, Replication, Roles, Status};
 
 /// A row only at PostgreSQL itself. Compatible servers lack the view, or have an empty stand-in.
 const IS_POSTGRESQL: &str = "SELECT 'yes'::text FROM pg_catalog.pg_class \
@@ -20,19 +21,41 @@ const IS_POSTGRESQL: &str = "SELECT 'yes'::text FROM pg_catalog.pg_class \
 const REPLICATION: &str = "SELECT json_build_object(
     'user', quote_ident(current_user),
     'is_standby', pg_is_in_recovery(),
+    'port', current_setting('port')::int,
+    'position', CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn()
+        ELSE pg_current_wal_flush_lsn() END - '0/0',
+    'delay_ms', (SELECT setting::bigint FROM pg_settings WHERE name = 'recovery_min_apply_delay'),
+    'keeps_wal', EXISTS (
+        SELECT FROM pg_settings WHERE name IN ('wal_keep_size', 'wal_keep_segments') AND setting <> '0'),
+    'is_streaming', EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),
+    'is_paused', CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE false END,
     'standbys', ARRAY(
         SELECT json_build_object(
-            'is_hidden', r.state IS NULL, 'host', host(r.client_addr), 'port', nullif(r.client_port, -1))
+            'is_hidden', r.state IS NULL, 'host', host(r.client_addr), 'port', nullif(r.client_port, -1),
+            'has_slot', EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = r.pid AND NOT temporary))
         FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid)
         WHERE a.datid IS NULL AND (r.state IS NULL OR r.replay_lsn IS NOT NULL) ORDER BY pid),
     'upstream', (
         SELECT json_build_object('is_hidden', status IS NULL, 'host', sender_host, 'port', sender_port)
         FROM pg_stat_wal_receiver WHERE status IS NULL OR sender_host IS NOT NULL))::text";
 
-#[derive(Deserialize)]
-struct Replication {
+const RETAIN_WAL: &str = "give each standby a replication slot (`primary_slot_name`) or set `wal_keep_size`, \
+    unless the standbys restore WAL from an archive";
+const NOT_STREAMING: &str = "the standby receives no WAL; if its log says that a WAL segment has been \
+    removed, rebuild it with pg_basebackup";
+const PAUSED: &str = "WAL replay is paused; call pg_wal_replay_resume()";
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Server {
     user: String,
     is_standby: bool,
+    port: Option<u16>,
+    position: Option<u64>,
+    delay_ms: Option<u64>,
+    keeps_wal: bool,
+    is_streaming: bool,
+    is_paused: bool,
     standbys: Vec<Peer>,
     upstream: Option<Peer>,
 }
@@ -40,9 +63,31 @@ struct Replication {
 #[derive(Deserialize)]
 struct Peer {
     is_hidden: bool,
+    #[serde(default)]
+    has_slot: bool,
     host: Option<String>,
     /// The source port of a standby, and the client port of the upstream.
     port: Option<u16>,
+}
+
+impl Server {
+    fn status(&self) -> Status {
+        let replication = match self {
+            Server { is_standby: false, .. } => Replication::Primary,
+            Server { is_paused: true, .. } => Replication::Stopped(PAUSED.into()),
+            _ => Replication::running_if(self.is_streaming, NOT_STREAMING),
+        };
+        let discards = !self.keeps_wal && self.standbys.iter().any(|it| !it.has_slot);
+        Status {
+            variant: Some("postgres"),
+            listening_port: self.port,
+            replication: Some(replication),
+            position: self.position.map(|offset| Position::new("", offset)),
+            delay: Duration::from_millis(self.delay_ms.filter(|_| self.is_standby).unwrap_or(0)),
+            discards_log: discards.then_some(RETAIN_WAL),
+            ..Status::default()
+        }
+    }
 }
 
 /// `None` for a compatible server, such as CockroachDB.
@@ -54,12 +99,13 @@ pub async fn ask(account: &Account, node: &Node) -> Result<Option<Vec<Member>>, 
         _ => return Ok(None),
     }
     let rows = session.ask(REPLICATION, &[]).await.map_err(Trouble::text)?;
-    parse(&rows.concat(), node.address(PORT)).map(Some)
+    parse(&rows.concat(), node.endpoint(PORT)).map(Some)
 }
 
-fn parse(json: &str, asked: SocketAddrV4) -> Result<Vec<Member>, String> {
-    let Replication { user, is_standby, standbys, upstream } =
-        serde_json::from_str(json).map_err(|error| format!("{asked}: {error}"))?;
+fn parse(json: &str, asked: SocketAddr) -> Result<Vec<Member>, String> {
+    let server: Server = serde_json::from_str(json).map_err(|error| format!("{asked}: {error}"))?;
+    let status = server.status();
+    let Server { user, is_standby, standbys, upstream, .. } = server;
     if standbys.iter().chain(&upstream).any(|peer| peer.is_hidden) {
         return Err(format!(
             "{asked}: the user {user} may not see replication addresses. Run `GRANT \
@@ -70,10 +116,11 @@ fn parse(json: &str, asked: SocketAddrV4) -> Result<Vec<Member>, String> {
     let member = |kind, peer: &Peer, port| {
         // A Unix-domain socket has no host, a directory, or an abstract name.
         let host = peer.host.as_deref().filter(|host| !host.starts_with(['/', '@']));
-        Member::new(kind, Roles::NON_VOTER, host.unwrap_or(&own_host), port)
+        let member = Member::new(kind, Roles::NON_VOTER, host.unwrap_or(&own_host), port);
+        Member { uses_unix_socket: host.is_none(), ..member }
     };
     let kind = if is_standby { "standby" } else { "primary" };
-    let mut members = vec![Member::asked(kind, Roles::NON_VOTER, asked)];
+    let mut members = vec![Member { status, ..Member::asked(kind, Roles::NON_VOTER, asked) }];
     members.extend(upstream.map(|peer| member("upstream", &peer, peer.port)));
     for peer in &standbys {
         let other_ports = Vec::from_iter(peer.port);

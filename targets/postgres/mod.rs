@@ -3,6 +3,7 @@
 //! Writes go to whichever server accepts them, as with a multi-host connection string and
 //! `target_session_attrs=read-write`. Reads go there too, or to the client's own node.
 
+mod logical;
 mod members;
 mod outcome;
 mod pool;
@@ -82,6 +83,7 @@ pub struct PostgresDriver {
 pub struct Account {
     config: Config,
     tls: Option<Tls>,
+    writes_to_replicas: bool,
 }
 
 /// What the clients of a node share. Reads have connections of their own: all others may be taken
@@ -184,11 +186,11 @@ impl PostgresDriver {
     }
 }
 
-/// Reads the login, `database` and `max-connections`.
+/// Returns the account and `max-connections`.
 fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Account, usize) {
     let mut config = Config::new();
     config.user("postgres").dbname("postgres").application_name("splitbrain");
-    let (mut tls, mut max_connections) = (None, None);
+    let (mut tls, mut max_connections, mut writes_to_replicas) = (None, None, false);
     if !section.is_null()
         && let Some(mut section) = Section::new(section, Vec::new(), mistakes)
     {
@@ -203,11 +205,15 @@ fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Ac
             config.dbname(database);
         }
         max_connections = section.take_count("max-connections", mistakes);
+        writes_to_replicas = section.take_switch("write-to-replicas", mistakes);
         section.finish(mistakes);
         tls = login.tls;
     }
     config.ssl_mode(if tls.is_some() { SslMode::Require } else { SslMode::Disable });
-    (Account { config, tls }, max_connections.unwrap_or(transaction::MAX_CONNECTIONS))
+    (
+        Account { config, tls, writes_to_replicas },
+        max_connections.unwrap_or(transaction::MAX_CONNECTIONS),
+    )
 }
 
 #[async_trait]
@@ -304,6 +310,10 @@ impl Driver for PostgresDriver {
         node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
         members::ask(&self.account, node).await.transpose()
+    }
+
+    async fn check(&self, cluster: &Cluster) -> Result<(), String> {
+        logical::check(&self.account, cluster).await
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::error::Error;
 use std::future::poll_fn;
-use std::net::{IpAddr, SocketAddrV4};
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub struct Session {
     pub client: Client,
     connector: Connector,
     pub server: Name,
-    address: SocketAddrV4,
+    address: SocketAddr,
     /// What the server warned of since it was last taken.
     warning: Arc<Mutex<Option<String>>>,
     /// By their text.
@@ -44,8 +44,8 @@ impl Session {
         time: TimeToConnect,
     ) -> Result<Session, String> {
         let mut config = account.config.clone();
-        let address = server.address(PORT);
-        let connector = Connector::new(account.tls.as_ref(), IpAddr::from(*address.ip()));
+        let address = server.endpoint(PORT);
+        let connector = Connector::new(account.tls.as_ref(), address.ip());
         config.host(address.ip().to_string()).port(address.port());
         let connecting = async {
             // The error itself only says that connecting failed.

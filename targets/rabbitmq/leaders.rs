@@ -30,7 +30,7 @@ pub async fn most(
         client_builder(tls).timeout(PATIENCE).build().map_err(|error| error.to_string())?;
     let (scheme, port) = if tls.is_some() { ("https", PORT_OF_TLS) } else { ("http", PORT) };
     let said = answers(cluster, |node| {
-        let url = format!("{scheme}://{}:{port}/api/queues", node.ip);
+        let url = format!("{scheme}://{}:{port}/api/queues", crate::loopback::url_host(node.ip));
         let request = client.get(url).basic_auth(&user, Some(&password));
         async move {
             let answer = request.send().await.and_then(reqwest::Response::error_for_status);

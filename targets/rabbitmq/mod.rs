@@ -6,7 +6,7 @@ mod leaders;
 mod outcome;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -106,7 +106,7 @@ impl Driver for RabbitmqDriver {
         Ok(Box::new(RabbitmqClient {
             login: self.login.clone(),
             account: self.account(),
-            address: node.address(usual),
+            address: node.endpoint(usual),
             connection: connections.entry(node.name.clone()).or_default().clone(),
             connect_limit: cluster.surroundings.connect_limit(),
             is_quorum: self.is_quorum,
@@ -136,7 +136,7 @@ struct RabbitmqClient {
     login: Login,
     /// User and password.
     account: (String, String),
-    address: SocketAddrV4,
+    address: SocketAddr,
     connection: SharedConnection,
     connect_limit: Duration,
     is_quorum: bool,
@@ -216,15 +216,15 @@ impl RabbitmqClient {
 async fn connect(
     login: Login,
     (username, password): (String, String),
-    server: SocketAddrV4,
+    server: SocketAddr,
 ) -> Result<Arc<Link>, String> {
-    let way = login.way(server).await.map_err(|error| error.to_string())?;
+    let way = login.way_to(server).await.map_err(|error| error.to_string())?;
     let server = AMQPUri {
         scheme: AMQPScheme::AMQP,
         authority: AMQPAuthority {
             userinfo: AMQPUserInfo { username, password },
-            host: way.address.ip().to_string(),
-            port: way.address.port(),
+            host: way.endpoint().ip().to_string(),
+            port: way.endpoint().port(),
         },
         vhost: "/".to_string(),
         query: AMQPQueryString::default(),

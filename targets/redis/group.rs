@@ -20,7 +20,7 @@ pub async fn has_a_node(login: &Login, sentinels: &Sentinels, cluster: &Cluster)
     };
     for Member { host, port, .. } in &group {
         let address = node_address(cluster, format!("{host}:{}", port.unwrap_or(PORT)));
-        if cluster.nodes.iter().any(|node| node.address(PORT).to_string() == address) {
+        if cluster.nodes.iter().any(|node| node.endpoint(PORT).to_string() == address) {
             return true;
         }
     }

@@ -1,6 +1,6 @@
 //! The sentinels that monitor a server, from the hello messages that they publish on it.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -38,7 +38,7 @@ impl Connection<'_> {
 /// `CLIENT LIST`, which shows how many to wait for, or `None` if that was rejected.
 pub async fn sentinels(
     login: &Login,
-    address: SocketAddrV4,
+    address: SocketAddr,
     clients: Option<&str>,
     group: Option<&str>,
 ) -> Result<Vec<Member>, String> {
@@ -64,13 +64,13 @@ pub async fn sentinels(
 /// need RESP3 or another crate.
 async fn listen(
     login: &Login,
-    address: SocketAddrV4,
+    address: SocketAddr,
     hellos: &mut Vec<Hello>,
     is_complete: impl Fn(&[Hello]) -> bool,
 ) -> Result<(), String> {
     let failed = |error: std::io::Error| format!("SUBSCRIBE {CHANNEL}: {error}");
-    let way = login.way(address).await.map_err(failed)?;
-    let mut stream = TcpStream::connect(way.address).await.map_err(failed)?;
+    let way = login.way_to(address).await.map_err(failed)?;
+    let mut stream = TcpStream::connect(way.endpoint()).await.map_err(failed)?;
     let mut commands = redis::pipe();
     if let Some(password) = &login.password {
         commands.cmd("AUTH").arg(login.user.as_slice()).arg(password.reveal());

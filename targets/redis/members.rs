@@ -2,7 +2,7 @@
 //! is asked, so that a user who chose another Redis target still learns of them.
 
 use std::collections::HashMap;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use redis::aio::MultiplexedConnection;
 use redis::{FromRedisValue, RedisResult};
@@ -13,7 +13,7 @@ use super::{PORT, hello};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
 use crate::login::Login;
-use crate::members::{CONNECT_LIMIT, Member, Roles, split_address};
+use crate::members::{CONNECT_LIMIT, Member, Position, Replication, Roles, Status, split_address};
 
 /// A server or a sentinel in a response to `SENTINEL`.
 type Instance = HashMap<String, String>;
@@ -24,16 +24,19 @@ pub async fn ask(
     cluster: &Cluster,
     node: &Node,
 ) -> Result<Vec<Member>, String> {
-    let (address, unconfigured) = (node.address(PORT), Sentinels::default());
+    let (address, unconfigured) = (node.endpoint(PORT), Sentinels::default());
     let sentinels = sentinels.unwrap_or(&unconfigured);
     let connecting = connect_to(login.clone(), address.to_string());
     let connection = &mut TimeToConnect::new(CONNECT_LIMIT).connect(address, connecting).await?;
     let members = async {
         let info: String = query(connection, &["INFO"]).await?;
-        match field(&info, "redis_mode").or(field(&info, "server_mode")) {
+        let (mut members, variant) = match field(&info, "redis_mode")
+            .or(field(&info, "server_mode"))
+        {
             Some("cluster") => {
                 let nodes: String = query(connection, &["CLUSTER", "NODES"]).await?;
-                Ok(of_cluster(&nodes, address))
+                let is_valkey = field(&info, "valkey_version").is_some();
+                (of_cluster(&nodes, address), if is_valkey { "valkey" } else { "redis" })
             }
             Some("sentinel") => {
                 let group = sentinels.group(cluster, connection).await?;
@@ -44,17 +47,45 @@ pub async fn ask(
                     is_supporting: true,
                     ..Member::asked("sentinel", Roles::VOTER, address)
                 };
-                Ok([vec![own], ask_sentinel(connection, group).await?].concat())
+                ([vec![own], ask_sentinel(connection, group).await?].concat(), "redis-sentinel")
             }
             _ => {
                 let clients: Option<String> = query(connection, &["CLIENT", "LIST"]).await.ok();
                 let group = sentinels.known_group();
                 let watching = hello::sentinels(login, address, clients.as_deref(), group).await?;
-                Ok([of_replication(&info, address), watching].concat())
+                let variant =
+                    if watching.is_empty() { "redis-replication" } else { "redis-sentinel" };
+                ([of_replication(&info, address), watching].concat(), variant)
+            }
+        };
+        for member in &mut members {
+            if member.is_self {
+                member.status = status(&info, variant);
+            } else if member.kind == "primary" {
+                member.status.replication = Some(Replication::Primary);
             }
         }
+        Ok(members)
     };
     members.await.map_err(|error: String| format!("{address}: {error}"))
+}
+
+fn status(info: &str, variant: &'static str) -> Status {
+    let replication = field(info, "role").map(|role| match role {
+        "master" => Replication::Primary,
+        _ => Replication::running_if(
+            field(info, "master_link_status") == Some("up"),
+            "the link to its primary is down; see its log",
+        ),
+    });
+    let offset = field(info, "master_repl_offset").and_then(|it| it.parse().ok());
+    Status {
+        variant: Some(variant),
+        listening_port: field(info, "tcp_port").and_then(|it| it.parse().ok()),
+        replication,
+        position: field(info, "master_replid").zip(offset).map(|(log, it)| Position::new(log, it)),
+        ..Status::default()
+    }
 }
 
 async fn query<T: FromRedisValue>(
@@ -72,8 +103,9 @@ pub fn sentinel(host: &str, port: Option<u16>, id: Option<&str>) -> Member {
 
 /// From `CLUSTER NODES`: `ID IP:PORT@BUS_PORT[,HOSTNAME] FLAGS PRIMARY PING PONG EPOCH LINK SLOT-SLOT ...`.
 ///
-/// A failed node stays in the list until it is forgotten, and matters only while it has slots.
-fn of_cluster(nodes: &str, asked: SocketAddrV4) -> Vec<Member> {
+/// A failed node stays in the list until it is forgotten, and matters only while it has slots. Only primaries with
+/// slots vote in a failover.
+fn of_cluster(nodes: &str, asked: SocketAddr) -> Vec<Member> {
     let member = |line: &str| {
         let words = Vec::from_iter(line.split(' '));
         let [id, address, flags, ..] = words[..] else { return None };
@@ -84,11 +116,12 @@ fn of_cluster(nodes: &str, asked: SocketAddrV4) -> Vec<Member> {
         }
         let kind = if has("slave") { "replica" } else { "primary" };
         let (host, port) = split_address(address.split(['@', ',']).next()?)?;
+        let roles = Roles::new(has_slots, true, true);
         let mut member = match has("myself") {
-            true => Member::asked(kind, Roles::ALL, asked),
-            false => Member::new(kind, Roles::ALL, host, Some(port).filter(|port| *port != 0)),
+            true => Member::asked(kind, roles, asked),
+            false => Member::new(kind, roles, host, Some(port).filter(|port| *port != 0)),
         };
-        member.id = Some(id.into());
+        (member.id, member.is_electable) = (Some(id.into()), has("slave"));
         Some(member)
     };
     nodes.lines().filter_map(member).collect()
@@ -96,7 +129,7 @@ fn of_cluster(nodes: &str, asked: SocketAddrV4) -> Vec<Member> {
 
 /// From `INFO`: the server, its primary and its replicas. `redis-cli --rdb` and other tools that replicate
 /// announce no port.
-fn of_replication(info: &str, asked: SocketAddrV4) -> Vec<Member> {
+fn of_replication(info: &str, asked: SocketAddr) -> Vec<Member> {
     let server = |kind, host, port: &str| {
         let port = port.parse().ok().filter(|port| *port != 0)?;
         Some(Member::new(kind, Roles::NON_VOTER, host, Some(port)))
@@ -149,7 +182,7 @@ mod tests {
     use super::*;
     use crate::members::tests::lines;
 
-    fn asked() -> SocketAddrV4 {
+    fn asked() -> SocketAddr {
         "10.0.0.1:6379".parse().unwrap()
     }
 
@@ -165,8 +198,8 @@ mod tests {
         let expected = [
             "self primary vdc 10.0.0.1:6379 id=a",
             "primary vdc 10.0.0.2:7001 id=b",
-            "replica vdc 10.0.0.3:7002 id=c",
-            "primary vdc 10.0.0.4:7003 id=d",
+            "replica -dc 10.0.0.3:7002 id=c",
+            "primary -dc 10.0.0.4:7003 id=d",
         ];
         assert_eq!(lines(&of_cluster(nodes, asked())), expected);
     }

@@ -88,7 +88,7 @@ impl RedisDriver {
         RedisClient {
             objects,
             login: self.login.clone(),
-            own: node.address(PORT).to_string(),
+            own: node.endpoint(PORT).to_string(),
             node: node.name.clone(),
             cluster: cluster.clone(),
             reads_replica: self.reads_replica,
@@ -324,12 +324,12 @@ fn node_address(cluster: &Cluster, advertised: String) -> String {
     let node = advertised
         .rsplit_once(':')
         .and_then(|(host, port)| cluster.node_advertised_as(host, port.parse().ok()?, PORT));
-    node.map_or(advertised, |node| node.address(PORT).to_string())
+    node.map_or(advertised, |node| node.endpoint(PORT).to_string())
 }
 
 /// A client that reaches every node must not follow a redirection across a cut.
 fn refuse_across_a_cut(cluster: &Cluster, from: &Name, address: &str) -> Result<(), String> {
-    let there = |node: &&Node| node.address(PORT).to_string() == address;
+    let there = |node: &&Node| node.endpoint(PORT).to_string() == address;
     match cluster.nodes.iter().find(there) {
         Some(other) if cluster.barrier.is_between(from, &other.name) => {
             Err(format!("redirected to {address}, which is partitioned from {from}"))

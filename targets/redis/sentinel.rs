@@ -7,7 +7,6 @@
 //! Plain replication works the same way, except that a client asks its own server with `ROLE`.
 
 use std::collections::{BTreeMap, HashMap};
-use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -21,7 +20,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::outcome::{Trouble, classify};
 use super::sentinels::{Location, Sentinels, connect_to};
-use super::topology::{self, LIMIT, ask};
+use super::topology::{self, LIMIT, ask, field, info};
 use super::{
     PORT, connect, group, node_address, open, read_settings, refuse_across_a_cut, register,
 };
@@ -39,6 +38,7 @@ const STRAGGLERS: Duration = Duration::from_millis(500);
 pub struct SentinelDriver {
     /// At the servers and at the sentinels.
     login: Login,
+    database: u64,
     reads_replica: bool,
     /// Replicas that have to confirm each write.
     wait: u32,
@@ -49,7 +49,7 @@ pub struct SentinelDriver {
 }
 
 impl SentinelDriver {
-    /// `config` has the login, `sentinels` and `group`, or is null.
+    /// `config` has the login, `database`, `sentinels` and `group`, or is null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -57,17 +57,7 @@ impl SentinelDriver {
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
     ) -> Result<SentinelDriver, Vec<Mistake>> {
-        let (mut login, mut sentinels, mut mistakes) = Default::default();
-        if !config.is_null()
-            && let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes)
-        {
-            login = Login::take(&mut section, &mut mistakes);
-            sentinels = Sentinels::take(&mut section, &mut mistakes);
-            section.finish(&mut mistakes);
-        }
-        let (reads_replica, wait) = read_settings("redis-sentinel", &login, settings, mistakes)?;
-        let (sentinels, locators) = (Some(Arc::new(sentinels)), Mutex::default());
-        Ok(SentinelDriver { login, reads_replica, wait, sentinels, locators })
+        SentinelDriver::read(config, settings, true)
     }
 
     /// The driver `redis-replication`: a primary and its replicas, without failover.
@@ -75,17 +65,39 @@ impl SentinelDriver {
         config: &serde_json::Value,
         settings: &BTreeMap<String, String>,
     ) -> Result<SentinelDriver, Vec<Mistake>> {
-        let mut mistakes = Vec::new();
-        let login = Login::alone("redis-replication", config, &mut mistakes);
-        let (reads_replica, wait) = read_settings("redis-replication", &login, settings, mistakes)?;
-        let locators = Mutex::default();
-        Ok(SentinelDriver { login, reads_replica, wait, sentinels: None, locators })
+        SentinelDriver::read(config, settings, false)
+    }
+
+    fn read(
+        config: &serde_json::Value,
+        settings: &BTreeMap<String, String>,
+        has_sentinels: bool,
+    ) -> Result<SentinelDriver, Vec<Mistake>> {
+        let (mut login, mut database, mut sentinels, mut mistakes) = Default::default();
+        if !config.is_null()
+            && let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes)
+        {
+            login = Login::take(&mut section, &mut mistakes);
+            match section.take("database").map(|it| it.as_u64().ok_or(it)) {
+                Some(Ok(number)) => database = number,
+                Some(Err(it)) => mistakes.push(section.not_accepted("database", it, "a number")),
+                None => {}
+            }
+            if has_sentinels {
+                sentinels = Sentinels::take(&mut section, &mut mistakes);
+            }
+            section.finish(&mut mistakes);
+        }
+        let name = if has_sentinels { "redis-sentinel" } else { "redis-replication" };
+        let (reads_replica, wait) = read_settings(name, &login, settings, mistakes)?;
+        let (sentinels, locators) = (has_sentinels.then(|| Arc::new(sentinels)), Mutex::default());
+        Ok(SentinelDriver { login, database, reads_replica, wait, sentinels, locators })
     }
 
     fn locator(&self, cluster: &Cluster, node: &Node) -> Locator {
         let locations = match &self.sentinels {
             Some(sentinels) => sentinels.of(cluster, node),
-            None => vec![Location { address: node.address(PORT).to_string(), node: None }],
+            None => vec![Location { address: node.endpoint(PORT).to_string(), node: None }],
         };
         Locator {
             login: self.login.clone(),
@@ -158,6 +170,7 @@ impl Driver for SentinelDriver {
             locator: Arc::clone(locator),
             node: node.clone(),
             cluster: cluster.clone(),
+            database: self.database,
             reads_replica: self.reads_replica,
             wait: self.wait,
             primary: None,
@@ -195,7 +208,7 @@ impl Driver for SentinelDriver {
 
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         let claim = |node: Node| {
-            let (login, address) = (self.login.clone(), node.address(PORT).to_string());
+            let (login, address) = (self.login.clone(), node.endpoint(PORT).to_string());
             async move {
                 let role: Vec<RedisValue> = ask(&login, &address, &redis::cmd("ROLE")).await?;
                 Ok(primary_by_role(&role, &address).filter(|primary| *primary == address))
@@ -206,7 +219,7 @@ impl Driver for SentinelDriver {
             Some(sentinels) => self.ask_sentinels(sentinels, cluster).await?,
             None => best_answer(cluster, claim).await?,
         };
-        let is_there = |node: &&Node| Some(node.address(PORT).to_string()) == address;
+        let is_there = |node: &&Node| Some(node.endpoint(PORT).to_string()) == address;
         Ok(cluster.nodes.iter().find(is_there).map(|node| node.name.clone()))
     }
 }
@@ -315,9 +328,10 @@ struct Server {
 }
 
 impl Server {
-    async fn open(login: &Login, address: String, time: TimeToConnect) -> Result<Server, Trouble> {
-        let connection = open(login, &address, time).await.map_err(Trouble::Refused)?;
-        Ok(Server { address, connection })
+    /// The address of its primary, if it is a replica. The account need not be allowed to ask.
+    async fn upstream(&mut self) -> Option<String> {
+        let role = redis::cmd("ROLE").query_async::<Vec<_>>(&mut self.connection).await.ok()?;
+        primary_by_role(&role, &self.address).filter(|primary| *primary != self.address)
     }
 
     async fn send(&mut self, command: &Cmd) -> Result<RedisValue, Trouble> {
@@ -331,6 +345,7 @@ struct SentinelClient {
     locator: Arc<Locator>,
     node: Node,
     cluster: Cluster,
+    database: u64,
     reads_replica: bool,
     wait: u32,
     /// Whom the sentinel named when it was last asked.
@@ -382,45 +397,59 @@ impl SentinelClient {
                     .map_err(Trouble::Refused)?;
                 primary
             }
-            None => {
-                let time = self.cluster.surroundings.time_to_connect();
-                Server::open(&self.locator.login, self.ask_sentinel(time).await?, time).await?
-            }
+            None => self.open_primary().await.map_err(Trouble::Refused)?,
         };
         let answer = primary.send(command).await?;
         self.primary = Some(primary);
         Ok(answer)
     }
 
-    async fn ask_sentinel(&self, time: TimeToConnect) -> Result<String, Trouble> {
-        let address = self.locator.primary(&self.cluster, &self.node.name, time).await;
-        let address = node_address(&self.cluster, address.map_err(Trouble::Refused)?);
-        let address = self.resolve_by_role(address).await;
-        refuse_across_a_cut(&self.cluster, &self.node.name, &address).map_err(Trouble::Refused)?;
-        Ok(address)
+    async fn open(&self, address: String, time: TimeToConnect) -> Result<Server, String> {
+        let mut connection = open(&self.locator.login, &address, time).await?;
+        if self.database != 0 {
+            let mut select = redis::cmd("SELECT");
+            time.connect(&address, select.arg(self.database).exec_async(&mut connection)).await?;
+        }
+        Ok(Server { address, connection })
     }
 
-    /// A replica reports its primary as configured, often by a name that only the nodes can resolve. That
-    /// is the node with this port that reports to be a primary.
-    async fn resolve_by_role(&self, named: String) -> String {
-        if self.locator.sentinels.is_some() || named.parse::<SocketAddr>().is_ok() {
+    /// The named server may be a replica that accepts writes: a link in a chain, or a deposed primary.
+    async fn open_primary(&self) -> Result<Server, String> {
+        let time = self.cluster.surroundings.time_to_connect();
+        let mut named = self.locator.primary(&self.cluster, &self.node.name, time).await?;
+        let mut hops = if self.locator.sentinels.is_some() { 0 } else { self.cluster.nodes.len() };
+        loop {
+            let address = self.resolve(node_address(&self.cluster, named)).await;
+            refuse_across_a_cut(&self.cluster, &self.node.name, &address)?;
+            let mut server = self.open(address.clone(), time).await?;
+            match time.connect(&address, async { Ok::<_, String>(server.upstream().await) }).await?
+            {
+                None => return Ok(server),
+                Some(upstream) if hops > 0 => (named, hops) = (upstream, hops - 1),
+                Some(upstream) => return Err(format!("{address} is a replica of {upstream}")),
+            }
+        }
+    }
+
+    /// A replica reports its primary as configured: often by a name that only the nodes can resolve, or with a
+    /// TLS port. That is the node which is a primary, and has the port of that name or the replica's history.
+    async fn resolve(&self, named: String) -> String {
+        let (nodes, login) = (&self.cluster.nodes, &self.locator.login);
+        let is_node = nodes.iter().any(|node| node.endpoint(PORT).to_string() == named);
+        if is_node || self.locator.sentinels.is_some() {
             return named;
         }
-        let addresses = self.cluster.nodes.iter().map(|node| node.address(PORT));
-        let mut roles: JoinSet<_> = addresses
-            .filter(|address| named.ends_with(&format!(":{}", address.port())))
-            .map(|address| {
-                let (login, address) = (self.locator.login.clone(), address.to_string());
-                async move {
-                    let role: Vec<RedisValue> =
-                        ask(&login, &address, &redis::cmd("ROLE")).await.ok()?;
-                    primary_by_role(&role, &address).filter(|primary| *primary == address)
-                }
-            })
-            .collect();
-        while let Some(role) = roles.join_next().await {
-            if let Ok(Some(primary)) = role {
-                return primary;
+        let own = info(login, &self.node).await.unwrap_or_default();
+        let mut infos = JoinSet::from_iter(nodes.iter().cloned().map(|node| {
+            let login = login.clone();
+            async move { (node.endpoint(PORT), info(&login, &node).await.unwrap_or_default()) }
+        }));
+        let is_name = named.parse::<std::net::SocketAddr>().is_err();
+        while let Some(Ok((address, info))) = infos.join_next().await {
+            let is_meant = is_name && named.ends_with(&format!(":{}", address.port()))
+                || field(&info, "master_replid") == field(&own, "master_replid");
+            if is_meant && field(&info, "role") == Some("master") {
+                return address.to_string();
             }
         }
         named
@@ -431,7 +460,9 @@ impl SentinelClient {
             Some(own) => own,
             None => {
                 let time = self.cluster.surroundings.time_to_connect();
-                Server::open(&self.locator.login, self.node.address(PORT).to_string(), time).await?
+                self.open(self.node.endpoint(PORT).to_string(), time)
+                    .await
+                    .map_err(Trouble::Refused)?
             }
         };
         let answer = own.send(command).await?;

@@ -13,14 +13,13 @@ use super::{PORT, connect, node_address};
 use crate::containers::Container;
 use crate::driver::{Cluster, Node};
 use crate::login::Login;
+use crate::loopback::url_host;
 use crate::section::{Mistake, Section};
 
 /// A co-located sentinel listens this far above its server: on 26379 for 6379.
 const ABOVE_SERVER: u16 = 20000;
 /// The default port, and those that further sentinels usually get.
 const USUAL_PORTS: RangeInclusive<u16> = 26379..=26399;
-/// The group of the built-in target, which wins if several match.
-const USUAL_GROUP: &str = "main";
 
 /// The fields `sentinels` and `group` of the driver's section.
 #[derive(Debug, Default)]
@@ -66,8 +65,8 @@ impl Sentinels {
         if all.iter().any(is_own) {
             all.retain(is_own);
         } else if all.is_empty() {
-            let port = node.address(PORT).port().saturating_add(ABOVE_SERVER);
-            let address = format!("{}:{port}", node.ip);
+            let port = node.endpoint(PORT).port().saturating_add(ABOVE_SERVER);
+            let address = format!("{}:{port}", url_host(node.ip));
             all.push(Location { address, node: Some(node.name.clone()) });
         } else {
             // Spreads the clients over the sentinels.
@@ -82,7 +81,7 @@ impl Sentinels {
         let containers = cluster.containers();
         let at = |container: &Container, port: u16| {
             let node = cluster.nodes.iter().find(|node| node.name == container.name);
-            let ip = node.map_or(container.ip, |node| node.ip);
+            let ip = url_host(node.map_or(container.ip, |node| node.ip));
             Location { address: format!("{ip}:{port}"), node: Some(container.name.clone()) }
         };
         let mut found = Vec::new();
@@ -142,18 +141,17 @@ fn choose(cluster: &Cluster, groups: &[HashMap<String, String>]) -> Result<Strin
     let is_ours = |group: &&HashMap<String, String>| {
         let field = |name: &str| group.get(name).map_or("", String::as_str);
         let address = node_address(cluster, format!("{}:{}", field("ip"), field("port")));
-        groups.len() == 1 || cluster.nodes.iter().any(|it| it.address(PORT).to_string() == address)
+        groups.len() == 1 || cluster.nodes.iter().any(|it| it.endpoint(PORT).to_string() == address)
     };
     let name = |group: &HashMap<String, String>| group.get("name").cloned();
     let ours: Vec<String> = groups.iter().filter(is_ours).filter_map(name).collect();
     let all: Vec<String> = groups.iter().filter_map(name).collect();
     match &ours[..] {
         [only] => Ok(only.clone()),
-        _ if all.iter().any(|it| it == USUAL_GROUP) => Ok(USUAL_GROUP.into()),
         _ if all.is_empty() => Err("it monitors no group".into()),
         _ => Err(format!(
-            "it monitors the groups {}. Choose one with `redis-sentinel: {{ group: NAME }}` in a \
-             target file",
+            "it monitors the groups {}. Give the address of a server of one group, or choose it with \
+             `redis-sentinel: {{ group: NAME }}` in a target file",
             all.join(", ")
         )),
     }
@@ -232,5 +230,6 @@ mod tests {
         assert_eq!(chosen(&[("main", "203.0.113.1"), ("jobs", "db-2")]).unwrap(), "jobs");
         assert!(chosen(&[("a", "db-1"), ("b", "db-2")]).unwrap_err().contains("groups a, b"));
         assert!(chosen(&[]).is_err());
+        assert!(chosen(&[("main", "203.0.113.1"), ("staging", "203.0.113.2")]).is_err());
     }
 }

@@ -41,7 +41,7 @@ pub async fn primaries(login: &Login, cluster: &Cluster) -> Result<Vec<Name>, St
 async fn claim(login: Login, node: Node) -> Result<Option<(Claim, Name)>, String> {
     let mut command = redis::cmd("CLUSTER");
     command.arg("NODES");
-    let claim = match ask::<String>(&login, &node.address(PORT).to_string(), &command).await {
+    let claim = match ask::<String>(&login, &node.endpoint(PORT).to_string(), &command).await {
         Ok(answer) => own_claim(&answer),
         Err(error) if !error.contains(STANDALONE) => return Err(error),
         Err(error) => match standalone_role(&info(&login, &node).await?) {
@@ -53,17 +53,16 @@ async fn claim(login: Login, node: Node) -> Result<Option<(Claim, Name)>, String
 }
 
 /// Rejects several nodes without cluster mode: replicas would reject all writes, and unrelated servers would
-/// look inconsistent. A single server works.
+/// look inconsistent. A single primary works.
 pub async fn require_cluster_mode(login: &Login, cluster: &Cluster) -> Result<(), String> {
-    if cluster.nodes.len() == 1 {
-        return Ok(());
-    }
     let infos = answers(cluster, |node| {
         let login = login.clone();
         async move { info(&login, &node).await }
     });
     let infos = infos.await.unwrap_or_default();
-    let standalone = infos.iter().filter(|(_, info)| standalone_role(info).is_some());
+    let is_unusable = |role| cluster.nodes.len() > 1 || role != "master";
+    let standalone =
+        infos.iter().filter(|(_, info)| standalone_role(info).is_some_and(is_unusable));
     match standalone.map(|(node, _)| node).min_by_key(|node| node.index) {
         None => Ok(()),
         Some(node) => Err(format!(
@@ -71,7 +70,7 @@ pub async fn require_cluster_mode(login: &Login, cluster: &Cluster) -> Result<()
              (cluster-enabled yes). As `--target` or `driver:`, use `redis-sentinel` if sentinels \
              manage these servers, or `redis-replication` for plain replication.",
             node.name,
-            node.address(PORT)
+            node.endpoint(PORT)
         )),
     }
 }
@@ -84,7 +83,7 @@ pub async fn version(login: &Login, node: &Node) -> Option<String> {
 }
 
 pub async fn info(login: &Login, node: &Node) -> Result<String, String> {
-    ask(login, &node.address(PORT).to_string(), &redis::cmd("INFO")).await
+    ask(login, &node.endpoint(PORT).to_string(), &redis::cmd("INFO")).await
 }
 
 /// A field of the response to `INFO`.

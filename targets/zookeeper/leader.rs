@@ -1,6 +1,6 @@
 //! Who leads now, by the command `srvr` that every server answers.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
@@ -10,6 +10,7 @@ use tokio::net::TcpStream;
 use super::PORT;
 use crate::driver::{Cluster, Node};
 use crate::login::Login;
+use crate::members::Replication;
 
 /// How long a server may take to answer.
 const LIMIT: Duration = Duration::from_secs(3);
@@ -21,7 +22,7 @@ pub async fn find(login: &Login, cluster: &Cluster) -> Result<Option<Name>, Stri
     for node in cluster.nodes.clone() {
         let login = login.clone();
         tasks.spawn(async move {
-            let answer = tokio::time::timeout(LIMIT, ask(&login, node.address(PORT))).await;
+            let answer = tokio::time::timeout(LIMIT, ask(&login, node.endpoint(PORT))).await;
             (node.name, answer.unwrap_or_else(|_| Err(std::io::ErrorKind::TimedOut.into())))
         });
     }
@@ -39,18 +40,28 @@ pub async fn find(login: &Login, cluster: &Cluster) -> Result<Option<Name>, Stri
     Ok(best.map(|(_, name)| name))
 }
 
-async fn ask(login: &Login, address: SocketAddrV4) -> std::io::Result<String> {
-    let way = login.way(address).await?;
-    let mut stream = TcpStream::connect(way.address).await?;
+async fn ask(login: &Login, address: SocketAddr) -> std::io::Result<String> {
+    let way = login.way_to(address).await?;
+    let mut stream = TcpStream::connect(way.endpoint()).await?;
     stream.write_all(b"srvr").await?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).await?;
     Ok(answer)
 }
 
+/// `None` if `srvr` is disabled.
+pub async fn replication(login: &Login, address: SocketAddr) -> Option<Replication> {
+    let response = tokio::time::timeout(LIMIT, ask(login, address)).await.ok()?.ok()?;
+    Some(match response.lines().find_map(|line| line.strip_prefix("Mode:"))?.trim() {
+        "leader" | "standalone" => Replication::Primary,
+        "follower" | "observer" => Replication::Running,
+        mode => Replication::Stopped(format!("its mode is {mode}; see its log")),
+    })
+}
+
 /// What a server says of its version: `3.8.0`, without the revision of its source.
 pub async fn version(login: &Login, node: &Node) -> Option<String> {
-    let answer = tokio::time::timeout(LIMIT, ask(login, node.address(PORT))).await.ok()?.ok()?;
+    let answer = tokio::time::timeout(LIMIT, ask(login, node.endpoint(PORT))).await.ok()?.ok()?;
     let version = answer.lines().find_map(|line| line.strip_prefix("Zookeeper version:"))?;
     version.trim().split(['-', ',']).next().map(str::to_string)
 }

@@ -1,6 +1,6 @@
 //! The members of an ensemble, from the znode `/zookeeper/config`.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 use super::session::Session;
 use crate::connecting::TimeToConnect;
@@ -8,7 +8,7 @@ use crate::login::Login;
 use crate::members::{CONNECT_LIMIT, Member, Roles, correct_ports, is_wildcard, split_address};
 
 /// The four-letter word `conf` would need no session, but it is disabled by default.
-pub async fn ask(login: &Login, address: SocketAddrV4) -> Result<Vec<Member>, String> {
+pub async fn ask(login: &Login, address: SocketAddr) -> Result<Vec<Member>, String> {
     let session = Session::new(login.clone(), address);
     let client = session.open(TimeToConnect::new(CONNECT_LIMIT)).await?;
     let config = client.get_config().await;
@@ -16,11 +16,15 @@ pub async fn ask(login: &Login, address: SocketAddrV4) -> Result<Vec<Member>, St
         config.map_err(|error| format!("{address}: cannot read /zookeeper/config: {error}"))?;
     // `SessionTrackerImpl.initializeNextSessionId` puts the low byte of the server's ID there.
     let [own, ..] = client.session_id().0.to_be_bytes();
-    parse(&String::from_utf8_lossy(&config), own, address)
+    let mut members = parse(&String::from_utf8_lossy(&config), own, address)?;
+    if let Some(own) = members.iter_mut().find(|member| member.is_self) {
+        own.status.replication = super::leader::replication(login, address).await;
+    }
+    Ok(members)
 }
 
 /// `own` is the low byte of the asked server's ID.
-fn parse(config: &str, own: u8, asked: SocketAddrV4) -> Result<Vec<Member>, String> {
+fn parse(config: &str, own: u8, asked: SocketAddr) -> Result<Vec<Member>, String> {
     let mut members = Vec::new();
     for line in config.lines() {
         let Some(server) = line.strip_prefix("server.") else { continue };

@@ -95,7 +95,7 @@ impl Driver for ZooKeeperDriver {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());
         let mut all = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
         let sessions = all.entry(place).or_insert_with(|| {
-            let session = || Session::new(self.login.clone(), node.address(PORT));
+            let session = || Session::new(self.login.clone(), node.endpoint(PORT));
             Arc::new(Sessions { local: session(), synced: session(), agreed: session() })
         });
         Ok(Box::new(ZooKeeperClient {
@@ -116,7 +116,7 @@ impl Driver for ZooKeeperDriver {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
-        let session = Session::new(self.login.clone(), node.address(PORT));
+        let session = Session::new(self.login.clone(), node.endpoint(PORT));
         Ok(Box::new(LockClient::new(session, cluster.surroundings.clone())))
     }
 
@@ -129,7 +129,7 @@ impl Driver for ZooKeeperDriver {
         _cluster: &Cluster,
         node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
-        Some(members::ask(&self.login, node.address(PORT)).await)
+        Some(members::ask(&self.login, node.endpoint(PORT)).await)
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {

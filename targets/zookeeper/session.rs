@@ -4,7 +4,7 @@
 //! cut of eight seconds it may take six more, which would count against the database. So a
 //! session that lost its connection is given up and the next request opens another one.
 
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,12 +22,12 @@ const PING_LIMIT: Duration = Duration::from_secs(4);
 pub struct Session {
     login: Login,
     /// The one server that it talks to.
-    address: SocketAddrV4,
+    address: SocketAddr,
     open: Shared<(Client, Arc<Way>)>,
 }
 
 impl Session {
-    pub fn new(login: Login, address: SocketAddrV4) -> Session {
+    pub fn new(login: Login, address: SocketAddr) -> Session {
         Session { login, address, open: Shared::default() }
     }
 
@@ -42,8 +42,8 @@ impl Session {
                 .with_session_timeout(SESSION_TIMEOUT)
                 .with_connection_timeout(PING_LIMIT)
                 .with_fail_eagerly();
-            let way = login.way(address).await.map_err(|error| error.to_string())?;
-            let client = connector.connect(&way.address.to_string()).await;
+            let way = login.way_to(address).await.map_err(|error| error.to_string())?;
+            let client = connector.connect(&way.endpoint().to_string()).await;
             let client = client.map_err(|error| error.to_string())?;
             if let (Some(user), Some(password)) = (&login.user, &login.password) {
                 // Not with the request for a session: a server with TLS may then answer neither.
