@@ -38,6 +38,19 @@ impl Topology {
             shard_leaders: folder.shard_leaders().context("shard-leaders.jsonl")?,
         })
     }
+
+    /// Drops the bypasses that consist of applications, which `report` can name after the run.
+    pub fn without(mut self, applications: &[String]) -> Topology {
+        // As in `shop.py (python3, process 4711)`, `container 10.0.0.9` and `deployment/shop`.
+        let is_application = |recorded: &String| {
+            let words = recorded.split([' ', '(', ',', '/']).filter(|it| !it.is_empty());
+            let mut names = words.chain(recorded.split(" (").next());
+            names.any(|name| applications.iter().any(|it| it == name))
+        };
+        self.bypasses.iter_mut().for_each(|it| it.containers.retain(|name| !is_application(name)));
+        self.bypasses.retain(|it| !it.containers.is_empty());
+        self
+    }
 }
 
 /// `ending` says why the run ended early, if it did.
@@ -85,8 +98,8 @@ pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<String> {
     let sentence = |partition: &Partition| {
         let reason = suspected_bypass(inputs, &context, partition)?;
         Some(format!(
-            "partition \"{}\" may have been bypassed: {reason}. Make them nodes{how}. If they take no part in \
-             failovers, list them under `applications` in the target file, or set `failover: false` there",
+            "partition \"{}\" may have been bypassed: {reason}. If they take no part in failovers, run \
+             `splitbrain report` with `--failover=false` or `--applications NAME`. Otherwise make them nodes{how}",
             partition.name
         ))
     };

@@ -13,7 +13,7 @@ use super::checks::{CheckDef, Role, available};
 use super::diagnosis::leaders::spans;
 use super::evidence::Gaps;
 use super::replicas::{self, Events, Replicas};
-use super::{CommandRun, Recorded, cap, recovery, window};
+use super::{ClusterOutcome, CommandRun, Recorded, cap, recovery, window};
 use crate::store::RunFolder;
 use crate::store::exits::Exits;
 use crate::store::node_logs::Logs;
@@ -30,6 +30,7 @@ pub(crate) struct Processes {
     /// `None` if everything recovered.
     pub recovery: Result<Option<Recovery>, recovery::Incomplete>,
     pub command: Option<CommandRun>,
+    pub cluster: Option<ClusterOutcome>,
 }
 
 impl Processes {
@@ -45,6 +46,7 @@ impl Processes {
                 false => Ok(folder.recovery().context("recovery.json")?),
             },
             command: CommandRun::read(folder, recorded)?,
+            cluster: ClusterOutcome::read(folder, &recorded.plan.target.survey),
         })
     }
 }

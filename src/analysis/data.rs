@@ -229,6 +229,9 @@ impl RunData {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Scope {
     pub target: String,
+    /// The database, if `target` is the name of the file of an existing cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
     /// As the target's version command printed it; `None` if it has none.
     pub version: Option<String>,
     pub settings: BTreeMap<String, String>,
@@ -256,9 +259,10 @@ pub struct Scope {
 impl Scope {
     /// `etcd 3.4.23`.
     pub fn target_and_version(&self) -> String {
+        let name = self.product.as_ref().unwrap_or(&self.target);
         match &self.version {
-            Some(version) => format!("{} {version}", self.target),
-            None => self.target.clone(),
+            Some(version) => format!("{name} {version}"),
+            None => name.clone(),
         }
     }
 

@@ -9,6 +9,7 @@ mod cap;
 pub mod check;
 pub(crate) mod checks;
 mod circumstances;
+mod cluster;
 mod conditions;
 mod context;
 pub mod cost;
@@ -81,6 +82,7 @@ use checks::linearizable::LINEARIZABLE;
 use checks::{CheckDef, durable};
 pub(crate) use checks::{Role, ServerFailure};
 pub(crate) use circumstances::{unpack_circumstances, with_circumstances};
+pub(crate) use cluster::ClusterOutcome;
 pub(crate) use conditions::conditions;
 use context::{Context, Processes};
 pub use cost::{Choice, Cost, Step, Wait};
@@ -202,6 +204,7 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
     let mut partitions = folder.partitions().context("partitions.jsonl")?;
     let mut faults = folder.faults().context("faults.jsonl")?;
     name_records(&mut partitions, &mut faults, Spelling::Display);
+    let topology = cap::Topology::read(folder)?.without(&plan.target.applications);
     Ok(Recorded {
         plan,
         record: folder.record().context("run.json")?,
@@ -211,7 +214,7 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         process_facts: folder.process_facts().context("processes.jsonl")?,
         triggers: folder.triggers().context("triggers.jsonl")?,
         links: links(&folder.links()).context("links.jsonl")?,
-        topology: cap::Topology::read(folder)?,
+        topology,
         outside_files: outside_files::read(folder)?,
         unconfirmed_options: folder
             .read_json_or_default(UNCONFIRMED_OPTIONS)

@@ -16,7 +16,7 @@ pub fn untested_failover(recorded: &Recorded, leaders: &[(Time, Name)]) -> Optio
     (!partitions.is_empty() && !partitions.iter().any(is_tested)).then(|| {
         format!(
             "no partition caused a failover, and no node is known to be the operator of {resource}. Name its \
-             pods with `--operator`, or set `failover: false` in the target file"
+             pods with `--operator`, or add `--failover=false`"
         )
     })
 }

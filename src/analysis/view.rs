@@ -89,6 +89,7 @@ fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
     let Recorded { plan, record, .. } = recorded;
     Scope {
         target: plan.target.name.clone(),
+        product: plan.target.folder.as_ref().and(plan.target.survey.product.clone()),
         version: record.target_version.clone(),
         settings: plan.target.settings.clone(),
         sysctl: plan.target.sysctl.clone(),

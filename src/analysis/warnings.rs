@@ -27,6 +27,7 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .chain(files)
         .chain(unconfirmed_warning(&data.unconfirmed_options).map(|it| it + "."))
         .chain(data.plan.survey_warnings())
+        .chain(data.plan.replica_warnings())
         .chain(of_replicas(data))
         .chain(command)
         .collect()

@@ -59,7 +59,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
             commands::targets::execute(&install.target, &install.arguments)
         }
         CommandArgs::Doctor(WithTarget { target, arguments }) => {
-            commands::doctor::execute(&target, arguments.json)
+            commands::doctor::execute(&target, &arguments.cluster, arguments.doctor.json)
         }
         CommandArgs::DriverTest(arguments) => commands::driver_test::execute(&arguments),
         CommandArgs::Heal(WithTarget { target, .. }) => commands::heal::execute(&target),

@@ -20,7 +20,10 @@ const COMMAND_HEADINGS: [(&str, &str); 5] = [
 /// declare most of these flags.
 const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     ("Target", &["target", "set", "config", "without", "control", "node", "node-count", "latency"]),
-    ("Existing cluster", &["attach", "discover", "compose", "supporting", "yes"]),
+    (
+        "Existing cluster",
+        &["attach", "discover", "compose", "supporting", "failover", "applications", "yes"],
+    ),
     (
         "Kubernetes",
         &["kube", "context", "namespace", "container", "operator", "agent-image", "allow-delete"],

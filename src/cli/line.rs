@@ -15,7 +15,7 @@ use super::commands::prune::PruneArgs;
 use super::commands::report::ReportArgs;
 use super::commands::show::ShowArgs;
 use super::{
-    AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArguments,
+    AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArgs,
     DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments, MatrixArguments,
     PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArgs,
     WithTarget, help, tips,
@@ -54,7 +54,7 @@ pub(crate) enum CommandArgs {
     Init(InitArgs),
     /// Check prerequisites on this host or an existing cluster and suggest fixes
     #[command(mut_args(|flag| TargetUse::Doctor.adapt(flag)))]
-    Doctor(WithTarget<DoctorArguments>),
+    Doctor(WithTarget<DoctorArgs>),
     /// Manage the software that targets require
     Targets {
         #[command(subcommand)]

@@ -9,6 +9,7 @@ mod mapping;
 mod options;
 mod target;
 mod tips;
+mod urls;
 
 use std::env;
 use std::time::Duration;
@@ -26,8 +27,8 @@ use crate::support::screen::{Screen, say};
 pub(crate) use check::CheckFlags;
 pub(crate) use line::{AFTER_HELP, CommandArgs, Invocation, TargetsArgs, parse};
 pub(crate) use options::{
-    COST_EXIT_CODES, CostArgs, DivergesOption, DriverTestArgs, HuntArgs, OverrideOptions, PlanArgs,
-    RunArgs, UpArgs, UpOptions,
+    COST_EXIT_CODES, CostArgs, DivergesOption, DoctorArgs, DriverTestArgs, HuntArgs,
+    OverrideOptions, PlanArgs, RunArgs, UpArgs, UpOptions,
 };
 pub use options::{CommandOptions, HuntOptions, RunOptions};
 pub use target::{ExistingCluster, TargetSource};
@@ -37,7 +38,10 @@ pub(crate) use target::{Selection, TargetArgs, TargetUse, WithTarget};
 ///
 /// Call it before any thread starts: only a single-threaded process can enter the sandbox.
 pub fn main() -> Exit {
-    parse(env::args_os()).map_or_else(|error| usage(&error), Invocation::execute)
+    match urls::without_passwords(env::args_os().collect()) {
+        Ok(arguments) => parse(arguments).map_or_else(|error| usage(&error), Invocation::execute),
+        Err(error) => commands::refuse(error),
+    }
 }
 
 /// The commands and flags that [`main`] accepts, for generating man pages and shell completions.

@@ -7,11 +7,14 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
-use super::{HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource, UpArguments};
+use super::{
+    DoctorArguments, HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource,
+    UpArguments,
+};
 use crate::campaign::hunt::families;
 use crate::spec::RunRequest;
 use crate::spec::command::UserCommand;
-use crate::spec::{Assumed, Diverges, Overrides, Tolerance};
+use crate::spec::{Assumed, Diverges, FailoverFlags, Overrides, Tolerance};
 
 // Comments on these structs are not doc comments: clap would make them the description of the command.
 
@@ -148,6 +151,14 @@ impl CommandOptions {
 
 fn timeout(text: &str) -> Result<Duration, String> {
     Some(super::duration(text)?).filter(|it| !it.is_zero()).ok_or("must not be zero".into())
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DoctorArgs {
+    #[command(flatten)]
+    pub doctor: DoctorArguments,
+    #[command(flatten)]
+    pub cluster: FailoverFlags,
 }
 
 #[derive(Debug, Args)]

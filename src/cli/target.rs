@@ -7,6 +7,7 @@ use clap::builder::Resettable;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use splitbrain_targets::maelstrom;
 
+use crate::spec::url::is_url;
 use crate::spec::{PodSelection, TargetRef, TargetSource as Source, quoted};
 
 /// Why a command without a confirmation rejects pods.
@@ -43,10 +44,9 @@ pub struct TargetSource {
 #[derive(Debug, Clone, Default, Args)]
 #[non_exhaustive]
 pub struct ExistingCluster {
-    /// Use the existing cluster on this host with these client addresses, one per node. `--target`
-    /// selects the driver
-    #[arg(long, value_name = "HOST:PORT,...", value_delimiter = ',')]
-    #[arg(group = "source", requires = "target")]
+    /// Use an existing cluster on this host: a connection URL such as postgres://app@localhost/shop, or the
+    /// client address of each node. A URL implies `--discover`, and so do addresses without `--target`
+    #[arg(long, value_name = "URL|HOST:PORT,...", value_delimiter = ',', group = "source")]
     pub attach: Vec<String>,
     /// Ask the cluster for its other members, so that `--attach` needs only one address. With `--kube`, select
     /// the database pods without their poolers, and propose their operator. `doctor` prints a target file
@@ -203,6 +203,12 @@ impl TargetArgs {
         self.source.existing.discover
     }
 
+    /// Whether `--attach` has a URL, or comes without `--target`.
+    pub(crate) fn implies_discovery(&self) -> bool {
+        let mut attach = self.source.existing.attach.iter();
+        attach.any(|it| is_url(it) || self.target.is_none())
+    }
+
     /// The target of a command that takes at most one. The error is a message for the user.
     pub(crate) fn select(&self, usage: TargetUse) -> Result<Selection, String> {
         let target = self.select_all(&[], usage)?.pop();
@@ -215,7 +221,15 @@ impl TargetArgs {
         positional: &[String],
         usage: TargetUse,
     ) -> Result<Vec<TargetRef>, String> {
-        let given = self.source.given();
+        let mut given = self.source.given();
+        if let Source::Attach { addresses, .. } = &mut given
+            && is_url(addresses)
+        {
+            *addresses = super::urls::accept(addresses)?.to_string();
+            if let Some(reason) = usage.rejection(Flag::Discover) {
+                return Err(format!("cannot use a URL in `--attach`: {reason}"));
+            }
+        }
         if let (None, [option, ..]) = (given.flag(), &given.options()[..]) {
             return Err(match &**option {
                 "--supporting" => {
@@ -251,7 +265,9 @@ impl TargetArgs {
             [] if matches!(given, Source::Node(_)) => {
                 targets.push(TargetRef::new(maelstrom::NAME, given));
             }
-            [] if matches!(given, Source::Compose(_)) && usage.works_without_driver() => {
+            [] if matches!(given, Source::Compose(_) | Source::Attach { .. })
+                && usage.works_without_driver() =>
+            {
                 targets.push(TargetRef::new("", given));
             }
             [] if matches!(given, Source::Without(_)) => {
@@ -364,18 +380,19 @@ mod tests {
     }
 
     #[test]
-    fn an_existing_cluster_has_one_flag_and_addresses_need_a_target() {
+    fn an_existing_cluster_has_one_flag() {
         for command in ["run register", "plan register", "audit", "hunt", "up", "doctor", "heal"] {
             let read =
                 |flags| parse::<Invocation>(format!("splitbrain {command} {flags}").split(' '));
-            for flags in
-                ["-t etcd --attach a:1,b:2 --attach c:3", "-t etcd --compose kv", "--compose kv"]
-            {
+            for flags in [
+                "-t etcd --attach a:1,b:2 --attach c:3",
+                "-t etcd --compose kv",
+                "--compose kv",
+                "--attach a:1",
+            ] {
                 read(flags).unwrap();
             }
-            for flags in ["--attach a:1", "-t etcd --attach a:1 --compose kv"] {
-                assert!(read(flags).is_err(), "{command} {flags}");
-            }
+            assert!(read("-t etcd --attach a:1 --compose kv").is_err(), "{command}");
         }
     }
 }

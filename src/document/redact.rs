@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::source::{Place, Source};
+use crate::support::secrets::{self, Dialect};
 
 const PASSWORD: &str = "password";
 
@@ -30,6 +31,16 @@ fn only_line(place: &Place, line: &str, bytes: Range<usize>) -> Place {
 
 /// A line of a file as it may be shown: with dots for a password, one for each character.
 pub fn hide_password(line: &str) -> String {
+    let mut shown = hide_field(line);
+    if line.contains("://") {
+        for secret in secrets::find(line, Dialect::Shell).iter().map(|it| &line[it.range.clone()]) {
+            shown = shown.replace(secret, &"·".repeat(secret.chars().count()));
+        }
+    }
+    shown
+}
+
+fn hide_field(line: &str) -> String {
     let Some(at) = line.find(PASSWORD) else { return line.to_string() };
     let Some(colon) = line[at..].find(':').map(|colon| at + colon + 1) else {
         return line.to_string();
@@ -45,7 +56,7 @@ pub fn hide_password(line: &str) -> String {
         Some(_) => rest.len(),
     };
     let dots = "·".repeat(rest[..end].chars().count());
-    format!("{}{dots}{}", &line[..value], hide_password(&rest[end..]))
+    format!("{}{dots}{}", &line[..value], hide_field(&rest[end..]))
 }
 
 #[cfg(test)]

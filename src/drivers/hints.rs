@@ -72,7 +72,7 @@ const CAUSES: [(&[&str], &str); 17] = [
             "password missing",
             "using password: no",
         ],
-        "the server requires a login. Set `user` and `password` in a target file",
+        REQUIRES_LOGIN,
     ),
     (
         &[
@@ -85,7 +85,7 @@ const CAUSES: [(&[&str], &str); 17] = [
             "invalid username or password",
             "fatal: role \"",
         ],
-        "the server rejected the login. Check `user` and `password` in the target file",
+        WRONG_LOGIN,
     ),
     (
         &["fatal: database \"", "unknown database"],
@@ -100,6 +100,10 @@ const CAUSES: [(&[&str], &str); 17] = [
         "check the sentinels' addresses. A sentinel has its own port, 26379 by default",
     ),
 ];
+const REQUIRES_LOGIN: &str =
+    "the server requires a login. Set `user` and `password` in a target file";
+const WRONG_LOGIN: &str =
+    "the server rejected the login. Check `user` and `password` in the target file";
 const REQUIRES_TLS: &str = "the server requires TLS. Set `tls` in a target file";
 const NO_TLS: &str = "the server has no TLS on this port. Remove `tls`, or use its TLS port";
 /// Most servers drop a connection without an error if only one side uses TLS.
@@ -114,6 +118,21 @@ const DROPPED: [&str; 7] = [
 ];
 /// Others wait for the rest of what they take for a request.
 const UNANSWERED: [&str; 2] = ["cannot connect: no response", "connection timed out"];
+
+/// Whether the login is missing or wrong.
+pub fn is_of_login(error: &str) -> bool {
+    matches!(fix(error, &Json::Null), Some(REQUIRES_LOGIN | WRONG_LOGIN))
+}
+
+/// Whether a SQL server has declined to negotiate TLS.
+pub fn declines_tls(error: &str) -> bool {
+    error.contains("does not support TLS")
+}
+
+/// Whether nothing listens at the address.
+pub fn is_refused(error: &str) -> bool {
+    error.contains("Connection refused")
+}
 
 /// The fix for `error`, if its cause is known. `section` is the driver's.
 pub fn fix(error: &str, section: &Json) -> Option<&'static str> {

@@ -57,7 +57,9 @@ impl LeaderByCommand {
             return Ok(HostPath::fill_in(text)?.replace("{data}", &data.to_string_lossy()));
         }
         let port = self.port(node).map(|port| port.to_string()).unwrap_or_default();
-        Ok(text.replace("{ip}", &node.ip.to_string()).replace("{port}", &port))
+        Ok(text
+            .replace("{ip}", &splitbrain_targets::loopback::actual(node.ip).to_string())
+            .replace("{port}", &port))
     }
 
     /// The leader according to one node.
@@ -116,7 +118,8 @@ impl LeaderByCommand {
         };
         // For nodes that share an IP address.
         let by_port = |node: &Node| {
-            self.port(node).is_some_and(|port| addresses.contains(&*format!("{}:{port}", node.ip)))
+            self.port(node)
+                .is_some_and(|port| addresses.contains(&*node.endpoint(port).to_string()))
         };
         only(&by_host).or_else(|| only(&by_port)).or_else(|| only(&by_alias))
     }

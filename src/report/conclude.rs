@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use crate::analysis::story::Story;
-use crate::analysis::{RunData, Status, Summary, Workloads};
+use crate::analysis::{ClusterOutcome, RunData, Status, Summary, Workloads};
 use crate::report::{badge, html, json, junit, workloads};
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
@@ -82,6 +82,8 @@ struct SummaryFile<'a, R> {
     #[serde(skip_serializing_if = "Option::is_none")]
     lowered_rate: Option<R>,
     story: &'a Story,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster: Option<&'a ClusterOutcome>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     workloads: BTreeMap<&'a str, SummaryFile<'a, R>>,
 }
@@ -91,6 +93,7 @@ fn summary_file<'a>(data: &'a RunData, summary: &'a Summary) -> SummaryFile<'a, 
         summary,
         lowered_rate: data.plan.lowered_totals(),
         story: &data.diagnosis.story,
+        cluster: data.diagnosis.cluster.as_ref(),
         workloads: BTreeMap::new(),
     }
 }

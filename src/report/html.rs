@@ -147,6 +147,7 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         scope_line: scope_line(&data.scope)
             .into_iter()
             .chain(data.plan.target.nodes.topology().describe_roles().map(|it| ("roles", it)))
+            .chain(data.diagnosis.cluster.iter().map(|it| ("cluster", it.summary.clone())))
             .chain(data.plan.target.config.rows())
             .collect(),
         ladder,

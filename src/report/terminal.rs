@@ -305,7 +305,8 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     lines
 }
 
-/// The roles of the nodes, the path of the page, and the command that reproduces the run. They stay whole, to be copied.
+/// The state of an existing cluster, the roles of the nodes, the path of the page, and the command that reproduces
+/// the run. The last two stay whole, to be copied.
 pub(super) fn where_and_again(data: &RunData, screen: Screen) -> Vec<String> {
     let report = format!("report     {}/report.html", text::plain(&data.scope.folder));
     let output = data.diagnosis.command.as_ref().map(|_| {
@@ -313,8 +314,10 @@ pub(super) fn where_and_again(data: &RunData, screen: Screen) -> Vec<String> {
     });
     let roles = data.plan.target.nodes.topology().describe_roles();
     let roles = roles.map(|roles| format!("roles      {}", text::plain(&roles)));
-    roles
-        .into_iter()
+    let cluster = data.diagnosis.cluster.iter();
+    cluster
+        .flat_map(|it| paragraph("cluster    ", &it.summary, STEP, screen))
+        .chain(roles)
         .chain(output)
         .chain([report])
         .chain(reproduce(&data.scope.command, screen))

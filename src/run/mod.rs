@@ -10,6 +10,7 @@ mod controller;
 pub(crate) mod driver_test;
 mod feed;
 mod file_trigger;
+mod final_health;
 mod final_reads;
 pub mod generator;
 mod leaders;
@@ -217,6 +218,7 @@ impl Run<'_> {
         let Run { plan, folder, .. } = *self;
         let clock = Clock::start();
         self.monitor.set_clock(clock);
+        let mut deadline = None;
         let session = async {
             let handles = backend.open(clock).await?;
             let groups = self.clients(clock, faults, &*backend).await?;
@@ -233,11 +235,12 @@ impl Run<'_> {
             );
             versions::check_started(self, &session).await?;
             versions::record_reported(self, &session).await.map_err(HarnessFault::unwritten)?;
+            deadline = plan.target.is_attached().then(|| session.recovery_deadline());
             Ok((session, backend.command_entry()?))
         };
         let played = self.play(session, clock, &mut faulted).await;
         let closed = backend.close(clock, played.is_ok()).await;
-        let flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
+        let mut flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
         if plan.target.is_attached() && plan.target.driver.is_some() {
             let cluster = match (&closed, &played) {
                 (Err(_), _) => ClusterState::Unhealed,
@@ -245,6 +248,12 @@ impl Run<'_> {
                 (Ok(()), _) => ClusterState::JustHealed,
             };
             self.sweep(cluster).await;
+        }
+        if plan.target.is_attached() {
+            let is_complete = matches!((&closed, &played), (Ok(()), Ok(Ok(Ending::Complete))))
+                && self.monitor.exits().first_final().is_none();
+            flushed =
+                flushed.and(self.record_health(clock, deadline.filter(|_| is_complete)).await);
         }
         // An error of the run comes first: the others often follow from it.
         let ending = self.ending(played?, clock)?;

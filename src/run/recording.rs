@@ -128,8 +128,8 @@ async fn listen(
         if stop.send_replace(true) {
             if let Some(target) = attached {
                 say(format!(
-                    "splitbrain: the watchdog removes the firewall rules within 30 s. To remove them now: \
-                     splitbrain heal {target}"
+                    "splitbrain: the cluster's health was not checked, and the watchdog removes the firewall rules \
+                     within 30 s. To remove them now: splitbrain heal {target}"
                 ));
             }
             std::process::exit(i32::from(ENDED_AT_ONCE));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::verdict::{Failover, Kind};
 
 use super::expect::{self, Quantity};
-use super::{Check, RunSpec, WorkloadSpec};
+use super::{Check, Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 /// Longer than common failover timers: 30 s in Redis Sentinel and Patroni, 60 s in RabbitMQ.
 pub(crate) const FAILOVER_WAIT: Duration = Duration::from_secs(90);
@@ -14,8 +14,14 @@ pub(crate) const FAILOVER_WAIT: Duration = Duration::from_secs(90);
 pub(crate) const LONGEST_PARTITION: Duration = FAILOVER_WAIT.saturating_mul(2);
 
 /// Continues a sentence about a partition that may heal before a failover.
-pub(crate) const FAILOVER_ADVICE: &str = ". Allow a longer partition with `--max-partition 3m`, or set \
-    `failover: false` in the target file if the system has none";
+pub(crate) const FAILOVER_ADVICE: &str = ". Allow a longer partition with `--max-partition 3m`, or add \
+    `--failover=false` if the system has none";
+
+impl PhaseSpec {
+    pub fn may_isolate_leader(&self) -> bool {
+        self.shapes().iter().any(|shape| *shape != Partition::IsolateReplica)
+    }
+}
 
 impl WorkloadSpec {
     /// Whether it expects a CAP verdict, or has the checks that ask for one.

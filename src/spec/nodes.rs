@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use splitbrain_checkers::history::Name;
+use splitbrain_targets::loopback;
 use splitbrain_targets::members::Roles;
 
 use super::{NodeRole, Service, Site, Topology};
@@ -18,6 +19,7 @@ pub(crate) struct NodeSpec {
     /// [default](Topology::roles).
     pub roles: Option<Roles>,
     pub service: Option<Service>,
+    /// May be the [alias](loopback) of `::1`.
     pub ip: Ipv4Addr,
     /// Where clients connect. `None`: the driver's default for a database node, otherwise unknown.
     pub port: Option<u16>,
@@ -57,8 +59,8 @@ impl NodeSpec {
     /// `IP` or `IP:PORT`.
     pub fn address(&self) -> String {
         match self.port {
-            Some(port) => format!("{}:{port}", self.ip),
-            None => self.ip.to_string(),
+            Some(port) => format!("{}:{port}", loopback::url_host(self.ip)),
+            None => loopback::actual(self.ip).to_string(),
         }
     }
 }

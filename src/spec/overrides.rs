@@ -6,6 +6,7 @@
 use std::fmt;
 
 use clap::Args;
+use clap::builder::BoolishValueParser;
 use serde::{Deserialize, Serialize};
 
 // The values as written. Not a doc comment: clap would make it the description of the command.
@@ -29,7 +30,7 @@ pub(crate) struct Overrides {
     #[arg(long, value_name = "POLICY")]
     pub routing: Option<String>,
     /// How long a partition may be extended while evidence is missing, such as a failover [default: 3m; three
-    /// times its length with --time, and for your own schedule on an existing cluster]
+    /// times its length with --time, and for your own schedule on an existing cluster unless it awaits a failover]
     #[arg(long, value_name = "DURATION")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_partition: Option<String>,
@@ -38,6 +39,32 @@ pub(crate) struct Overrides {
     #[arg(long, value_name = "NAME=VALUE|FILE")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub config: Vec<String>,
+    #[command(flatten)]
+    #[serde(skip_serializing_if = "FailoverFlags::is_empty")]
+    pub cluster: FailoverFlags,
+}
+
+// The flags for two fields of a target file. `report` and `doctor` take them too.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Args, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct FailoverFlags {
+    /// Whether anything replaces an isolated leader. With `false`, a run does not wait for that
+    #[arg(long, value_name = "true|false", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    pub failover: Option<bool>,
+    /// Programs, scripts, containers or addresses that use the existing cluster, and take no part in its failovers
+    #[arg(long, value_name = "NAME,...", value_delimiter = ',')]
+    pub applications: Vec<String>,
+}
+
+impl FailoverFlags {
+    pub fn is_empty(&self) -> bool {
+        *self == FailoverFlags::default()
+    }
+
+    pub fn apply(&self, target: &mut super::TargetSpec) {
+        target.traits.failover = self.failover.or(target.traits.failover);
+        target.applications.extend(self.applications.iter().cloned());
+    }
 }
 
 /// A field of [`Overrides`].
@@ -49,6 +76,8 @@ pub(crate) enum Override {
     Routing,
     MaxPartition,
     Config,
+    Failover,
+    Applications,
 }
 
 impl Override {
@@ -60,11 +89,16 @@ impl Override {
             Override::Routing => "--routing",
             Override::MaxPartition => "--max-partition",
             Override::Config => "--config",
+            Override::Failover => "--failover",
+            Override::Applications => "--applications",
         }
     }
 
     pub fn needs_clients(self) -> bool {
-        !matches!(self, Override::Latency | Override::Config)
+        !matches!(
+            self,
+            Override::Latency | Override::Config | Override::Failover | Override::Applications
+        )
     }
 }
 
@@ -81,7 +115,8 @@ impl Overrides {
 
     /// The flags that are given, with their values.
     pub fn given(&self) -> impl Iterator<Item = (Override, &str)> {
-        let Overrides { latency, rate, concurrency, routing, max_partition, config } = self;
+        let Overrides { latency, rate, concurrency, routing, max_partition, config, cluster } =
+            self;
         let all = [
             (Override::Latency, latency),
             (Override::Rate, rate),
@@ -90,11 +125,20 @@ impl Overrides {
             (Override::MaxPartition, max_partition),
         ];
         let single = all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)));
-        single.chain(config.iter().map(|value| (Override::Config, value.as_str())))
+        single
+            .chain(config.iter().map(|value| (Override::Config, value.as_str())))
+            .chain(
+                cluster.failover.map(|it| (Override::Failover, if it { "true" } else { "false" })),
+            )
+            .chain(cluster.applications.iter().map(|name| (Override::Applications, name.as_str())))
     }
 
     /// Those for which a workload file has no field.
     pub fn without_field(&self) -> Overrides {
-        Overrides { max_partition: self.max_partition.clone(), ..Overrides::default() }
+        Overrides {
+            max_partition: self.max_partition.clone(),
+            cluster: self.cluster.clone(),
+            ..Overrides::default()
+        }
     }
 }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::Path;
 
 use super::built_in::TARGETS;
+use super::url::{ConnectionUrl, variable};
 use super::{Overrides, PodSelection, PodSite, Tolerance};
 
 use crate::support::names::{aliases, canonical};
@@ -72,7 +73,7 @@ pub(crate) enum TargetSource {
     /// The target file describes them.
     #[default]
     Recipe,
-    /// `--attach HOST:PORT,...`, and the value of each `--supporting`
+    /// `--attach` with `HOST:PORT,...` or a [`ConnectionUrl`], and the value of each `--supporting`
     Attach { addresses: String, supporting: Vec<String> },
     /// `--compose PROJECT`
     Compose(String),
@@ -102,6 +103,12 @@ impl TargetSource {
         let is_yaml = value.ends_with(".yaml") || value.ends_with(".yml");
         value.starts_with(['.', '/'])
             || is_yaml && (!value.contains('/') || Path::new(value).is_file())
+    }
+
+    /// The value of `--attach`, if that is a valid URL.
+    pub fn url(&self) -> Option<ConnectionUrl> {
+        let TargetSource::Attach { addresses, .. } = self else { return None };
+        Some(ConnectionUrl::parse(addresses, &variable).ok()?.url)
     }
 
     /// The flag that selects it, and the flag's value.

@@ -3,7 +3,9 @@
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
+use super::briefing::Topic;
 use super::command::with_command;
+use super::health::Health;
 use super::request::command;
 use super::{Adaptation, PhaseSpec, RunRequest, RunSpec, TargetRef, TargetSource};
 use crate::support::text;
@@ -20,6 +22,38 @@ pub(crate) struct Survey {
     /// The groups of nodes that do not know of each other. Empty unless there are several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub clusters: Vec<Vec<Name>>,
+    /// The database's name, such as `galera`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
+    /// Empty in the plans up to cf0bbeca.
+    #[serde(skip_serializing_if = "Health::is_empty")]
+    pub health: Health,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub neighbours: Vec<Neighbour>,
+    /// The names of the neighbours that connect several nodes, and are not known to be applications.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub bypasses: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub open_links: Vec<OpenLink>,
+}
+
+/// A program or another host that is connected to nodes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Neighbour {
+    pub name: String,
+    pub is_proxy: bool,
+    pub nodes: Vec<Name>,
+}
+
+/// Two nodes whose traffic the firewall rules cannot block.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OpenLink {
+    /// Sorted.
+    pub ends: [Name; 2],
+    pub cause: String,
+    pub fix: String,
 }
 
 /// A member of the cluster that is not a node, so that no fault applies to it.
@@ -74,7 +108,8 @@ impl Survey {
         let doctor = || format!("splitbrain doctor {} --discover", target.arguments());
         match &target.source {
             _ if with(Reach::Unlocated).next().is_some() => {
-                "Name them with `--supporting`, or under `supporting` in the target file".into()
+                "List each server in `--attach` or under `nodes`, and each arbitrator in `--supporting` or \
+                 under `supporting`".into()
             }
             TargetSource::Attach { addresses, supporting }
                 if with(Reach::Elsewhere).next().is_none() =>
@@ -148,5 +183,10 @@ impl RunSpec {
         };
         let doubt = survey.doubt().map(|clause| clause + ".");
         missing.into_iter().chain(doubt).collect()
+    }
+
+    /// The replicas that were stopped or delayed from the start, as sentences.
+    pub fn replica_warnings(&self) -> impl Iterator<Item = String> {
+        self.cautions().filter(|it| it.topic == Topic::Replication).map(|it| it.problem + ".")
     }
 }

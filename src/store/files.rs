@@ -40,7 +40,9 @@ run_files! {
     pub(super) const SHARD_LEADERS = "shard-leaders.jsonl";
     /// The containers, hosts and processes that several nodes reached during a partition.
     pub(super) const BYPASSES = "bypasses.jsonl";
-    /// The message counts, if the driver has any.
+    /// The members, roles and replication of an existing cluster after the run.
+    pub(crate) const CLUSTER = "cluster.json";
+/// The message counts, if the driver has any.
     pub(crate) const MESSAGES = "messages.json";
     pub(super) const MESSAGE_TRACE = "messages.jsonl";
     /// The measurements of the baseline network, if the workload has one.

@@ -21,6 +21,7 @@ pub(crate) mod netns;
 pub(crate) mod orphans;
 pub(crate) mod process;
 pub(crate) mod progress;
+pub(crate) mod proxies;
 pub(crate) mod pulse;
 pub mod screen;
 pub(crate) mod secrets;

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr, SocketAddrV4, TcpStream, ToSocketAddrs, UdpSocket};
 use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
 use std::{fs, io};
+
+use splitbrain_targets::loopback;
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
 /// `TCP_LISTEN` in the kernel's `tcp_states.h`.
@@ -91,6 +93,36 @@ fn parse_addresses(fib_trie: &str, if_inet6: &str) -> BTreeSet<IpAddr> {
 /// Whether the address belongs to our namespace. Only such an address can be bound.
 pub fn is_own(ip: IpAddr) -> bool {
     ip.is_loopback() || UdpSocket::bind((ip, 0)).is_ok()
+}
+
+/// Whether the address belongs to another network namespace of this host. Sends nothing.
+pub(crate) fn is_in_namespace(ip: IpAddr) -> bool {
+    namespaces().any(|process| !is_ours(process) && addresses(process).contains(&ip))
+}
+
+/// The host of `HOST:PORT`, and its address. That is IPv4, or the [alias](loopback) of `::1` if the host has no
+/// other or the server listens only there.
+pub(crate) fn resolve(text: &str) -> Result<(&str, SocketAddrV4), String> {
+    let parts = text.rsplit_once(':').map(|(host, port)| (host, port.parse::<u16>()));
+    let Some((host, Ok(port))) = parts else {
+        return Err(format!("`{text}` is not of the form HOST:PORT"));
+    };
+    let found = (host.trim_matches(['[', ']']), port).to_socket_addrs();
+    let found = found.map_err(|error| format!("cannot resolve `{host}`: {error}"))?;
+    let mut ips = Vec::from_iter(found.map(|it| it.ip()).filter(|ip| !ip.is_unspecified()));
+    ips.sort_by_key(IpAddr::is_ipv6);
+    if ips.contains(&Ipv6Addr::LOCALHOST.into()) {
+        let listeners =
+            rows("thread-self").into_iter().filter(|it| it.listens && it.local.port() == port);
+        let bound = Vec::from_iter(listeners.map(|it| it.local.ip()));
+        if bound == [Ipv6Addr::LOCALHOST] {
+            ips = bound;
+        }
+    }
+    match ips.into_iter().find_map(loopback::aliased) {
+        Some(ip) => Ok((host, SocketAddrV4::new(ip, port))),
+        None => Err(format!("`{host}` has no IPv4 address to connect to")),
+    }
 }
 
 /// Whether a process is in our namespace.

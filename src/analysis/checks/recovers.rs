@@ -1,4 +1,5 @@
-//! `recovers`: at the end of a run, every node still serves what it served before the faults.
+//! `recovers`: at the end of a run, every node still serves what it served before the faults, and an existing
+//! cluster has all its members and replication streams.
 //!
 //! The finding exists only if the check is violated or unknown.
 
@@ -10,8 +11,8 @@ use splitbrain_checkers::history::{History, Name, Operation, Time};
 use splitbrain_checkers::response::Response;
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
-use crate::analysis::baseline;
 use crate::analysis::violations::end;
+use crate::analysis::{ClusterOutcome, baseline};
 use crate::compat::driver_errors::tagged;
 use crate::faults::{FaultRecord, wipe};
 use crate::spec::RunSpec;
@@ -52,13 +53,41 @@ struct Failure {
 }
 
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let results = [of_cluster(def, context), of_probes(def, context)];
+    results.into_iter().flatten().max_by_key(|it| it.validity.is_invalid())
+}
+
+/// A run that ends early or loses a node stops waiting, and cannot pass anyway.
+fn is_due(context: &Context<'_>) -> bool {
+    context.gaps.incomplete.is_none() && context.processes.exits.first_final().is_none()
+}
+
+fn of_cluster(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
+    let ClusterOutcome { summary, comparison, deadline } = context.processes.cluster.as_ref()?;
+    let finding = match deadline.map(text::duration) {
+        _ if comparison.is_recovered() || !is_due(context) => return None,
+        Some(deadline) if !comparison.missing.is_empty() => {
+            let missing = comparison.missing.join("; ");
+            let sentence =
+                format!("{missing}. The deadline was {deadline}; `failover-allowance` extends it");
+            let witness = Box::new(Witness {
+                sentence,
+                operations: Vec::new(),
+                arrows: Vec::new(),
+                instead: None,
+            });
+            def.finding(Validity::Invalid { witness }, missing, comparison.missing.len())
+        }
+        _ => def.finding(Validity::Unknown { reason: summary.clone() }, summary.clone(), 0),
+    };
+    Some(CheckResult::new(def, finding))
+}
+
+fn of_probes(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let Ok(recovery) = &context.processes.recovery else {
-        // A run that ends early or loses a node stops probing, and cannot pass anyway.
-        let is_due =
-            context.gaps.incomplete.is_none() && context.processes.exits.first_final().is_none();
         let reason = "probes.jsonl is missing or incomplete. Restore it or repeat the run";
         let finding = def.finding(Validity::Unknown { reason: reason.into() }, reason.into(), 0);
-        return is_due.then(|| CheckResult::new(def, finding));
+        return is_due(context).then(|| CheckResult::new(def, finding));
     };
     let recovery = recovery.as_ref()?;
     let (plan, history) = (&context.recorded.plan, context.history());

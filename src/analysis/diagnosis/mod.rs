@@ -48,6 +48,7 @@ pub struct Diagnosis {
     /// In time order.
     pub(crate) violations: Vec<Violation>,
     pub(crate) story: Story,
+    pub(crate) cluster: Option<super::ClusterOutcome>,
 }
 
 /// The log line that a check on the servers quotes.
@@ -59,7 +60,7 @@ pub struct Quoted {
 
 /// Reads every log once. Files that cannot be read are left out.
 pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes) -> Diagnosis {
-    let Processes { exits, logs, recovery, command } = processes;
+    let Processes { exits, logs, recovery, command, cluster } = processes;
     // Nodes that are stopped one by one complain about each other.
     let last_probe = recovery.ok().flatten().map(|it| it.ended);
     let last_events = exits.exits.iter().map(|exit| exit.time).chain(last_probe);
@@ -106,6 +107,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         story: Story::default(),
         messages: data.measurements.messages,
         exchange: None,
+        cluster,
         leaders,
     }
 }

@@ -36,16 +36,16 @@ pub(super) async fn run_as_root(
     input: &[u8],
 ) -> Result<Output, AccessError> {
     let by_sudo = !geteuid().is_root();
-    let no_rights = |reason: String| AccessError::NoRights {
+    let no_rights = |reason: String, mend: &str| AccessError::NoRights {
         machine: machine.to_string(),
         reason,
-        mend: MEND.to_string(),
+        mend: mend.to_string(),
     };
     let words = as_root(command);
     let program = system_program(&words[0]);
     if program.is_relative() {
         if by_sudo {
-            return Err(no_rights("sudo is not installed".to_string()));
+            return Err(no_rights("sudo is not installed".to_string(), "run splitbrain as root"));
         }
         let stderr = format!("{}: command not found\n", words[0]).into_bytes();
         return Ok(Output { status: 127, stdout: Vec::new(), stderr });
@@ -59,7 +59,7 @@ pub(super) async fn run_as_root(
         complaint: format!("cannot start it: {error}"),
     })?;
     match refusal(&output) {
-        Some(reason) if by_sudo => Err(no_rights(reason)),
+        Some(reason) if by_sudo => Err(no_rights(reason, MEND)),
         _ => Ok(output),
     }
 }

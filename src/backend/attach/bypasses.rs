@@ -14,15 +14,15 @@ use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::verdict::Bypass;
 
+use super::addresses;
 use super::firewall::Firewall;
 use super::host::Host;
 use super::keeper::KeeperError;
-use super::outsiders::{self, NodeEnd};
+use super::outsiders;
 use super::peers::{self, Peers};
 use super::pods::Pods;
-use super::{addresses, processes};
 use crate::faults::Network;
-use crate::spec::{NodeRole, NodeSpec, Nodes, Site, TargetSpec};
+use crate::spec::{NodeSpec, Nodes, Site, TargetSpec};
 use crate::store::RunFolder;
 use crate::support::clock::Clock;
 use crate::support::engine::{self, Engine, Listed};
@@ -103,7 +103,7 @@ impl Recorder {
             let hosts = external(&peers, &nodes.collect());
             return self.append(time, peers, hosts);
         };
-        let (nodes, own) = (self.ends(&host, moves), std::process::id());
+        let (nodes, own) = (outsiders::ends(&self.nodes, &host, moves), std::process::id());
         for bypass in outsiders::bypasses(time, &host, &nodes, own, &self.applications) {
             self.folder.append_bypass(&bypass)?;
         }
@@ -125,20 +125,6 @@ impl Recorder {
         let mut containers = self.containers(moves).await;
         containers.extend(api_server);
         self.append(time, peers, containers)
-    }
-
-    fn ends(&self, host: &Host, moves: &Moves) -> Vec<(Name, NodeEnd)> {
-        let end = |node: &NodeSpec| match node.site {
-            Site::Local { .. } => {
-                let found =
-                    processes::find(std::slice::from_ref(node), &host.sockets, &host.parents);
-                Some(NodeEnd::Processes(found.ok()?.pop()?.processes))
-            }
-            // A host process that uses an application's container is no link between the database nodes.
-            _ if node.role != NodeRole::Database => None,
-            _ => Some(NodeEnd::Address(moves.current_v4(node.ip).into())),
-        };
-        self.nodes.all().iter().filter_map(|node| Some((node.name.clone(), end(node)?))).collect()
     }
 
     /// As [`Recorder::record`], for pods. `local` has their [`Pods::local_addresses`].

@@ -167,7 +167,8 @@ impl AttachedCluster {
         let firewall = Arc::clone(&self.firewall);
         let looks = look(Arc::clone(&firewall), Arc::clone(&rounds), clock, self.faults.clone());
         self.looks.get_or_init(|| tokio::spawn(looks));
-        Ok(AttachedNemesis::new(clock, self.nodes.clone(), firewall, rounds, probes, recorder))
+        let (nodes, open_links) = (self.nodes.clone(), plan.target.survey.open_links.clone());
+        Ok(AttachedNemesis::new(clock, nodes, firewall, rounds, probes, recorder, open_links))
     }
 
     /// The nodes, in their order, for whoever does something to them.

@@ -96,6 +96,13 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
     };
     let cluster = drivers::cluster(target);
     let mut checks = Vec::new();
+    // First, because the probes create a table.
+    if let Ok(Err(unsupported)) = timeout(PATIENCE, driver.check(&cluster)).await {
+        checks.extend(futures::future::join_all(cluster.nodes.iter().map(connects)).await);
+        let fix = "reconfigure the cluster or choose another target";
+        checks.push(explained(Check::not(Status::Fail, "driver", unsupported, fix), target));
+        return Ok(checks);
+    }
     let probes = async {
         for node in &cluster.nodes {
             checks.push(connects(node).await);
@@ -103,19 +110,11 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
                 checks.push(explained(answers(&*driver, &cluster, node).await, target));
             }
         }
+        // The leader may be that of a stream, which exists only meanwhile.
+        checks.push(explained(leads(&*driver, &cluster).await, target));
     };
     drivers::announce_tables(target);
     NewTables::around(&*driver, &cluster, &[REGISTER.name], probes).await;
-    if let Ok(Err(unsupported)) = timeout(PATIENCE, driver.check(&cluster)).await {
-        let fix = "reconfigure the cluster or choose another target";
-        let cause = explained(Check::not(Status::Fail, "driver", unsupported, fix), target);
-        // It is also why the reads failed.
-        for read in checks.iter_mut().filter(|it| it.mend.as_deref() == Some(READ_FIX)) {
-            read.mend.clone_from(&cause.mend);
-        }
-        checks.push(cause);
-    }
-    checks.push(explained(leads(&*driver, &cluster).await, target));
     Ok(checks)
 }
 
@@ -194,7 +193,7 @@ async fn clock(machine: &dyn Machine, short: &str) -> Option<Check> {
 
 pub(super) async fn connects(node: &Node) -> Check {
     let name = format!("{} connects", node.name);
-    let address = node.address(0);
+    let address = node.endpoint(0);
     let began = Instant::now();
     let mend = "start the node, or correct its address";
     match timeout(PATIENCE, TcpStream::connect(address)).await {

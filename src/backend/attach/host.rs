@@ -4,11 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 
+use splitbrain_targets::loopback;
+
 use super::keeper::{self, KeeperError};
 use super::processes;
 use super::sockets::{End, Protocol, Socket};
 use crate::backend::access::local::LocalMachine;
 use crate::support::process;
+
+/// Programs that are better known by their script. Their names may end with a version.
+const INTERPRETERS: [&str; 8] = ["bash", "java", "node", "perl", "php", "python", "ruby", "sh"];
 
 #[derive(Debug, Default)]
 pub struct Host {
@@ -44,6 +49,17 @@ impl Host {
         self.programs.get(&process).map_or("", String::as_str)
     }
 
+    /// The script of an interpreter, or else the program. Other arguments may be secret.
+    pub fn label(&self, process: u32) -> &str {
+        let program = self.program(process);
+        let stem = program.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let is_file = |it: &&String| {
+            it.contains('.') && it.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c))
+        };
+        let script = self.file_names.get(&process).and_then(|names| names.get(1)).filter(is_file);
+        script.filter(|_| INTERPRETERS.contains(&stem)).map_or(program, String::as_str)
+    }
+
     /// Whether `name` is one of its [`program_names`], or the kernel's name for it.
     pub fn is_named(&self, process: u32, name: &str) -> bool {
         self.program(process) == name
@@ -67,20 +83,36 @@ impl Host {
         self.tcp().filter(|socket| socket.takes_connections()).filter_map(owner).collect()
     }
 
-    /// The IPv4 addresses at which it accepts connections, by port.
+    /// An address for each port on which it accepts connections: IPv4, or else the alias of `::1`.
     pub fn listening(&self, process: u32) -> Vec<SocketAddrV4> {
         let address = |socket: &Socket| {
             let ip = match socket.local.ip {
                 None => Ipv4Addr::LOCALHOST,
-                Some(ip) => ipv4(ip)?,
+                Some(ip) => loopback::aliased(ip)?,
             };
             Some(SocketAddrV4::new(ip, socket.local.port?))
         };
         let own = self.tcp().filter(|it| it.takes_connections() && it.is_of(&[process]));
         let mut addresses: Vec<SocketAddrV4> = own.filter_map(address).collect();
-        addresses.sort_by_key(|address| (address.port(), !address.ip().is_loopback()));
+        addresses
+            .sort_by_key(|address| (address.port(), !address.ip().is_loopback(), *address.ip()));
         addresses.dedup_by_key(|address| address.port());
         addresses
+    }
+
+    /// The process that a connection to this address of the host reaches.
+    pub fn listener(&self, address: SocketAddrV4) -> Option<u32> {
+        self.tcp().find(|it| it.listens_at(*address.ip(), address.port())).and_then(owner)
+    }
+
+    /// The connections that these processes have opened.
+    pub fn dialed_by(&self, processes: &[u32]) -> Vec<Connection<'_>> {
+        let own = self.tcp().filter(|it| it.takes_connections() && it.is_of(processes));
+        let own = BTreeSet::from_iter(own.map(|it| it.local.port));
+        let mut connections = self.connections();
+        connections
+            .retain(|it| processes.contains(&it.process) && !own.contains(&it.socket.local.port));
+        connections
     }
 
     /// The process that accepts connections at this address, unless it does so at every address.
@@ -127,10 +159,6 @@ pub fn is_patroni(process: u32) -> bool {
 fn owner(socket: &Socket) -> Option<u32> {
     // With socket activation, systemd holds a copy.
     socket.processes.iter().map(|(_, process)| *process).filter(|process| *process != 1).min()
-}
-
-fn ipv4(ip: std::net::IpAddr) -> Option<Ipv4Addr> {
-    if let std::net::IpAddr::V4(ip) = ip { Some(ip) } else { None }
 }
 
 #[cfg(test)]

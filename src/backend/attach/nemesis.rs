@@ -28,7 +28,7 @@ use crate::faults::partition::partitioner::{Findings, Switch};
 use crate::faults::partition::ruleset::Ruleset;
 use crate::faults::partition::{Active, Confinement, Cut, Partitioner, verify};
 use crate::sandbox::TICK;
-use crate::spec::NodeSpec;
+use crate::spec::{NodeSpec, OpenLink};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -50,6 +50,7 @@ pub struct AttachedNemesis {
     probes: Option<Probes>,
     /// `None` with a single database node.
     recorder: Option<Recorder>,
+    open_links: Vec<OpenLink>,
     installed: Mutex<Option<Installed>>,
 }
 
@@ -75,9 +76,10 @@ impl AttachedNemesis {
         rounds: Arc<Rounds>,
         probes: Option<Probes>,
         recorder: Option<Recorder>,
+        open_links: Vec<OpenLink>,
     ) -> AttachedNemesis {
         let installed = Mutex::default();
-        AttachedNemesis { clock, nodes, firewall, rounds, probes, recorder, installed }
+        AttachedNemesis { clock, nodes, firewall, rounds, probes, recorder, open_links, installed }
     }
 
     async fn try_to_switch(&self, next: Ruleset, clients: &Confinement) -> anyhow::Result<Switch> {
@@ -118,6 +120,7 @@ impl AttachedNemesis {
             let (doubts, healed) = self.verify(&old, commanded, &switch.findings).await?;
             switch.findings.doubts.extend(doubts);
             switch.findings.doubts.extend(newcomers::doubt(&self.nodes).await);
+            switch.findings.doubts.extend(self.left_open(&old.rules));
             if installed.is_none() {
                 switch.healed = healed;
             }
@@ -132,6 +135,15 @@ impl AttachedNemesis {
             recorded.context("cannot write bypasses.jsonl")?;
         }
         Ok(switch)
+    }
+
+    /// Why traffic could cross links that these rules should block.
+    fn left_open(&self, rules: &Ruleset) -> BTreeSet<String> {
+        let blocked = rules.links();
+        let is_blocked = |open: &&OpenLink| {
+            blocked.iter().any(|it| open.ends.contains(&it.from) && open.ends.contains(&it.to))
+        };
+        self.open_links.iter().filter(is_blocked).map(|it| it.cause.clone()).collect()
     }
 
     async fn routed(&self, rules: &Ruleset) -> Ruleset {

@@ -1,4 +1,4 @@
-//! The processes of this host that are not nodes, but are connected to several of them.
+//! The processes of this host that are not nodes, but are connected to them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +8,8 @@ use splitbrain_checkers::verdict::Bypass;
 use super::bypasses::groups;
 use super::host::{Connection, Host};
 use super::processes;
+use crate::spec::{NodeRole, NodeSpec, Nodes, Site};
+use crate::support::moves::Moves;
 
 /// How a node is recognised at the end of a connection.
 pub enum NodeEnd {
@@ -15,31 +17,47 @@ pub enum NodeEnd {
     Address(std::net::IpAddr),
 }
 
+/// The nodes that can be recognised.
+pub fn ends(nodes: &Nodes, host: &Host, moves: &Moves) -> Vec<(Name, NodeEnd)> {
+    let end = |node: &NodeSpec| match node.site {
+        Site::Local { .. } => {
+            let found = processes::find(std::slice::from_ref(node), &host.sockets, &host.parents);
+            Some(NodeEnd::Processes(found.ok()?.pop()?.processes))
+        }
+        // A host process that uses an application's container is no link between the database nodes.
+        _ if node.role != NodeRole::Database => None,
+        _ => Some(NodeEnd::Address(moves.current_v4(node.ip).into())),
+    };
+    nodes.all().iter().filter_map(|node| Some((node.name.clone(), end(node)?))).collect()
+}
+
+/// The local node that a process belongs to.
+pub fn node_of(nodes: &[(Name, NodeEnd)], process: u32) -> Option<&Name> {
+    let has = |end: &NodeEnd| matches!(end, NodeEnd::Processes(all) if all.contains(&process));
+    nodes.iter().find(|(_, end)| has(end)).map(|(name, _)| name)
+}
+
 /// A process with its workers.
 #[derive(Default)]
-struct Outsider {
+pub struct Outsider {
     /// Its eldest process.
     family: u32,
     /// Its lowest process with a connection.
-    process: u32,
-    nodes: BTreeSet<Name>,
+    pub process: u32,
+    pub nodes: BTreeSet<Name>,
     /// The other families that it is connected to.
     peers: BTreeSet<u32>,
 }
 
-/// One bypass for each group of connected processes that reaches at least two nodes. `own` is the ID of
-/// splitbrain, whose descendants include the clients. The `applications` do not count either.
-pub fn bypasses(
-    time: Time,
+/// All that have a TCP connection. `own` is the ID of splitbrain, whose descendants include the clients. The
+/// `applications` do not count either.
+pub fn find(
     host: &Host,
     nodes: &[(Name, NodeEnd)],
     own: u32,
     applications: &[String],
-) -> Vec<Bypass> {
-    let node_of = |process: u32| {
-        let has = |end: &NodeEnd| matches!(end, NodeEnd::Processes(all) if all.contains(&process));
-        nodes.iter().find(|(_, end)| has(end))
-    };
+) -> Vec<Outsider> {
+    let node_of = |process: u32| node_of(nodes, process);
     let ours = processes::descendants(&[own], &host.parents);
     let is_outsider = |process: u32| {
         let is_application = |name: &String| host.is_named(process, name);
@@ -58,21 +76,46 @@ pub fn bypasses(
         outsider.process = outsider.process.min(process);
         let is_there =
             |end: &NodeEnd| matches!(end, NodeEnd::Address(ip) if socket.peer.ip == Some(*ip));
-        match peer.and_then(node_of).or_else(|| nodes.iter().find(|(_, end)| is_there(end))) {
-            Some((node, _)) => outsider.nodes.extend([node.clone()]),
+        match peer
+            .and_then(node_of)
+            .or_else(|| Some(&nodes.iter().find(|(_, end)| is_there(end))?.0))
+        {
+            Some(node) => outsider.nodes.extend([node.clone()]),
             None => outsider.peers.extend(peer.filter(|it| is_outsider(*it)).map(family)),
         }
     }
-    let outsiders = Vec::from_iter(outsiders.into_values());
+    outsiders.into_values().collect()
+}
+
+/// Of each group of connected processes that reaches at least two nodes, those with a connection to a node.
+pub fn bridging(outsiders: &[Outsider]) -> Vec<Vec<&Outsider>> {
+    let mut groups = groups(outsiders, |one, other| one.peers.contains(&other.family));
+    groups.iter_mut().for_each(|group| group.retain(|it| !it.nodes.is_empty()));
+    groups.retain(|group| BTreeSet::from_iter(group.iter().flat_map(|it| &it.nodes)).len() > 1);
+    groups
+}
+
+/// One bypass for each [`bridging`] group.
+pub fn bypasses(
+    time: Time,
+    host: &Host,
+    nodes: &[(Name, NodeEnd)],
+    own: u32,
+    applications: &[String],
+) -> Vec<Bypass> {
+    let name =
+        |&&Outsider { process, .. }: &&Outsider| match (host.label(process), host.program(process))
+        {
+            (script, program) if script != program => {
+                format!("{script} ({program}, process {process})")
+            }
+            (program, _) => format!("{program} (process {process})"),
+        };
     let bypass = |group: Vec<&Outsider>| {
-        let direct = group.iter().filter(|outsider| !outsider.nodes.is_empty());
-        let name =
-            |it: &&Outsider| format!("{} (process {})", host.program(it.process), it.process);
         let nodes = group.iter().flat_map(|outsider| outsider.nodes.iter().cloned());
-        Bypass::new(time, nodes.collect(), direct.map(name).collect())
+        Bypass::new(time, nodes.collect(), group.iter().map(name).collect())
     };
-    let groups = groups(&outsiders, |one, other| one.peers.contains(&other.family));
-    groups.into_iter().map(bypass).filter(|bypass| bypass.nodes.len() > 1).collect()
+    bridging(&find(host, nodes, own, applications)).into_iter().map(bypass).collect()
 }
 
 #[cfg(test)]

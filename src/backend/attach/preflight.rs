@@ -224,7 +224,7 @@ async fn retried(check: impl AsyncFn() -> Check) -> Check {
 }
 
 fn named(node: &Node, check: Check) -> Check {
-    Check { found: format!("{} ({}): {}", node.name, node.address(0), check.found), ..check }
+    Check { found: format!("{} ({}): {}", node.name, node.endpoint(0), check.found), ..check }
 }
 
 /// One line per failure, then each fix once.

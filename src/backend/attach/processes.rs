@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::history::Name;
+use splitbrain_targets::loopback::url_host;
 
 use super::sockets::{End, NOT_IN_FILE, Protocol, Socket};
 use crate::spec::{NodeSpec, Site};
@@ -138,7 +139,7 @@ pub fn strangers(nodes: &[&Server], sockets: &[Socket]) -> Vec<String> {
 /// # Errors
 /// If there is none, or only one that listens for a server elsewhere.
 pub fn roots(node: &NodeSpec, sockets: &[Socket]) -> Result<Vec<u32>, String> {
-    let (name, ip, port) = (&node.name, node.ip, node.port.unwrap_or_default());
+    let (name, ip, port) = (&node.name, url_host(node.ip), node.port.unwrap_or_default());
     if let Site::Local { process: Some(process) } = node.site {
         return Ok(vec![process]);
     }

@@ -1,11 +1,16 @@
 //! Sockets of this host and whose they are, as `ss -H -tuanp` prints them. Pure.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
+use splitbrain_targets::loopback;
+
 /// What `ss` is asked for: TCP and UDP, all states, numbers, processes.
 pub const COMMAND: [&str; 3] = ["ss", "-H", "-tuanp"];
+
+/// The connected Unix sockets, with their processes.
+pub const UNIX_COMMAND: [&str; 3] = ["ss", "-H", "-xnp"];
 
 /// What is said of a server that nodes talk to.
 pub const NOT_IN_FILE: &str = "which is not one of the nodes. If it belongs to the cluster, add it, or data can \
@@ -52,7 +57,7 @@ pub struct End {
 impl Socket {
     /// Whether somebody who connects to that address reaches this socket.
     pub fn listens_at(&self, ip: Ipv4Addr, port: u16) -> bool {
-        let at_address = self.local.ip.is_none_or(|own| own == IpAddr::V4(ip));
+        let at_address = self.local.ip.is_none_or(|own| own == loopback::actual(ip));
         self.takes_connections() && at_address && self.local.port == Some(port)
     }
 
@@ -92,6 +97,21 @@ pub fn parse(said: &str) -> Result<Vec<Socket>, String> {
         .filter(|line| !line.trim().is_empty())
         .map(|line| socket(line).ok_or_else(|| line.to_string()))
         .collect()
+}
+
+/// The server's and the client's process of each connection in the output of [`UNIX_COMMAND`], whose lines end
+/// with `PATH INODE PEER_PATH PEER_INODE users:(...)`. Only the server's end has a path.
+pub fn unix_connections(output: &str) -> Vec<(u32, u32)> {
+    let ends = Vec::from_iter(output.lines().filter_map(|line| {
+        let (columns, users) = line.split_once("users:")?;
+        let [.., path, inode, _, peer] = Vec::from_iter(columns.split_whitespace())[..] else {
+            return None;
+        };
+        Some((path != "*", inode, peer, processes(users).first()?.1))
+    }));
+    let owners = BTreeMap::from_iter(ends.iter().map(|(_, inode, _, process)| (inode, *process)));
+    let accepted = ends.iter().filter(|(has_path, ..)| *has_path);
+    accepted.filter_map(|(_, _, peer, server)| Some((*server, *owners.get(peer)?))).collect()
 }
 
 fn socket(line: &str) -> Option<Socket> {

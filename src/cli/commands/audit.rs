@@ -77,7 +77,7 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
     // If only the host keeps everything from running, the audit is unknown and not a usage error.
     if schedules.iter().any(|(_, plan)| plan.is_ok()) || !schedules.iter().any(is_beyond_host) {
         let mut all = combined(&schedules)?;
-        consent::ask(&mut all, consent::Faults::Planned, arguments.yes)?;
+        consent::ask(&mut all, consent::Faults::Audited, arguments.yes)?;
         if target.is_attached() {
             attach::preflight(&all).map_err(refuse)?;
         }

@@ -14,10 +14,10 @@ use crate::backend::attach::{self, discovery};
 use crate::drivers;
 use crate::faults::{FaultSpec, NodeState, Timing};
 use crate::plan::{plan_file, stopped_containers};
-use crate::spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, quoted};
+use crate::spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, Survey, quoted};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
-use crate::support::{duration, engine};
+use crate::support::{duration, engine, text};
 
 /// Where the faults of a run come from.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,6 +25,8 @@ pub enum Faults {
     Planned,
     /// The command may also inject their kinds. The faults of `--allow` are in a phase without a length.
     PlannedOrInjected,
+    /// From the schedules of an audit, which the plan joins.
+    Audited,
     /// From `inject`. The plan has only examples of them.
     Interactive,
     /// From a hunt that repeats the plan.
@@ -56,6 +58,8 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
             quoted(&site.cluster.context)
         )));
     }
+    // A replay has that of the recorded run.
+    plan.target.survey = Survey::default();
     let runtime = runtime()?;
     let mut signalled = check(plan, &runtime).map_err(refuse)?;
     if !plan.target.has_pods() {
@@ -67,21 +71,64 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     }
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
+    warn(plan)?;
     if !is_unattended {
+        // The runs of a campaign have their own plans, so it takes the flag.
+        if plan.needs_failover_answer() && !faults.is_hunt() && faults != Faults::Audited {
+            let failover = ask_about_failover();
+            (plan.request.overrides.cluster.failover, plan.target.traits.failover) =
+                (failover, failover);
+        }
         confirm(plan, faults, &runtime)?;
     }
     // Pods are reached through their agents, which require consent.
-    if plan.target.has_pods() { survey(plan, &runtime) } else { Ok(()) }
+    if plan.target.has_pods() {
+        survey(plan, &runtime)?;
+        plan.target.overview().iter().for_each(|(label, text)| say(row(label, text)));
+        warn(plan)?;
+    }
+    Ok(())
 }
 
 fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
     runtime.block_on(discovery::survey(&mut plan.target)).map_err(refuse)?;
-    plan_file::fit_to_roles(plan).map_err(refuse)?;
+    plan_file::fit_to_roles(plan).map_err(refuse)
+}
+
+/// Prints what the survey has found, and rejects partitions that could block nothing.
+fn warn(plan: &RunSpec) -> Result<(), Exit> {
+    let cautions = plan.cautions().map(|it| it.sentence());
     let fatal = plan.missing_voters().map(|reason| format!("the run cannot pass: {reason}"));
-    for warning in fatal.into_iter().chain(plan.survey_warnings()) {
+    for warning in fatal.into_iter().chain(plan.survey_warnings()).chain(cautions) {
         say(format!("splitbrain: warning: {warning}"));
     }
-    Ok(())
+    match plan.has_only_open_links() {
+        true => Err(refuse("no link between these nodes can be blocked. Nothing was written")),
+        false => Ok(()),
+    }
+}
+
+/// `None` if the user does not know.
+fn ask_about_failover() -> Option<bool> {
+    answer(
+        "Does anything promote a replica when the primary is cut off?\n[y/n, or Enter to wait for a failover]",
+    )
+}
+
+/// Asks on the terminal. `None` for anything but yes and no.
+fn answer(question: &str) -> Option<bool> {
+    eprint!("{question} ");
+    let mut line = String::new();
+    io::stdin().read_line(&mut line).ok()?;
+    match line.trim().to_lowercase().as_str() {
+        "y" | "yes" => Some(true),
+        "n" | "no" => Some(false),
+        _ => None,
+    }
+}
+
+fn row(label: &str, text: &str) -> String {
+    format!("  {label:<12}  {}", text::plain(text))
 }
 
 /// Asks on the terminal, unless the user has confirmed these nodes before.
@@ -114,11 +161,7 @@ fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit
 
 /// Whether the user agrees on the terminal.
 pub(super) fn prompt() -> bool {
-    eprint!("Continue? [y/N] ");
-    let mut answer = String::new();
-    // Without an answer there is no consent.
-    let _ = io::stdin().read_line(&mut answer);
-    ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
+    answer("Continue? [y/N]") == Some(true)
 }
 
 /// The node's address, and the ports of the processes that share its faults.
@@ -205,7 +248,7 @@ fn announcement(
     let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();
     let kinds = Vec::from_iter(kinds).join(", ");
     let unplanned = match faults {
-        Faults::Planned | Faults::Repeated => None,
+        Faults::Planned | Faults::Repeated | Faults::Audited => None,
         Faults::Interactive => Some("those that you inject".to_string()),
         Faults::PlannedOrInjected if kinds.is_empty() => None,
         Faults::PlannedOrInjected => Some(format!("the command may inject, on any node: {kinds}")),
@@ -213,10 +256,12 @@ fn announcement(
     };
     let has_no_partition = !workload.phases.iter().any(PhaseSpec::has_partition);
     let data = faults.is_hunt().then(|| "never reset: each run gets what earlier runs left".into());
-    let rows = [
+    let cluster = [
         ("engine", socket.map(|socket| socket.display().to_string())),
         ("nodes", (!target.has_pods()).then(|| nodes.join(", "))),
         ("not running", stopped),
+    ];
+    let rows = [
         ("faults", unplanned),
         (
             "partitions",
@@ -235,8 +280,10 @@ fn announcement(
     ];
     let rows = pod_rows(plan, !(is_planned && has_no_partition))
         .into_iter()
+        .chain(cluster)
+        .chain(target.overview().into_iter().map(|(label, text)| (label, Some(text))))
         .chain(rows)
-        .filter_map(|(label, text)| Some(format!("\n  {label:<11}  {}", text?)));
+        .filter_map(|(label, text)| Some(format!("\n{}", row(label, &text?))));
     let subject = if faults.is_hunt() { "hunt" } else { "run" };
     format!(
         "splitbrain: this {subject} affects an existing cluster and its users:{}",

@@ -1,11 +1,17 @@
 //! `--discover`: replaces the addresses of `--attach` with those of all members, or the selector of `--kube` with
 //! that of the database pods. Plans, replays and the runs of a campaign thus have the nodes that the user confirmed.
 
+mod advice;
+mod seed;
+
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal};
 
-use super::{loading, refuse, runtime};
-use crate::backend::attach::discovery::{self, Discovered, Place};
+pub use seed::Explored;
+use splitbrain_targets::loopback::endpoint;
+
+use super::{loading, refuse};
+use crate::backend::attach::discovery::{Discovered, Place};
 use crate::cli::{Selection, TargetArgs, TargetUse};
 use crate::plan::load_proposal;
 use crate::spec::{PodSelection, TargetRef, TargetSource, TargetSpec};
@@ -14,10 +20,10 @@ use crate::support::screen::say;
 
 /// For a command that injects faults.
 pub fn require_consent(flags: &TargetArgs, yes: bool) -> Result<(), Exit> {
-    if flags.discovers() && !yes && !io::stdin().is_terminal() {
+    if (flags.discovers() || flags.implies_discovery()) && !yes && !io::stdin().is_terminal() {
         return Err(refuse(
-            "without a terminal, `--discover` requires `--yes`, because faults apply to every member that it \
-             finds. To see them first, run `splitbrain doctor` with the same target and `--discover`",
+            "without a terminal, discovery requires `--yes`, because faults apply to every member that it \
+             finds. To see them first, run `splitbrain doctor` with the same options",
         ));
     }
     Ok(())
@@ -26,12 +32,14 @@ pub fn require_consent(flags: &TargetArgs, yes: bool) -> Result<(), Exit> {
 /// The target that the flags select, with the members that `--discover` finds. An error has been printed.
 pub fn select(flags: &TargetArgs, usage: TargetUse) -> Result<Selection, Exit> {
     let mut selection = flags.select(usage).map_err(refuse)?;
-    if !flags.discovers() {
+    // `heal` must work while the cluster is partitioned or paused.
+    if !flags.discovers() && (usage == TargetUse::Heal || !flags.implies_discovery()) {
+        selection.target = selection.target.as_ref().map(seed::with_driver).transpose()?;
         return Ok(selection);
     }
     let target = selection.target.take().unwrap_or_default();
     let (target, notes) = match &target.source {
-        TargetSource::Attach { .. } => with_all_members(&target, &selection.set)?,
+        TargetSource::Attach { .. } => with_all_members(&target, flags.discovers())?,
         TargetSource::Kube(pods) => with_database_pods(&target, pods)?,
         _ => {
             return Err(refuse(
@@ -58,25 +66,26 @@ pub fn with_database_pods(
 }
 
 /// The same for `--attach`.
-fn with_all_members(target: &TargetRef, set: &[String]) -> Result<(TargetRef, Vec<String>), Exit> {
-    let listed = loading::target(target, set)?;
-    let members = members(&listed)?;
-    let target = with_members(target, &listed, &members);
+fn with_all_members(target: &TargetRef, required: bool) -> Result<(TargetRef, Vec<String>), Exit> {
+    let Explored { target, listed, members } = explore(target, required)?;
+    let target = with_members(&target, &listed, &members);
     if let Some(unknown) = not_found(&members) {
         return Err(refuse(format!(
-            "{unknown}. Start it, or replace `--discover` with the address of every node. These were found: {}",
+            "{unknown}. Start it, or give `--target` and every node's address, without `--discover`. \
+             These were found: {}",
             target.arguments()
         )));
     }
     Ok((target, members.iter().filter_map(omission).collect()))
 }
 
-/// An error has been printed.
-pub fn members(listed: &TargetSpec) -> Result<Vec<Discovered>, Exit> {
-    let members = runtime()?.block_on(discovery::discover(listed)).map_err(refuse)?;
+/// As [`seed::explore`], for a cluster with a usable node.
+pub fn explore(target: &TargetRef, required: bool) -> Result<Explored, Exit> {
+    let explored = seed::explore(target, required)?;
+    let Explored { listed, members, .. } = &explored;
     let is_usable = |it: &Discovered| listed.is_remote() || omission(it).is_none();
-    if members.iter().any(|it| it.member.roles.clients && is_usable(it)) {
-        return Ok(members);
+    if members.is_empty() || members.iter().any(|it| it.member.roles.clients && is_usable(it)) {
+        return Ok(explored);
     }
     let notes = members.iter().filter_map(omission).map(|note| format!("\n  {note}"));
     Err(refuse(format!(
@@ -97,7 +106,8 @@ pub fn omission(Discovered { member, place }: &Discovered) -> Option<String> {
         Place::Listed(_) | Place::At(_) => return None,
         Place::Shared(address) => format!(
             "the {kind} {address} is left out, because other clusters may depend on it. To include it, add \
-             `--supporting {kind}={address}`"
+             `--supporting {kind}={address}`",
+            address = endpoint(*address)
         ),
         Place::Elsewhere(address) => format!(
             "the {kind} {address} is not on this host, and was not contacted. To include it, use a target \
@@ -109,21 +119,24 @@ pub fn omission(Discovered { member, place }: &Discovered) -> Option<String> {
 
 /// The target with `--attach` and `--supporting` for all members on this host.
 pub fn with_members(target: &TargetRef, listed: &TargetSpec, members: &[Discovered]) -> TargetRef {
-    let TargetSource::Attach { supporting, .. } = &target.source else { return target.clone() };
+    let mut target = target.clone();
+    let (TargetSource::Attach { supporting, .. }, [_, ..]) = (&mut target.source, members) else {
+        return target;
+    };
     let (mut addresses, mut services) = (Vec::new(), BTreeMap::<&str, Vec<String>>::new());
     for Discovered { member, place } in members {
         let address = match place {
-            Place::Listed(index) => listed.nodes.all()[*index].address(),
-            Place::At(address) => address.to_string(),
+            Place::Listed(index) => seed::addresses(listed)[*index],
+            Place::At(address) => *address,
             Place::Shared(_) | Place::Elsewhere(_) | Place::Unknown(_) => continue,
         };
         match member.is_supporting {
-            true => services.entry(&member.kind).or_default().push(address),
+            true => services.entry(&member.kind).or_default().push(endpoint(address).to_string()),
             false => addresses.push(address),
         }
     }
     let services = services.iter().map(|(name, nodes)| format!("{name}={}", nodes.join(",")));
-    let supporting = supporting.iter().cloned().chain(services).collect();
-    let source = TargetSource::Attach { addresses: addresses.join(","), supporting };
-    TargetRef { source, ..target.clone() }
+    supporting.extend(services);
+    seed::set_addresses(&mut target, &addresses);
+    target
 }

@@ -9,16 +9,16 @@ use crate::backend::attach::{self, discovery};
 use crate::backend::doctor::{Check, Status, examine, healthy, render};
 use crate::cli::{Selection, TargetArgs, TargetUse};
 pub use crate::compat::cli::commands::doctor;
-use crate::spec::{TargetRef, TargetSource, TargetSpec};
+use crate::spec::{FailoverFlags, TargetRef, TargetSource, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
 
 const MEMBERS: &str = "members";
 
-pub(crate) fn execute(target: &TargetArgs, json: bool) -> Exit {
+pub(crate) fn execute(target: &TargetArgs, stated: &FailoverFlags, json: bool) -> Exit {
     let examined = match target.discovers() {
-        true => discovered(target).map(|(checks, file)| (checks, Some(file))),
-        false => as_listed(target).map(|checks| (checks, None)),
+        true => discovered(target, stated).map(|(checks, file)| (checks, Some(file))),
+        false => as_listed(target, stated).map(|checks| (checks, None)),
     };
     let (mut checks, file) = match examined {
         Ok(examined) => examined,
@@ -43,38 +43,48 @@ pub(crate) fn execute(target: &TargetArgs, json: bool) -> Exit {
     }
 }
 
-fn as_listed(flags: &TargetArgs) -> Result<Vec<Check>, Exit> {
-    let Some(target) = existing_cluster(flags, TargetUse::Doctor)? else { return of_this_host() };
-    let named = flags.select(TargetUse::Doctor).map_err(refuse)?.target;
-    of_a_cluster(&named.unwrap_or_default(), target)
+fn as_listed(flags: &TargetArgs, stated: &FailoverFlags) -> Result<Vec<Check>, Exit> {
+    match existing_cluster(flags, TargetUse::Doctor)? {
+        Some((named, target)) => of_a_cluster(&named, target, stated),
+        None => of_this_host(),
+    }
 }
 
 /// The checks and the target file.
-fn discovered(flags: &TargetArgs) -> Result<(Vec<Check>, String), Exit> {
+fn discovered(flags: &TargetArgs, stated: &FailoverFlags) -> Result<(Vec<Check>, String), Exit> {
     let Selection { target, set } = flags.select(TargetUse::Doctor).map_err(refuse)?;
     if let Some(named @ TargetRef { source: TargetSource::Kube(pods), .. }) = &target {
         let (named, notes) = discover::with_database_pods(named, pods)?;
         let listed = loading::target(&named, &set)?;
         let file = target_file::of_pods(&named, &listed, &notes);
-        return Ok((of_a_cluster(&named, listed)?, file));
+        return Ok((of_a_cluster(&named, listed, stated)?, file));
     }
-    let listed = target.as_ref().map(|named| loading::target(named, &set)).transpose()?;
-    let listed = listed.filter(|it| it.is_attached() && !it.is_containerized());
-    let Some((named, listed)) = target.zip(listed) else {
+    let is_supported = match &target {
+        Some(TargetRef { source: TargetSource::Attach { .. }, .. }) => true,
+        Some(named) => {
+            loading::target(named, &set).map(|it| it.is_attached() && !it.is_containerized())?
+        }
+        None => false,
+    };
+    let Some(named) = target.filter(|_| is_supported) else {
         return Err(refuse(
             "`--discover` requires `--attach`, `--kube`, or a target file with `access: local`, `namespace` or `ssh`",
         ));
     };
-    let members = discover::members(&listed)?;
+    let discover::Explored { target: named, listed, members } = discover::explore(&named, true)?;
     let mut seed = named.clone();
     // A file with one local node is only a starting point, so the checks cover the members, as with `--attach`.
     if let ([node], [_, _, ..]) = (listed.nodes.all(), &members[..])
         && listed.is_local()
+        && !named.attaches()
     {
         seed.source = TargetSource::Attach { addresses: node.address(), supporting: Vec::new() };
     }
     let named_all = discover::with_members(&seed, &listed, &members);
-    let mut checks = of_a_cluster(&named_all, loading::target(&named_all, &set)?)?;
+    let all = loading::target(&named_all, &set)?;
+    // The variant that the server reported may have another driver than the one that asked.
+    let listed = TargetSpec { driver: all.driver.clone(), ..listed };
+    let mut checks = of_a_cluster(&named_all, all, stated)?;
     if let Some(found) = discover::not_found(&members) {
         checks.retain(|check| check.name != MEMBERS);
         let fix = "start it, or remove it from the cluster";
@@ -107,13 +117,24 @@ fn of_this_host() -> Result<Vec<Check>, Exit> {
     Ok(checks)
 }
 
-fn of_a_cluster(named: &TargetRef, mut target: TargetSpec) -> Result<Vec<Check>, Exit> {
+fn of_a_cluster(
+    named: &TargetRef,
+    mut target: TargetSpec,
+    stated: &FailoverFlags,
+) -> Result<Vec<Check>, Exit> {
+    stated.apply(&mut target);
     let runtime = runtime()?;
     // A survey would add agents to pods.
     if !target.has_pods() {
         runtime.block_on(discovery::survey(&mut target)).map_err(refuse)?;
     }
     let mut checks = runtime.block_on(attach::examine_cluster(&target)).map_err(fault)?;
+    for (label, found) in target.overview() {
+        checks.retain(|it| it.name != label || it.status != Status::Ok);
+        checks.push(Check::ok(label, found));
+    }
+    let cautions = target.cautions().into_iter();
+    checks.extend(cautions.map(|it| Check::not(Status::Warn, it.topic.name(), it.problem, it.fix)));
     // If a node cannot be used, a refused query for the members has the same cause.
     if healthy(&checks) || !target.survey.missing.is_empty() {
         checks.extend(of_members(named, &target));

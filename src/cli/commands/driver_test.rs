@@ -42,6 +42,9 @@ pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
         return refuse(crate::cli::target::PODS_NEED_CONFIRMATION);
     }
     if target.is_attached() {
+        if let Err(unsupported) = drivers::check(&target) {
+            return refuse(unsupported);
+        }
         return test(None, &target, arguments.json);
     }
     match sandbox::enter_with(super::images::ids(&target)) {

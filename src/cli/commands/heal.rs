@@ -44,7 +44,7 @@ pub(crate) fn execute(target: &TargetArgs) -> Exit {
     }
     let healed = runtime.block_on(async {
         match &target {
-            Some(target) => heal_cluster(target).await,
+            Some((_, target)) => heal_cluster(target).await,
             None => mend_host().await,
         }
     });

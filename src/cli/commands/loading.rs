@@ -100,7 +100,10 @@ pub fn target(target: &TargetRef, set: &[String]) -> Result<TargetSpec, Exit> {
 
 /// The existing cluster that `doctor` or `heal` works on. `None` stands for this host. An error has
 /// been printed to standard error.
-pub fn existing_cluster(flags: &TargetArgs, usage: TargetUse) -> Result<Option<TargetSpec>, Exit> {
+pub fn existing_cluster(
+    flags: &TargetArgs,
+    usage: TargetUse,
+) -> Result<Option<(TargetRef, TargetSpec)>, Exit> {
     let Selection { target: file, set } = discover::select(flags, usage)?;
     let Some(file) = file else {
         return match set.is_empty() {
@@ -110,7 +113,7 @@ pub fn existing_cluster(flags: &TargetArgs, usage: TargetUse) -> Result<Option<T
     };
     let target = target(&file, &set)?;
     if target.is_attached() {
-        return Ok(Some(target));
+        return Ok(Some((file, target)));
     }
     Err(refuse(format!(
         "{file} does not describe an existing cluster: add `--attach`, `--compose` or `--kube`, or use \

@@ -76,7 +76,7 @@ fn print_plan(planning: &Planning, commands: &[Vec<String>]) -> Exit {
 }
 
 /// Says what is wrong with arguments or files, on standard error.
-fn refuse(what: impl Display) -> Exit {
+pub(super) fn refuse(what: impl Display) -> Exit {
     say(format!("splitbrain: {what}"));
     Exit::BadArguments
 }

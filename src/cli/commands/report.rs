@@ -18,7 +18,7 @@ pub use crate::compat::cli::commands::report;
 use crate::plan::add_expectations;
 use crate::report::conclude::conclude_views;
 use crate::spec::expect::Expectation;
-use crate::spec::{Assumed, RunSpec, Tolerance};
+use crate::spec::{Assumed, FailoverFlags, RunSpec, Tolerance};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -39,6 +39,8 @@ pub(crate) struct ReportArgs {
     pub assume: Option<Assumed>,
     #[command(flatten)]
     pub diverges: DivergesOption,
+    #[command(flatten)]
+    pub cluster: FailoverFlags,
     /// Also estimate the yearly downtime caused by N such partitions
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub cuts_per_year: Option<u32>,
@@ -59,6 +61,7 @@ impl ReportArgs {
 pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
     let has_options = !arguments.expect.is_empty()
         || arguments.cuts_per_year.is_some()
+        || !arguments.cluster.is_empty()
         || !arguments.tolerance().is_empty();
     let kinds: &[Kind] =
         if has_options { &[Kind::Run] } else { &[Kind::Run, Kind::Audit, Kind::Hunt] };
@@ -71,7 +74,8 @@ pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
     let exit = match kind {
         Kind::Run => report_run(&directory, selected, arguments),
         _ if has_options => refuse(format!(
-            "{shown} is {}. `--expect`, `--assume`, `--diverges` and `--cuts-per-year` require one of the runs in it",
+            "{shown} is {}. `--expect`, `--assume`, `--diverges`, `--failover`, `--applications` and \
+             `--cuts-per-year` require one of the runs in it",
             if kind == Kind::Audit { "an audit" } else { "a hunt" }
         )),
         Kind::Audit => match Scorecard::read(&directory) {
@@ -124,6 +128,7 @@ fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) 
     let plan =
         folder.spec().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
     let with_options = |mut plan: RunSpec| {
+        arguments.cluster.apply(&mut plan.target);
         if selected.is_some() && plan.member.as_deref() != selected {
             return Ok(plan);
         }

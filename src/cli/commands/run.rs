@@ -9,7 +9,7 @@ use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
 use super::outlook::{outlook, target_warnings};
 use super::{again, command, consent, discover, fault, images, refuse, unwritable};
-use crate::analysis::{Purpose, RunData};
+use crate::analysis::{ClusterOutcome, Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
@@ -23,7 +23,7 @@ use crate::run::recording;
 use crate::sandbox::{self, MemoryGroups, Running, Side};
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
-use crate::store::{PURPOSE, RunFolder, SQL_ERRORS};
+use crate::store::{CLUSTER, PURPOSE, RunFolder, SQL_ERRORS};
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 
@@ -117,9 +117,15 @@ pub(super) fn play(
     }
     // A replaced pod cannot be recognised afterwards.
     let advice = super::outlook::pod_advice(&plan.target);
+    let survey = plan.target.survey.clone();
     let conclusion =
         record(plan, resources, &folder, settings, console).map_err(|(exit, why)| {
             screen::say(format!("splitbrain: {why}"));
+            if let Some(cluster) =
+                ClusterOutcome::read(&folder, &survey).filter(|_| folder.file(CLUSTER).exists())
+            {
+                screen::say(format!("splitbrain: cluster: {}", cluster.summary));
+            }
             advice.iter().for_each(|advice| screen::say(format!("splitbrain: note: {advice}")));
             without_verdict(settings, &folder, exit, &why)
         })?;

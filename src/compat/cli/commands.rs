@@ -87,7 +87,7 @@ pub fn driver_test(arguments: &DriverTestArguments) -> Exit {
 
 pub fn doctor(arguments: &DoctorArguments) -> Exit {
     let target = target_args(&arguments.target, &[], &TargetSource::default());
-    commands::doctor::execute(&target, arguments.json)
+    commands::doctor::execute(&target, &Default::default(), arguments.json)
 }
 
 pub fn heal(arguments: &HealArguments) -> Exit {

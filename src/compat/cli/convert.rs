@@ -52,6 +52,7 @@ pub(super) fn report_args(arguments: &ReportArguments) -> ReportArgs {
     ReportArgs {
         diverges: Default::default(),
         assume: None,
+        cluster: Default::default(),
         run,
         expect,
         cuts_per_year: *cuts_per_year,
@@ -95,7 +96,7 @@ fn basic(BasicCommand { command, options, hunt: hunt_options }: BasicCommand) ->
         }),
         Command::Doctor(arguments) => CommandArgs::Doctor(WithTarget {
             target: target_args(&arguments.target, &[], &options.source),
-            arguments,
+            arguments: crate::cli::DoctorArgs { doctor: arguments, cluster: Default::default() },
         }),
         Command::Heal(arguments) => CommandArgs::Heal(WithTarget {
             target: target_args(&arguments.target, &[], &options.source),

@@ -15,8 +15,9 @@ pub fn set_maximum(context: &Context, draft: &mut Draft, cluster: &Cluster) {
     let (arguments, flag) = (&context.arguments, flag(context));
     let Some(allowance) = cluster.failover_allowance else { return };
     let is_own_schedule = !draft.adapts() || !arguments.fault.is_empty();
-    let is_bounded =
-        arguments.time.is_some() || draft.is_finding() || cluster.attached && is_own_schedule;
+    let is_timed = arguments.time.is_some() || draft.is_finding();
+    let awaits_failover =
+        draft.workload.wants_cap_verdict() && cluster.traits.failover != Some(false);
     let may_outgrow = draft.adapts();
     let workload = &mut draft.workload;
     // `--time` is shared among the turns of an unknown leader, but each needs as much evidence.
@@ -31,6 +32,10 @@ pub fn set_maximum(context: &Context, draft: &mut Draft, cluster: &Cluster) {
     let least = partition_length::shortest(workload, allowance).filter(|it| *it <= LONGEST_ADVISED);
     for number in cap_phases(&workload.phases) {
         let phase = &mut workload.phases[number];
+        let is_bounded = is_timed
+            || cluster.attached
+                && is_own_schedule
+                && !(awaits_failover && phase.may_isolate_leader());
         let least = least.filter(|it| !is_bounded && (may_outgrow || *it <= phase.longest()));
         let open = least.map(|it| LONGEST_PARTITION.max(whole(2 * it)).max(phase.longest()));
         if let Some(most) = flag.or(open) {

@@ -73,7 +73,7 @@ pub fn open_target(
     let (text, base, _) = as_line(target);
     let source = Source::new(COMMAND_LINE, text);
     let found = Found { name: target.base.clone(), kind: Some(kind), folder: None, source };
-    Some(Opened { found, root: attached::driver_only(&target.base, &base), kind })
+    Some(Opened { found, root: attached::driver_only(target, &base), kind })
 }
 
 /// The arguments that select a target, with the positions of its name and of its source flag's value.

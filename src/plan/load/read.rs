@@ -22,7 +22,7 @@ use crate::plan::workload::adapt::decisions::{Feature, features};
 use crate::plan::workload::members::{self, Selected};
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Overrides, RunRequest, TargetRef, TargetSpec, built_in};
+use crate::spec::{Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in};
 
 /// The two files, as far as they could be read.
 pub struct Inputs {
@@ -236,13 +236,22 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
     recipe.validate_nodes(reader, &settings);
-    let cluster = recipe.cluster(name, &settings);
+    let (mut cluster, flags) =
+        (recipe.cluster(name, &settings), &context.request.overrides.cluster);
+    cluster.traits.failover = flags.failover.or(cluster.traits.failover);
+    if let Some((_, bytes)) = arguments.overrides.get(&Override::Applications)
+        && !cluster.attached
+        && !context.request.target.attaches()
+    {
+        line.refuse(bytes, "`--applications` requires an existing cluster", "remove the flag");
+    }
     if let Some((workload, topology)) = inputs.workload.as_mut().zip(cluster.nodes.as_ref()) {
         node_count::verify(workload, &cluster);
         workload::regions::place(&workload.reader, &mut workload.value, topology);
     }
     let mut target = recipe.resolve(name, settings);
     target.iter_mut().for_each(|target| {
+        flags.apply(target);
         let warnings = recipe.config_warnings(target);
         target.stack.warnings.extend(warnings);
     });

@@ -1,26 +1,7 @@
 //! The parts of a service's name, image and command that identify its software.
 
-/// Programs, subcommands, images and services that accept clients on behalf of the nodes.
-const PROXIES: [&str; 18] = [
-    "caddy",
-    "envoy",
-    "gateway",
-    "grpc-proxy",
-    "haproxy",
-    "lb",
-    "maxscale",
-    "mysqlrouter",
-    "nginx",
-    "nutcracker",
-    "pgbouncer",
-    "pgcat",
-    "pgpool",
-    "proxy",
-    "proxysql",
-    "socat",
-    "toxiproxy",
-    "traefik",
-];
+use crate::support::proxies::is_proxy;
+
 /// Programs that only start another one.
 const LAUNCHERS: [&str; 8] =
     ["bash", "catatonit", "docker-init", "dumb-init", "env", "podman-init", "sh", "tini"];
@@ -29,7 +10,7 @@ const LAUNCHERS: [&str; 8] =
 pub fn holds_no_data(service: &str, image: &str, command: &str) -> bool {
     let mut names =
         leading_words(command).into_iter().take(2).chain([stem(service), repository(image)]);
-    names.any(|name| PROXIES.contains(&name)) || is_sentinel(command) || service.contains("arbiter")
+    names.any(is_proxy) || is_sentinel(command) || service.contains("arbiter")
 }
 
 pub fn is_sentinel(command: &str) -> bool {

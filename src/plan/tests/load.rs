@@ -24,7 +24,7 @@ fn built_in(workload: &str, flags: &str) -> Result<RunSpec, Mistakes> {
             concurrency,
             routing,
             max_partition: value("--max-partition"),
-            config: Vec::new(),
+            ..Overrides::default()
         },
         ..RunRequest::default()
     };

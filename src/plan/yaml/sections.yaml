@@ -71,6 +71,10 @@ postgres:
       type: integer
       description: "Limit on the driver's connections to a server. Default: 64."
       examples: [32]
+    write-to-replicas:
+      type: boolean
+      description: "Also write to a server that replicates from another, if it accepts writes. That can stop its replication. Default: false."
+      examples: [true]
 
 mysql:
   examples: [{ database: app }]
@@ -94,10 +98,26 @@ nats:
       description: "The stream of the logs, whose subjects are `NAME.>`. Default: `splitbrain-logs`."
       examples: [test-logs]
 
+mongodb:
+  examples: [{ database: app }]
+  properties:
+    <<: *login
+    database:
+      type: string
+      description: "The database of the collection `splitbrain_registers`. Default: the collection `registers` in the database `splitbrain`."
+      examples: [app]
+    auth-source: { type: string, description: "The database in which the user is defined. Default: `admin`.", examples: [app] }
+
+redis-replication:
+  examples: [{ database: 2 }]
+  properties: &redis
+    <<: *login
+    database: { type: integer, description: "The number of the database. Default: 0.", examples: [2] }
+
 redis-sentinel:
   examples: [{ group: mymaster }]
   properties:
-    <<: *login
+    <<: *redis
     sentinels:
       type: array
       items: { type: string }

@@ -9,6 +9,7 @@ use splitbrain_checkers::history::Name;
 
 use crate::spec::{NodeRole, NodeSpec, Nodes, PhaseSpec, RunSpec};
 use crate::store::RunFolder;
+use splitbrain_targets::loopback::actual;
 
 const PROXIES: [&str; 6] =
     ["http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
@@ -45,7 +46,7 @@ pub fn variables(
         let names = ["no_proxy", "NO_PROXY"];
         let before = names.iter().find_map(|name| env::var(name).ok()).filter(|it| !it.is_empty());
         if before.as_deref() != Some("*") {
-            let hosts = nodes.all().iter().map(|node| format!("{},{}", node.name, node.ip));
+            let hosts = nodes.all().iter().map(|node| format!("{},{}", node.name, actual(node.ip)));
             let networks =
                 plan.target.stack.deployments.values().flat_map(|it| it.networks.values());
             let hosts = hosts.chain(BTreeSet::from_iter(networks.flatten().cloned()));
@@ -106,13 +107,13 @@ fn of_service(name: &str, replicas: &[&NodeSpec]) -> Variables {
 
 fn address(name: &str, node: &NodeSpec) -> Variables {
     let port = node.port.map(|port| (format!("{name}_PORT"), port.to_string()));
-    let host = (format!("{name}_HOST"), node.ip.to_string());
+    let host = (format!("{name}_HOST"), actual(node.ip).to_string());
     [(name.into(), node.address()), host].into_iter().chain(port).collect()
 }
 
 fn lists(prefix: &str, nodes: &[&NodeSpec]) -> Variables {
     vec![
-        (format!("{prefix}HOSTS"), joined(nodes, |node| node.ip.to_string())),
+        (format!("{prefix}HOSTS"), joined(nodes, |node| actual(node.ip).to_string())),
         (format!("{prefix}ADDRESSES"), joined(nodes, NodeSpec::address)),
     ]
 }

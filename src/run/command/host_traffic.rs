@@ -14,7 +14,7 @@ use std::{fs, process, thread};
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::socket::{
-    AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, SockaddrIn, bind,
+    AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType, SockaddrStorage, bind,
     getpeername, getsockname, recv, setsockopt, socket, sockopt,
 };
 use nix::unistd::Pid;
@@ -167,7 +167,7 @@ impl Endpoints {
             ..Endpoints::default()
         };
         for node in plan.target.nodes.all().iter().map(relays::for_clients) {
-            all.addresses.insert(node.ip.into());
+            all.addresses.insert(splitbrain_targets::loopback::actual(node.ip));
             if let Site::Docker { process, .. } = node.site {
                 all.addresses.extend(netns::addresses(process));
                 let is_service = |port: &u16| *port < netns::EPHEMERAL && *port != PROBE_PORT;
@@ -233,12 +233,16 @@ fn field<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
     bytes.get(offset..)?.first_chunk().copied()
 }
 
-/// Those of this process. Drivers use IPv4.
+/// Those of this process.
 fn own_connections() -> impl Iterator<Item = Connection> {
     fs::read_dir("/proc/self/fd").into_iter().flatten().flatten().filter_map(|entry| {
         let descriptor: RawFd = entry.file_name().to_str()?.parse().ok()?;
-        let peer = getpeername::<SockaddrIn>(descriptor).ok()?;
-        Some((getsockname::<SockaddrIn>(descriptor).ok()?.port(), (peer.ip(), peer.port()).into()))
+        let convert = |it: SockaddrStorage| -> Option<SocketAddr> {
+            let ipv4 = it.as_sockaddr_in().map(|it| (it.ip(), it.port()).into());
+            ipv4.or(it.as_sockaddr_in6().map(|it| (it.ip(), it.port()).into()))
+        };
+        let peer = convert(getpeername(descriptor).ok()?)?;
+        Some((convert(getsockname(descriptor).ok()?)?.port(), peer))
     })
 }
 

@@ -90,7 +90,11 @@ impl ControlSocket {
 fn node_addresses(plan: &RunSpec) -> Result<Vec<Option<SocketAddr>>, String> {
     let usual = drivers::driver(&plan.target)?.client_port();
     let nodes = plan.target.nodes.all().iter();
-    Ok(nodes.map(|node| Some((node.ip, node.main_port(usual)?).into())).collect())
+    Ok(nodes
+        .map(|node| {
+            Some((splitbrain_targets::loopback::actual(node.ip), node.main_port(usual)?).into())
+        })
+        .collect())
 }
 
 impl Console {

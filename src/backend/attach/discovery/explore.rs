@@ -1,20 +1,25 @@
 //! `--discover`: finds the members of a cluster from some of its addresses. Only servers on this host, and
 //! those that the user listed, are contacted.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddrV4};
 
-use futures::future::join_all;
+use futures::StreamExt;
+use futures::future::{join_all, ready};
+use futures::stream::FuturesOrdered;
 use splitbrain_targets::driver::{Cluster, Node};
-use splitbrain_targets::members::{Member, Roles};
+use splitbrain_targets::loopback::endpoint;
+use splitbrain_targets::members::{Member, Replication, Roles};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::inquiry::{Inquiry, advertised, is_unlocated};
-use super::matching::{Identity, Reported};
+use super::matching::{Identity, Reported, unrelated};
+use super::proxy::Proxy;
 use super::survey::{identity, is_accessible, report};
 use crate::backend::attach::examine::PATIENCE;
 use crate::drivers;
+use crate::spec::url::Protocol;
 use crate::spec::{NodeRole, NodeSpec, Site, TargetSpec};
 
 /// A member of the cluster.
@@ -38,48 +43,55 @@ pub(crate) enum Place {
     Unknown(String),
 }
 
+/// Why a discovery stopped.
+pub(crate) enum Obstacle {
+    /// The driver cannot ask for the members.
+    Unsupported,
+    /// A listed node did not report them.
+    Refused { address: SocketAddrV4, error: String },
+    /// The listed node with this index only passes requests on. The error says which address to give.
+    Proxy { index: usize, program: String, server: Result<SocketAddrV4, String> },
+    /// The addresses of two servers in different clusters.
+    TwoClusters(String, String),
+    /// The address of a primary on another host, to which the clients would be redirected.
+    RemotePrimary(String),
+}
+
+/// A member that was found at an address.
+struct Server {
+    node: NodeSpec,
+    identity: Identity,
+    /// The other members that it knows of.
+    reports: Vec<Reported>,
+}
+
+impl Server {
+    fn is_database(&self) -> bool {
+        self.identity.own.as_ref().is_some_and(|own| !own.is_supporting)
+    }
+}
+
 struct Explorer<'a> {
     inquiry: Inquiry<'a>,
     found: Vec<Discovered>,
-    /// Of the members that were found at an address.
-    identities: Vec<Identity>,
+    servers: Vec<Server>,
     /// The reports that were handled.
     seen: Vec<Reported>,
     queue: VecDeque<Reported>,
 }
 
 /// The listed database nodes in their order, followed by all other members.
-///
-/// # Errors
-/// If the driver cannot ask, or a listed node does not report the members.
-pub(crate) async fn discover(target: &TargetSpec) -> Result<Vec<Discovered>, String> {
-    let (found, identities, seen, queue) = Default::default();
+pub(crate) async fn discover(target: &TargetSpec) -> Result<Vec<Discovered>, Obstacle> {
+    let (found, servers, seen, queue) = Default::default();
     let inquiry = Inquiry::new(target).await;
-    let mut explorer = Explorer { inquiry, found, identities, seen, queue };
+    let mut explorer = Explorer { inquiry, found, servers, seen, queue };
     for (index, node) in target.nodes.all().iter().enumerate() {
-        if node.role != NodeRole::Database {
-            explorer.identities.push(identity(&explorer.inquiry, (node, None)));
-            continue;
-        }
-        let unsupported = || {
-            format!(
-                "the driver of `{}` cannot ask for the members. Remove `--discover`, and list every node",
-                target.name
-            )
-        };
-        let members = explorer.ask(node).await.ok_or_else(unsupported)?.map_err(|error| {
-            format!(
-                "{} did not report its members: {error}\nCheck the address, the target, the login and \
-                 `tls`, or remove `--discover` and list every node",
-                node.address()
-            )
-        })?;
-        let fallback = Member::new("node", Roles::ALL, "", node.port);
-        explorer.add(node, Place::Listed(index), fallback, members).await;
+        explorer.add_listed(index, node).await?;
     }
     while let Some(reported) = explorer.queue.pop_front() {
         explorer.follow(reported).await;
     }
+    explorer.require_one_cluster()?;
     let mut found = explorer.found;
     // Stable, so the listed database nodes keep their order.
     found.sort_by_key(|it| match &it.place {
@@ -99,6 +111,49 @@ impl Explorer<'_> {
         &self.inquiry.target.nodes.all()[0]
     }
 
+    async fn add_listed(&mut self, index: usize, node: &NodeSpec) -> Result<(), Obstacle> {
+        if node.role != NodeRole::Database {
+            let identity = identity(&self.inquiry, (node, None));
+            self.servers.push(Server { node: node.clone(), identity, reports: Vec::new() });
+            return Ok(());
+        }
+        let address = SocketAddrV4::new(node.ip, node.port.unwrap_or_default());
+        let members = self.ask(node).await.ok_or(Obstacle::Unsupported)?;
+        let members = members.map_err(|error| Obstacle::Refused { address, error })?;
+        if let Some(proxy) = self.proxy(node, &members) {
+            let server = proxy.server().await;
+            return Err(Obstacle::Proxy { index, program: proxy.program, server });
+        }
+        let fallback = Member::new("node", Roles::ALL, "", node.port);
+        self.add(node, Place::Listed(index), fallback, members).await;
+        Ok(())
+    }
+
+    fn proxy(&self, node: &NodeSpec, members: &[Member]) -> Option<Proxy> {
+        Proxy::at(&self.inquiry.host, node, &members.iter().find(|it| it.is_self)?.status)
+    }
+
+    fn require_one_cluster(&self) -> Result<(), Obstacle> {
+        // Other hosts were not asked, and may know each other by other addresses.
+        if self.inquiry.target.is_remote() {
+            return Ok(());
+        }
+        let servers = Vec::from_iter(self.servers.iter().filter(|it| it.is_database()));
+        let views = Vec::from_iter(servers.iter().map(|it| (&it.identity, &it.reports[..])));
+        if let Some((one, other)) = unrelated(&views) {
+            return Err(Obstacle::TwoClusters(
+                servers[one].node.address(),
+                servers[other].node.address(),
+            ));
+        }
+        self.found.iter().try_for_each(|it| match (&it.place, &it.member.status.replication) {
+            (Place::Elsewhere(address), Some(Replication::Primary)) => {
+                Err(Obstacle::RemotePrimary(address.clone()))
+            }
+            _ => Ok(()),
+        })
+    }
+
     /// A node that is reached as the first listed one is.
     fn node_at(&self, address: SocketAddrV4) -> NodeSpec {
         let (name, site) = (self.seed().name.clone(), self.seed().site.clone());
@@ -111,10 +166,16 @@ impl Explorer<'_> {
     }
 
     async fn ask(&self, node: &NodeSpec) -> Option<Result<Vec<Member>, String>> {
-        let node = Node { name: node.name.clone(), index: 1, ip: node.ip, port: node.port };
-        let cluster =
-            Cluster { nodes: vec![node.clone()], ..drivers::cluster(self.inquiry.target) };
-        self.inquiry.ask(&cluster, &node).await
+        let for_driver =
+            |it: &NodeSpec| Node { name: it.name.clone(), index: 1, ip: it.ip, port: it.port };
+        // A sentinel that monitors several groups reports that of the servers so far.
+        let is_redis =
+            Protocol::of_driver(self.inquiry.target.driver_name()) == Some(Protocol::Redis);
+        let known =
+            self.servers.iter().filter(|it| is_redis && it.is_database()).map(|it| &it.node);
+        let nodes = [node].into_iter().chain(known).map(for_driver).collect();
+        let cluster = Cluster { nodes, ..drivers::cluster(self.inquiry.target) };
+        self.inquiry.ask(&cluster, &cluster.nodes[0]).await
     }
 
     /// Notes a server, and queues the `members` that it reported. `fallback` is what others reported of it.
@@ -128,22 +189,79 @@ impl Explorer<'_> {
         let Inquiry { host, patroni, .. } = &self.inquiry;
         members.extend(node.port.into_iter().flat_map(|port| patroni.members(host, port)));
         let own = members.extract_if(.., |member| member.is_self).next().unwrap_or(fallback);
-        self.identities.push(identity(&self.inquiry, (node, Some(own.clone()))));
+        let identity = identity(&self.inquiry, (node, Some(own.clone())));
         self.found.push(Discovered { member: own, place });
         let reports = members.into_iter().map(|member| report(host, member, node));
-        self.queue.extend(join_all(reports).await);
+        let reports = join_all(reports).await;
+        self.queue.extend(reports.iter().cloned());
+        self.servers.push(Server { node: node.clone(), identity, reports });
+    }
+
+    /// Whether a local process runs the same program as a server that was found, and is none of them.
+    fn is_new_server(&self, process: u32) -> bool {
+        let host = &self.inquiry.host;
+        let known = || self.servers.iter().flat_map(|it| &it.identity.processes);
+        known().all(|it| *it != process)
+            && known().any(|it| host.program(*it) == host.program(process))
+    }
+
+    fn is_known(&self, reported: &Reported) -> bool {
+        // A sentinel on the host of a database node is listed too, so that the driver knows its port.
+        let is_separate = reported.member.is_supporting && !self.inquiry.target.is_local();
+        let mut servers = self.servers.iter().filter(|it| !(is_separate && it.is_database()));
+        // An ID such as MySQL's `server_id` may also be that of a listed node of another cluster.
+        let is_other = |ip: &IpAddr| {
+            let (IpAddr::V4(ip), Some(port)) = (ip, reported.member.port) else { return false };
+            let listener = self.inquiry.host.listener(SocketAddrV4::new(*ip, port));
+            reported.is_here && listener.is_some_and(|it| self.is_new_server(it))
+        };
+        servers.any(|it| it.identity.includes(reported)) && !reported.addresses.iter().any(is_other)
+            || self.seen.iter().any(|earlier| earlier.is_same(reported))
+    }
+
+    /// Looks for a member without an address among the processes that the servers are connected to. If it is not
+    /// found, the survey of the run reports it.
+    async fn find_by_connection(&mut self, member: Member) {
+        let host = &self.inquiry.host;
+        let mut links = host.connections();
+        links.retain(|it| {
+            self.servers.iter().any(|server| server.identity.processes.contains(&it.process))
+        });
+        let peers = BTreeSet::from_iter(links.iter().filter_map(|it| it.peer));
+        let peers = peers.into_iter().filter(|it| self.is_new_server(*it));
+        let is_for_clients = |address: &SocketAddrV4| {
+            links.iter().all(|it| it.socket.peer.port != Some(address.port()))
+        };
+        let candidates =
+            Vec::from_iter(peers.flat_map(|it| host.listening(it)).filter(is_for_clients));
+        let is_meant = |own: &Member| own.id.is_some() && own.id == member.id;
+        if let Some((address, members)) = self.first_response(&candidates, is_meant).await {
+            self.add(&self.node_at(address), Place::At(address), member, members).await;
+        }
+    }
+
+    /// The first of the addresses at which the wanted server itself responds, and its members.
+    async fn first_response(
+        &self,
+        addresses: &[SocketAddrV4],
+        is_wanted: impl Fn(&Member) -> bool,
+    ) -> Option<(SocketAddrV4, Vec<Member>)> {
+        let ask = async |address: &SocketAddrV4| {
+            let node = self.node_at(*address);
+            let members = self.ask(&node).await?.ok()?;
+            let is_wanted = members.iter().any(|it| it.is_self && is_wanted(it));
+            (is_wanted && self.proxy(&node, &members).is_none()).then_some((*address, members))
+        };
+        let responses = FuturesOrdered::from_iter(addresses.iter().map(ask));
+        responses.filter_map(ready).next().await
     }
 
     async fn follow(&mut self, reported: Reported) {
-        // A sentinel on the host of a database node is listed too, so that the driver knows its port.
-        let is_database = |node: &Identity| node.own.as_ref().is_some_and(|own| !own.is_supporting);
-        let is_separate = reported.member.is_supporting && !self.inquiry.target.is_local();
-        let mut nodes = self.identities.iter().filter(|node| !(is_separate && is_database(node)));
-        let is_known = nodes.any(|node| node.includes(&reported))
-            || self.seen.iter().any(|earlier| earlier.is_same(&reported));
-        // The survey of the run reports a member without an address.
-        if is_known || is_unlocated(&reported.member) {
+        if self.is_known(&reported) {
             return;
+        }
+        if is_unlocated(&reported.member) {
+            return self.find_by_connection(reported.member).await;
         }
         self.seen.push(reported.clone());
         let (candidates, member) = (self.candidates(&reported), reported.member);
@@ -151,23 +269,35 @@ impl Explorer<'_> {
             Ok(candidates) => candidates,
             Err(place) => return self.found.push(Discovered { member, place }),
         };
-        let nodes = Vec::from_iter(candidates.iter().map(|address| self.node_at(*address)));
         // A program such as a Galera arbitrator does not speak the driver's protocol.
         let can_be_asked = !member.is_supporting || member.port.is_some();
-        let asked = nodes.iter().filter(|_| can_be_asked).map(|node| self.ask(node));
-        let mut responses = join_all(asked).await.into_iter().enumerate();
-        let response = responses.find_map(|(index, it)| Some((index, it?.ok()?)));
+        let mut response = None;
+        if can_be_asked {
+            response = self.first_response(&candidates, |_| true).await;
+        }
+        if response.is_none() && member.port.is_some() && self.inquiry.target.is_local() {
+            // With `tls-replication`, Redis reports TLS ports although its clients may use the plain ones.
+            let host = &self.inquiry.host;
+            let server = host.listener(candidates[0]).filter(|it| self.is_new_server(*it));
+            let mut others = server.map(|it| host.listening(it)).unwrap_or_default();
+            others
+                .retain(|it| !candidates.contains(it) && !member.other_ports.contains(&it.port()));
+            response = self.first_response(&others, |_| true).await;
+        }
         let is_certain = member.port.is_some() || member.is_supporting;
-        let (index, members) = match response {
+        let (address, members) = match response {
             Some(response) => response,
-            None if is_certain && accepts_connections(candidates[0]).await => (0, Vec::new()),
+            None if is_certain && accepts_connections(candidates[0]).await => {
+                (candidates[0], Vec::new())
+            }
             None => {
-                let ports = Vec::from_iter(candidates.iter().map(ToString::to_string)).join(" or ");
+                let ports = Vec::from_iter(candidates.iter().map(|it| endpoint(*it).to_string()))
+                    .join(" or ");
                 let place = Place::Unknown(format!("it does not respond at {ports}"));
                 return self.found.push(Discovered { member, place });
             }
         };
-        self.add(&nodes[index], Place::At(candidates[index]), member, members).await;
+        self.add(&self.node_at(address), Place::At(address), member, members).await;
     }
 
     /// The addresses at which the member may be asked: at least one.
@@ -207,5 +337,5 @@ impl Explorer<'_> {
 }
 
 async fn accepts_connections(address: SocketAddrV4) -> bool {
-    matches!(timeout(PATIENCE, TcpStream::connect(address)).await, Ok(Ok(_)))
+    matches!(timeout(PATIENCE, TcpStream::connect(endpoint(address))).await, Ok(Ok(_)))
 }

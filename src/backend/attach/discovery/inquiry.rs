@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
-use splitbrain_targets::driver::{Cluster, Node};
+use splitbrain_targets::driver::{Cluster, Driver, Node};
 use splitbrain_targets::members::Member;
 use tokio::net::lookup_host;
 use tokio::time::timeout;
@@ -42,13 +43,34 @@ impl<'a> Inquiry<'a> {
     /// The members that `node` knows of. `None` if the driver cannot ask.
     pub async fn ask(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
         // Drivers keep connections by the name of the node, which is not unique during a discovery.
-        let driver = match drivers::driver(self.target) {
-            Ok(driver) => driver,
-            Err(error) => return Some(Err(error)),
-        };
-        let late = || Some(Err(format!("no response within {} s", PATIENCE.as_secs())));
-        timeout(PATIENCE, driver.members(cluster, node)).await.unwrap_or_else(|_| late())
+        let mut response = ask_with(drivers::driver(self.target), cluster, node).await?;
+        for own in response.iter_mut().flatten().filter(|it| it.is_self) {
+            if node.port.is_some_and(|port| self.patroni.beside(&self.host, port).is_some()) {
+                own.status.variant = Some("patroni");
+            }
+        }
+        Some(response)
     }
+}
+
+/// As [`Inquiry::ask`], with this driver.
+pub async fn ask_with(
+    driver: Result<Arc<dyn Driver>, String>,
+    cluster: &Cluster,
+    node: &Node,
+) -> Option<Result<Vec<Member>, String>> {
+    let driver = match driver {
+        Ok(driver) => driver,
+        Err(error) => return Some(Err(error)),
+    };
+    let late = || Some(Err(format!("no response within {} s", PATIENCE.as_secs())));
+    let mut response =
+        timeout(PATIENCE, driver.members(cluster, node)).await.unwrap_or_else(|_| late())?;
+    // Neither the preflight nor the final reads wait that long.
+    for delayed in response.iter_mut().flatten().filter(|it| it.status.delay >= PATIENCE) {
+        (delayed.roles.data, delayed.roles.clients) = (false, false);
+    }
+    Some(response)
 }
 
 /// The addresses of a member's host, as `reporter` means them: loopback is its own host.

@@ -149,11 +149,43 @@ pub fn clusters(nodes: &[Identity], reports: &[Vec<Reported>]) -> Vec<Vec<usize>
     let servers = |index: usize| reports[index].iter().filter(|it| !it.member.is_supporting);
     let is_node = |report: &Reported| nodes.iter().any(|node| node.includes(report));
     let indexes = Vec::from_iter(0..nodes.len());
+    let id = |index: &usize| nodes[*index].own.as_ref()?.status.cluster_id.as_ref();
+    if indexes.iter().all(|it| id(it).is_some()) && indexes.iter().any(|it| id(it) != id(&0)) {
+        return components(&indexes, |one, other| id(one) == id(other));
+    }
     if !indexes.iter().all(|index| nodes[*index].own.is_some() && servers(*index).all(is_node)) {
         return Vec::new();
     }
     let knows = |one: &usize, other: &usize| servers(*one).any(|it| nodes[*other].includes(it));
-    groups(&indexes, knows).into_iter().map(|group| group.into_iter().copied().collect()).collect()
+    components(&indexes, knows)
+}
+
+/// Two of the servers that cannot be in one cluster, by their indexes. Each has the members that it reported.
+pub fn unrelated(servers: &[(&Identity, &[Reported])]) -> Option<(usize, usize)> {
+    let indexes = Vec::from_iter(0..servers.len());
+    let cluster_id = |index: usize| servers[index].0.own.as_ref()?.status.cluster_id.as_ref();
+    let conflicts = |&(one, other): &(usize, usize)| {
+        cluster_id(one).zip(cluster_id(other)).is_some_and(|(one, other)| one != other)
+            || servers[one].0.id().is_some_and(|id| Some(id) == servers[other].0.id())
+    };
+    let mut pairs = indexes.iter().flat_map(|other| (0..*other).map(|one| (one, *other)));
+    // A sentinel can monitor unrelated groups.
+    let known = |index: &usize| servers[*index].1.iter().filter(|it| !it.member.is_supporting);
+    let is_related = |one: &usize, other: &usize| {
+        known(one)
+            .any(|it| servers[*other].0.includes(it) || known(other).any(|own| own.is_same(it)))
+    };
+    pairs.find(conflicts).or_else(|| match &components(&indexes, is_related)[..] {
+        [one, other, ..] => Some((one[0], other[0])),
+        _ => None,
+    })
+}
+
+fn components(indexes: &[usize], is_connected: impl Fn(&usize, &usize) -> bool) -> Vec<Vec<usize>> {
+    groups(indexes, is_connected)
+        .into_iter()
+        .map(|group| group.into_iter().copied().collect())
+        .collect()
 }
 
 #[cfg(test)]
@@ -201,6 +233,20 @@ mod tests {
         assert_eq!(count(["b:1=b", "c:1=c", "d:1=d", "c:1=c"]), 1);
         assert_eq!(count(["b:1=b", "192.0.2.1:26379=s", "d:1=d", "c:1=c"]), 2);
         assert_eq!(count(["b:1=b", "e:1=e", "d:1=d", "e:1=e"]), 0);
+    }
+
+    #[test]
+    fn servers_are_unrelated_without_a_common_member_or_with_the_same_id() {
+        let find = |own: [&str; 2], reports: [&str; 2]| {
+            let (nodes, reports) =
+                (own.map(|it| host("192.0.2.1", Some(it))), reports.map(|it| [report(it)]));
+            unrelated(&[(&nodes[0], &reports[0]), (&nodes[1], &reports[1])])
+        };
+        assert_eq!(find(["a:1=a", "b:1=b"], ["b:1=b", "a:1=a"]), None);
+        assert_eq!(find(["a:1=a", "b:1=b"], ["c:1=c", "c:1=c"]), None);
+        assert_eq!(find(["a:1=a", "b:1=b"], ["c:1=c", "d:1=d"]), Some((0, 1)));
+        assert_eq!(find(["a:1=a", "b:1=b"], ["s:26379=s", "s:26379=s"]), Some((0, 1)));
+        assert_eq!(find(["a:1=1", "b:1=1"], ["c:1=2", "d:1=2"]), Some((0, 1)));
     }
 
     #[test]

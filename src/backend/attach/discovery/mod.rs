@@ -4,12 +4,20 @@
 //! - `explore`: `--discover`, which follows the members from one address
 //! - `inquiry`: asks one server. `patroni` adds what PostgreSQL does not know of Patroni.
 //! - `matching`: which node a member is
+//! - `health`: the state of replication, before and after a run
+//! - `listener`, `proxy`: what listens at an address. `neighbours`: what else is connected to the nodes.
 
 mod explore;
+mod health;
 mod inquiry;
+mod listener;
 mod matching;
+mod neighbours;
 mod patroni;
+mod proxy;
 mod survey;
 
-pub(crate) use explore::{Discovered, Place, discover};
+pub(crate) use explore::{Discovered, Obstacle, Place, discover};
+pub(crate) use health::health;
+pub(crate) use listener::listener;
 pub(crate) use survey::survey;

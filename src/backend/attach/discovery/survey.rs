@@ -6,12 +6,16 @@ use std::net::IpAddr;
 use futures::future::join_all;
 use splitbrain_targets::members::Member;
 
+use super::health::of_response;
 use super::inquiry::{Inquiry, addresses, advertised, is_unlocated};
 use super::matching::{self, Identity, Reported};
+use super::neighbours::{Connections, open_link, over_unix_socket};
+use super::proxy::Proxy;
 use crate::backend::attach::host::Host;
 use crate::backend::attach::{addresses as interfaces, open_machines, pods, processes};
 use crate::drivers;
-use crate::spec::{MissingMember, NodeRole, NodeSpec, Reach, Site, Survey, TargetSpec};
+use crate::spec::health::Health;
+use crate::spec::{MissingMember, NodeRole, NodeSpec, OpenLink, Reach, Site, Survey, TargetSpec};
 use crate::support::netns;
 
 /// Sets the target's [`Survey`], and gives its nodes the roles that the target file does not state. It changes
@@ -25,6 +29,10 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     }
     let (inquiry, cluster) = (Inquiry::new(target).await, drivers::cluster(target));
     let responses = join_all(cluster.nodes.iter().map(|node| inquiry.ask(&cluster, node))).await;
+    let health = cluster.nodes.iter().zip(&responses);
+    let health =
+        health.filter_map(|(node, it)| Some((node.name.clone(), of_response(it.as_ref()?))));
+    let health = Health(health.collect());
     let mut nodes = target.nodes.all().to_vec();
     let (mut own, mut by_node, mut refusal) = (vec![None; nodes.len()], Vec::new(), None);
     for ((node, own), response) in nodes.iter_mut().zip(&mut own).zip(responses) {
@@ -69,16 +77,74 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     let reported = reported.collect();
     let missing = missing.into_iter().map(|it| missing_member(target, it)).collect();
     let mut clusters = matching::clusters(&identities, &by_node);
+    let mut open_links = through_proxies(&inquiry, &nodes, &identities, &health);
     // Front ends know only their storage nodes.
-    if clusters.len() == 1 || !target.nodes.topology().storage().is_empty() {
+    if clusters.len() == 1
+        || !open_links.is_empty()
+        || !target.nodes.topology().storage().is_empty()
+    {
         clusters.clear();
     }
     let names = |group: &Vec<usize>| group.iter().map(|index| nodes[*index].name.clone()).collect();
     let clusters = clusters.iter().map(names).collect();
+    for (node, reports) in nodes.iter().zip(&by_node) {
+        for report in reports.iter().filter(|it| it.member.uses_unix_socket) {
+            let others = || nodes.iter().zip(&identities).filter(|it| it.0.name != node.name);
+            // Containers that share the socket's directory are not known by an address.
+            let primary = || others().find(|it| health.primaries() == [it.0.name.as_str()]);
+            let other = others()
+                .find(|it| it.1.includes(report))
+                .or_else(|| report.member.port.and(primary()));
+            open_links.extend(other.map(|(other, _)| over_unix_socket(&node.name, &other.name)));
+        }
+    }
     target.nodes = nodes.into_iter().collect();
     target.nodes.add_reported_roles(&reported);
-    target.survey = Survey { missing, refusal, clusters };
+    let (mut neighbours, mut bypasses) = Default::default();
+    if let Some(connections) = Connections::read(target).await {
+        (neighbours, bypasses) =
+            (connections.neighbours(), connections.bypasses(&target.applications));
+        open_links.extend(connections.open_links());
+    }
+    let (product, open_links) = (product(target, &identities), Vec::from_iter(open_links));
+    target.survey =
+        Survey { missing, refusal, clusters, product, health, neighbours, bypasses, open_links };
     Ok(())
+}
+
+/// `None` for a driver that works with any store.
+fn product(target: &TargetSpec, identities: &[Identity]) -> Option<String> {
+    let variant = identities.iter().find_map(|it| it.own.as_ref()?.status.variant);
+    let driver = target.driver.as_deref().filter(|it| !["http", "external"].contains(it));
+    variant.or(driver).map(Into::into)
+}
+
+/// The links of the database nodes that are proxies: a partition of those misses the servers. With supporting
+/// nodes, they may be front ends by design.
+fn through_proxies(
+    inquiry: &Inquiry,
+    nodes: &[NodeSpec],
+    identities: &[Identity],
+    health: &Health,
+) -> BTreeSet<OpenLink> {
+    let mut links = BTreeSet::new();
+    if health.is_empty() || nodes.iter().any(|node| node.role != NodeRole::Database) {
+        return links;
+    }
+    for (node, identity) in nodes.iter().zip(identities) {
+        let status = identity.own.as_ref().map(|it| it.status.clone()).unwrap_or_default();
+        let Some(Proxy { program, fix, .. }) = Proxy::at(&inquiry.host, node, &status) else {
+            continue;
+        };
+        let cause = format!(
+            "{} ({}) is `{program}`, which only passes requests on",
+            node.name,
+            node.address()
+        );
+        let others = nodes.iter().filter(|other| other.name != node.name);
+        links.extend(others.map(|other| open_link(&node.name, &other.name, cause.clone(), &fix)));
+    }
+    links
 }
 
 /// A member as `reporter` named it.
@@ -128,10 +194,7 @@ async fn add_interfaces(target: &TargetSpec, identities: &mut [Identity]) {
 pub(super) fn is_accessible(target: &TargetSpec, ip: IpAddr) -> bool {
     match target.nodes.all().first().map(|node| &node.site) {
         Some(Site::Local { .. }) => netns::is_own(ip),
-        Some(Site::Namespace { .. }) => {
-            let others = netns::namespaces().filter(|process| !netns::is_ours(*process));
-            BTreeSet::from_iter(others.flat_map(netns::addresses)).contains(&ip)
-        }
+        Some(Site::Namespace { .. }) => netns::is_in_namespace(ip),
         _ => false,
     }
 }
@@ -144,6 +207,6 @@ fn missing_member(target: &TargetSpec, reported: &Reported) -> MissingMember {
         false if is_unlocated(member) => Reach::Unlocated,
         false => Reach::Elsewhere,
     };
-    let (kind, votes) = (member.kind.clone(), member.roles.votes);
+    let (kind, votes) = (member.kind.clone(), member.roles.votes || member.is_electable);
     MissingMember { kind, address: advertised(member), votes, reach }
 }

@@ -46,6 +46,7 @@ impl Keeper {
         }
         let line = |Attempt { link, ip, port, group }: &Attempt| {
             let group = group.as_deref().unwrap_or_default();
+            let ip = splitbrain_targets::loopback::actual(*ip);
             format!("{} {} {ip} {port} {group}\n", link.from, link.to)
         };
         let input: String = attempts.iter().map(line).collect();

@@ -5,9 +5,11 @@ use std::net::SocketAddrV4;
 
 use serde_json::{Map, Value, json};
 use splitbrain_targets::members::Roles;
+use splitbrain_targets::{login, loopback};
 
 use crate::backend::attach::discovery::{Discovered, Place};
 use crate::cli::commands::discover::omission;
+use crate::drivers::password;
 use crate::spec::{
     NodeRole, NodeSpec, ROLE_NAMES, Site, TargetRef, TargetSource, TargetSpec, role_names,
 };
@@ -20,6 +22,14 @@ const LAST: [&str; 3] = ["nodes", "supporting", "roles"];
 /// The fields of the user's own file, with the `members` as its nodes. Comments name those that it lacks.
 pub fn target_file(named: &TargetRef, listed: &TargetSpec, members: &[Discovered]) -> String {
     let (mut file, mut notes) = own_fields(named, listed);
+    if named.source.url().is_some() {
+        let mut section = listed.driver_config.as_object().cloned().unwrap_or_default();
+        if password::written_in(&listed.driver_config).is_some() {
+            section.insert("password".into(), json!({ "env": "DB_PASSWORD" }));
+        }
+        file.retain(|name, _| !login::FIELDS.contains(&name.as_str()));
+        file.insert(listed.driver_name().into(), section.into());
+    }
     let site = &listed.nodes.all()[0].site;
     let access = match site {
         Site::Ssh(_) => "ssh",
@@ -170,7 +180,7 @@ fn at(site: &Site, address: SocketAddrV4) -> Value {
     let is_namespace = matches!(site, Site::Namespace { .. });
     match is_namespace.then(|| netns::namespace_of(address)) {
         Some(Ok(Some(process))) => json!({ "address": address.to_string(), "process": process }),
-        _ => address.to_string().into(),
+        _ => loopback::endpoint(address).to_string().into(),
     }
 }
 

@@ -15,7 +15,8 @@ use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::target::storage::{self, Candidate};
 use crate::plan::yaml::fields::{Reader, Schema};
-use crate::spec::{Clients, NodeSpec, PodSelection};
+use crate::spec::url::is_url;
+use crate::spec::{Clients, NodeSpec, PodSelection, TargetRef};
 use crate::support::netns;
 
 /// A flag that supplies the nodes of an existing cluster.
@@ -31,16 +32,24 @@ pub struct Flag<'a> {
     pub(crate) pinned: Option<&'a [NodeSpec]>,
 }
 
-/// The target file `driver: NAME`.
-pub fn driver_only(name: &str, bytes: &Range<usize>) -> Node {
-    map(vec![entry("driver", text(name, bytes))], bytes)
+/// The target file `driver: NAME`. A URL configures the client as a section does, which leaves settings such as
+/// the isolation level to the server.
+pub(crate) fn driver_only(target: &TargetRef, bytes: &Range<usize>) -> Node {
+    let name = &*target.base;
+    let has_section = target.source.url().is_some_and(|url| url.protocol.driver() == name);
+    let section = has_section.then(|| entry(name, map(Vec::new(), bytes)));
+    map([entry("driver", text(name, bytes))].into_iter().chain(section).collect(), bytes)
 }
 
 impl Flag<'_> {
     /// Addresses of this host are `access: local`. Any others must be in its network namespaces. `supporting` has
     /// the values of that flag, which add to the field of the target file, whose errors go to `file`.
     pub fn attach(&self, file: &Reader, list: &str, supporting: &[String], recipe: &mut Recipe) {
-        let nodes = items(list, self.bytes.start);
+        let nodes = match is_url(list) {
+            true => self.apply_url(list, recipe),
+            false => Some(items(list, self.bytes.start)),
+        };
+        let Some(nodes) = nodes else { return };
         // Collected first, so that every invalid address is reported.
         let addresses = Vec::from_iter(nodes.iter().map(|node| self.address(node)));
         let Some(addresses) = addresses.into_iter().collect::<Option<Vec<_>>>() else { return };
@@ -189,7 +198,7 @@ impl Flag<'_> {
         if let Some((_, rest)) = node.as_text()?.split_once("://") {
             let address = rest.rsplit('@').next().and_then(|it| it.split('/').next());
             let advice = format!("use `{}`", address.unwrap_or(rest));
-            self.line.refuse(&node.bytes, "`--attach` takes HOST:PORT, not a URL", advice);
+            self.line.refuse(&node.bytes, "`--supporting` takes HOST:PORT, not a URL", advice);
             return None;
         }
         address_of(self.line, node).map(|(_, address)| address)
@@ -245,15 +254,15 @@ fn driver_port(recipe: &Recipe) -> DriverPort {
     recipe.driver_port().map_or(DriverPort::Unknown, DriverPort::Known)
 }
 
-fn text(text: &str, bytes: &Range<usize>) -> Node {
+pub(super) fn text(text: &str, bytes: &Range<usize>) -> Node {
     Node { bytes: bytes.clone(), kind: Kind::Text(text.into()) }
 }
 
-fn map(entries: Vec<Entry>, bytes: &Range<usize>) -> Node {
+pub(super) fn map(entries: Vec<Entry>, bytes: &Range<usize>) -> Node {
     Node { bytes: bytes.clone(), kind: Kind::Map(entries) }
 }
 
-fn entry(key: &str, value: Node) -> Entry {
+pub(super) fn entry(key: &str, value: Node) -> Entry {
     Entry { key: key.into(), key_bytes: value.bytes.clone(), value }
 }
 

@@ -13,6 +13,7 @@ pub(crate) mod kube;
 mod nodes;
 mod supporting;
 pub(crate) mod unused;
+mod url_login;
 mod values;
 
 use super::recipe::{self, Recipe};

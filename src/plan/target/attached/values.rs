@@ -1,6 +1,6 @@
 //! Values that say where a node is: addresses, ports, processes, ssh.
 
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, ToSocketAddrs};
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::PathBuf;
 
 use crate::document::{Entry, Node};
@@ -8,6 +8,7 @@ use crate::plan::yaml::fields::{Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::plan::yaml::values::boolean;
 use crate::spec::SshHost;
+use crate::support::netns;
 
 pub(super) const SSH: Schema = Schema {
     what: "`ssh`",
@@ -80,25 +81,13 @@ pub(super) fn address_of(reader: &Reader, node: &Node) -> Option<(String, Socket
         reader.refuse(
             &node.bytes,
             message,
-            format!("an IPv4 address or host name with a port, such as `{example}`"),
+            format!("an IPv4 address, `[::1]` or a host name with a port, such as `{example}`"),
         );
         None
     };
-    let parts = text.rsplit_once(':').map(|(host, port)| (host, port.parse::<u16>()));
-    let Some((host, Ok(port))) = parts else {
-        return refuse(format!("`{text}` is not of the form HOST:PORT"));
-    };
-    let found = match (host, port).to_socket_addrs() {
-        Ok(found) => found,
-        Err(error) => return refuse(format!("cannot resolve `{host}`: {error}")),
-    };
-    let v4 = found.into_iter().find_map(|address| match address {
-        SocketAddr::V4(address) => Some(address),
-        SocketAddr::V6(_) => None,
-    });
-    match v4 {
-        Some(address) if !address.ip().is_unspecified() => Some((host.to_string(), address)),
-        _ => refuse(format!("`{host}` has no IPv4 address to connect to")),
+    match netns::resolve(&text) {
+        Ok((host, address)) => Some((host.into(), address)),
+        Err(message) => refuse(message),
     }
 }
 

@@ -1,0 +1,43 @@
+//! The health of the nodes, from their responses to the query for the members.
+
+use futures::future::join_all;
+use splitbrain_targets::driver::Node;
+use splitbrain_targets::members::Member;
+
+use super::inquiry::ask_with;
+use crate::drivers;
+use crate::spec::TargetSpec;
+use crate::spec::health::{Health, NodeHealth, NodeReport};
+use crate::support::moves::AddressBook;
+
+/// Asks the nodes that responded to the survey again, at their current addresses.
+pub(crate) async fn health(target: &TargetSpec, addresses: &AddressBook) -> Health {
+    let cluster = drivers::cluster(target);
+    let ask = async |node: &Node| {
+        let response = ask_with(drivers::following(target, addresses), &cluster, node).await?;
+        Some((node.name.clone(), of_response(&response)))
+    };
+    let nodes = cluster.nodes.iter().filter(|it| target.survey.health.report(&it.name).is_some());
+    Health(join_all(nodes.map(ask)).await.into_iter().flatten().collect())
+}
+
+pub(super) fn of_response(response: &Result<Vec<Member>, String>) -> NodeHealth {
+    let members = match response {
+        Ok(members) => members,
+        Err(error) if drivers::hints::is_refused(error) => return NodeHealth::Down,
+        Err(error) => return NodeHealth::Unanswered(error.clone()),
+    };
+    let Some(Member { roles, status, .. }) = members.iter().find(|it| it.is_self) else {
+        return NodeHealth::Unanswered("it is not among its own members".into());
+    };
+    let supporting = members.iter().filter(|it| it.is_supporting && !it.is_self).count();
+    NodeHealth::Reported(NodeReport {
+        roles: *roles,
+        replication: status.replication.clone(),
+        position: status.position.clone(),
+        delay: Some(status.delay).filter(|it| !it.is_zero()),
+        discards_log: status.discards_log.map(Into::into),
+        peers: members.len() - supporting - 1,
+        supporting,
+    })
+}

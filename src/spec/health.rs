@@ -1,0 +1,254 @@
+//! The members, roles and replication of an existing cluster, and how they differ after a run. Pure.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::members::{Position, Replication, Roles};
+
+use super::{Survey, role_list};
+use crate::support::text;
+
+/// The response of each database node. Empty if the driver cannot ask.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Health(pub BTreeMap<Name, NodeHealth>);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum NodeHealth {
+    Reported(NodeReport),
+    /// It refused the connection.
+    Down,
+    /// With the error.
+    Unanswered(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NodeReport {
+    pub roles: Roles,
+    pub replication: Option<Replication>,
+    pub position: Option<Position>,
+    /// The configured delay of a replica.
+    pub delay: Option<Duration>,
+    /// The fix, if it discards a log that a disconnected replica needs.
+    pub discards_log: Option<String>,
+    /// How many other servers it knows of. Their IDs and addresses can change with a restart or a failover.
+    pub peers: usize,
+    /// The same for supporting members, such as sentinels.
+    pub supporting: usize,
+}
+
+/// The content of `cluster.json`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FinalHealth {
+    pub nodes: Health,
+    /// By log, the offset of its primary when the run ended. A replica can call a broken stream running until it
+    /// times out, so it must also get this far.
+    pub goals: BTreeMap<String, u64>,
+    /// The recovery deadline, if the run waited until then.
+    pub deadline: Option<Duration>,
+}
+
+/// How a cluster differs after a run. Each text is a clause.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Comparison {
+    /// Members and replication streams that are gone.
+    pub missing: Vec<String>,
+    /// Nodes that no longer respond, or have not caught up.
+    pub undecided: Vec<String>,
+    /// Differences that do no harm, such as a new leader.
+    pub changed: Vec<String>,
+    pub unchanged: Vec<String>,
+    /// The questions that had no answer at the start either.
+    pub unchecked: Vec<String>,
+}
+
+impl NodeReport {
+    fn is_primary(&self) -> bool {
+        self.replication == Some(Replication::Primary)
+    }
+
+    pub fn stopped(&self) -> Option<&str> {
+        if let Some(Replication::Stopped(state)) = &self.replication { Some(state) } else { None }
+    }
+
+    /// How far it is behind these offsets.
+    fn lag(&self, offsets: &BTreeMap<String, u64>) -> u64 {
+        let lag = |it: &Position| Some(offsets.get(&it.log)?.saturating_sub(it.offset));
+        self.position.as_ref().and_then(lag).unwrap_or(0)
+    }
+}
+
+impl Health {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn report(&self, node: &Name) -> Option<&NodeReport> {
+        if let NodeHealth::Reported(report) = self.0.get(node)? { Some(report) } else { None }
+    }
+
+    pub fn reports(&self) -> impl Iterator<Item = (&Name, &NodeReport)> {
+        self.0.keys().filter_map(|node| Some((node, self.report(node)?)))
+    }
+
+    fn nodes(&self, is_wanted: impl Fn(&NodeReport) -> bool) -> Vec<&str> {
+        self.reports().filter(|(_, it)| is_wanted(it)).map(|(node, _)| node.as_str()).collect()
+    }
+
+    pub fn primaries(&self) -> Vec<&str> {
+        self.nodes(NodeReport::is_primary)
+    }
+
+    /// The nodes whose replication runs.
+    pub fn replicas(&self) -> Vec<&str> {
+        self.nodes(|it| it.replication == Some(Replication::Running))
+    }
+
+    /// The offset of the primary of each log.
+    pub fn offsets(&self) -> BTreeMap<String, u64> {
+        let positions = self.reports().filter(|it| it.1.is_primary()).flat_map(|it| &it.1.position);
+        positions.map(|it| (it.log.clone(), it.offset)).collect()
+    }
+}
+
+impl Comparison {
+    pub fn of(survey: &Survey, end: &FinalHealth) -> Comparison {
+        let (before, mut comparison) = (&survey.health, Comparison::default());
+        if before.reports().next().is_none() {
+            let why = survey.refusal.as_deref().unwrap_or("the driver cannot ask");
+            comparison.unchecked.push(format!("members, roles and replication ({why})"));
+            return comparison;
+        }
+        for node in before.0.keys() {
+            comparison.add_node(node, before, end);
+        }
+        if before.reports().all(|(node, _)| end.nodes.report(node).is_some()) {
+            comparison.add_primaries(survey, &end.nodes);
+            // A stream that is missing explains a member that is.
+            if comparison.missing.is_empty() {
+                comparison.add_members(survey, &end.nodes);
+            }
+        }
+        match end.nodes.replicas().len() {
+            _ if before.reports().all(|(_, it)| it.replication.is_none()) => {
+                comparison.unchecked.push("replication".into());
+            }
+            1.. if comparison.is_recovered() => {
+                let replicas = text::list(&end.nodes.replicas());
+                comparison.unchanged.push(format!("replication runs on {replicas}"));
+            }
+            _ => {}
+        }
+        comparison
+    }
+
+    fn add_node(&mut self, node: &Name, start: &Health, end: &FinalHealth) {
+        let Some(before) = start.report(node) else { return self.unchecked.push(node.to_string()) };
+        let after = match end.nodes.0.get(node) {
+            Some(NodeHealth::Reported(after)) => after,
+            Some(NodeHealth::Down) => {
+                return self.missing.push(format!("{node} is down (start it)"));
+            }
+            Some(NodeHealth::Unanswered(error)) => {
+                return self.undecided.push(format!("{node} was not checked ({error})"));
+            }
+            None => return self.undecided.push(format!("{node} was not checked")),
+        };
+        let is_behind = after.lag(&end.goals) > before.lag(&start.offsets());
+        match (before.stopped(), after.stopped()) {
+            (None, Some(state)) => {
+                self.missing.push(format!("replication stopped on {node} ({state})"));
+            }
+            (Some(_), Some(_)) => self.unchanged.push(format!("no replication on {node}")),
+            (Some(_), None) => self.changed.push(format!("replication resumed on {node}")),
+            _ if before.replication.is_some() && after.replication.is_none() => {
+                self.undecided.push(format!("replication was not checked on {node}"));
+            }
+            _ if is_behind && !after.is_primary() && after.delay.is_none() => {
+                self.undecided
+                    .push(format!("{node} has not caught up (watch its replication lag)"));
+            }
+            _ => {}
+        }
+        if before.roles != after.roles && before.is_primary() == after.is_primary() {
+            self.changed.push(format!("{node} now has the roles {}", role_list(after.roles)));
+        }
+    }
+
+    fn add_primaries(&mut self, survey: &Survey, end: &Health) {
+        let (before, after) = (survey.health.primaries(), end.primaries());
+        let (noun, names) =
+            (if after.len() > 1 { "leaders" } else { "leader" }, text::list(&after));
+        // Otherwise a node may have replaced a primary that we do not see.
+        let sees_all = survey.missing.is_empty() && survey.refusal.is_none();
+        let has_left = |node: &&str| {
+            !before.contains(node) && end.report(&(*node).into()).is_some_and(|it| it.peers == 0)
+        };
+        if after.len() > before.len().max(1) && (sees_all || after.iter().any(has_left)) {
+            let fix = "make the extra one a replica again";
+            self.missing.push(format!("{names} are primaries at once ({fix})"));
+        } else if after == before {
+            self.unchanged.extend((!after.is_empty()).then(|| format!("{noun} {names}")));
+        } else if after.is_empty() {
+            self.changed.push("no node is the leader".into());
+        } else {
+            let was = if before.is_empty() { "none".into() } else { text::list(&before) };
+            self.changed.push(format!("new {noun} {names} (before: {was})"));
+        }
+    }
+
+    /// Where servers know only their neighbours, a failover changes who knows whom, but not the sum.
+    fn add_members(&mut self, survey: &Survey, end: &Health) {
+        let start = &survey.health;
+        if start.primaries().len() != end.primaries().len() {
+            return self.unchecked.push("members".into());
+        }
+        // A replica that has reconnected may be listed twice.
+        let most = start.0.len() + survey.missing.len() - 1;
+        let peers = |of: &Health| of.reports().map(|(_, it)| it.peers.min(most)).sum::<usize>();
+        let supporting = |of: &Health| of.reports().map(|(_, it)| it.supporting).max();
+        let known = |it: &NodeReport| 1 + it.peers + it.supporting;
+        let mut counts = start
+            .reports()
+            .filter_map(|(node, it)| Some((node, known(it), known(end.report(node)?))));
+        let describe = |(node, before, after)| {
+            format!(
+                "{node} reports {} instead of {before}",
+                text::count(after, "member", "members")
+            )
+        };
+        let total = |of: &Health| of.reports().map(|(_, it)| known(it)).sum::<usize>();
+        if peers(end) < peers(start) || supporting(end) < supporting(start) {
+            let fewer = counts.find(|(_, before, after)| after < before).map(describe);
+            let fewer = fewer.unwrap_or_else(|| "a member is missing".into());
+            self.missing.push(format!("{fewer} (restart or rejoin the missing ones)"));
+        } else if total(end) > total(start) {
+            self.changed.extend(counts.find(|(_, before, after)| after > before).map(describe));
+        } else {
+            self.unchanged.insert(0, "the same members".into());
+        }
+    }
+
+    /// Whether there is nothing to wait for.
+    pub fn is_recovered(&self) -> bool {
+        self.missing.is_empty() && self.undecided.is_empty()
+    }
+
+    /// One line for the user.
+    pub fn summary(&self) -> String {
+        let mut parts = [&self.missing[..], &self.undecided, &self.changed].concat();
+        if self.is_recovered() && !self.unchanged.is_empty() {
+            let otherwise = if parts.is_empty() { "" } else { "otherwise " };
+            parts.push(format!("{otherwise}as before: {}", self.unchanged.join(", ")));
+        }
+        if !self.unchecked.is_empty() {
+            parts.push(format!("not checked: {}", text::list(&self.unchecked)));
+        }
+        parts.join("; ")
+    }
+}
+
+#[cfg(test)]
+mod tests;
