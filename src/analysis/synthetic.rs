@@ -120,8 +120,13 @@ pub(crate) fn in_context<T>(
     };
     let directory = tempfile::tempdir().unwrap();
     let logs = crate::store::node_logs::tests::open(directory.path());
-    let processes =
-        Processes { exits: Default::default(), logs, recovery: Ok(None), command: None };
+    let processes = Processes {
+        cluster: None,
+        exits: Default::default(),
+        logs,
+        recovery: Ok(None),
+        command: None,
+    };
     let mut context = Context::new(&recorded, &processes, &[]);
     context.gaps.incomplete.take_if(|_| is_complete);
     check(&context)

@@ -222,14 +222,6 @@ impl TargetArgs {
         usage: TargetUse,
     ) -> Result<Vec<TargetRef>, String> {
         let mut given = self.source.given();
-        if let Source::Attach { addresses, .. } = &mut given
-            && is_url(addresses)
-        {
-            *addresses = super::urls::accept(addresses)?.to_string();
-            if let Some(reason) = usage.rejection(Flag::Discover) {
-                return Err(format!("cannot use a URL in `--attach`: {reason}"));
-            }
-        }
         if let (None, [option, ..]) = (given.flag(), &given.options()[..]) {
             return Err(match &**option {
                 "--supporting" => {
@@ -245,6 +237,16 @@ impl TargetArgs {
         // A name may contain a source flag too, as in `-t 'maelstrom --node ./p'`.
         let names = positional.iter().chain(&self.target);
         let mut targets: Vec<TargetRef> = names.map(|name| name.as_str().into()).collect();
+        for source in targets.iter_mut().map(|target| &mut target.source).chain([&mut given]) {
+            if let Source::Attach { addresses, .. } = source
+                && is_url(addresses)
+            {
+                *addresses = super::urls::accept(addresses)?.to_string();
+                if let Some(reason) = usage.rejection(Flag::Discover) {
+                    return Err(format!("cannot use a URL in `--attach`: {reason}"));
+                }
+            }
+        }
         let sources = targets.iter().map(|target| &target.source).chain([&given]);
         let flags = sources.filter_map(|source| match source {
             Source::Recipe => None,

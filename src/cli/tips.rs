@@ -74,6 +74,8 @@ fn for_argument(word: &str, command: &Command) -> Option<String> {
         hint(word, &flags)
     } else if flags.contains(&"--target") && splitbrain_targets::target(word).is_some() {
         Some(format!("to choose a target, use `--target {word}`"))
+    } else if flags.contains(&"--attach") && crate::spec::url::is_url(word) {
+        Some("to test an existing cluster, put `--attach` before its URL".into())
     } else if flags.contains(&"--diverges")
         && word.split(',').all(|it| crate::faults::fault(it).is_some())
     {
@@ -103,6 +105,7 @@ mod tests {
             ("run register -t etcd n=5", "`--set n=5`"),
             ("install etcd", "tip: use `splitbrain targets install NAME`"),
             ("chek x", "`check`"),
+            ("run register postgres://localhost/shop", "`--attach`"),
             ("test -w lin-kv", "`run`"),
             ("serve", "`splitbrain report --open`"),
             ("man", "`splitbrain help COMMAND`"),

@@ -56,7 +56,10 @@ impl TargetSpec {
         };
         let rows = [
             ("primary", health.primaries().join(", ")),
-            ("replicas", health.replicas().join(", ")),
+            (
+                if health.primaries().is_empty() { "replicating" } else { "replicas" },
+                health.replicas().join(", "),
+            ),
             ("failover", failover.into()),
             ("proxies", programs(true)),
             ("applications", programs(false)),

@@ -236,6 +236,11 @@ impl Comparison {
         self.missing.is_empty() && self.undecided.is_empty()
     }
 
+    /// What is missing, without the details in parentheses.
+    pub fn losses(&self) -> String {
+        Vec::from_iter(self.missing.iter().filter_map(|it| it.split(" (").next())).join("; ")
+    }
+
     /// One line for the user.
     pub fn summary(&self) -> String {
         let mut parts = [&self.missing[..], &self.undecided, &self.changed].concat();

@@ -76,7 +76,11 @@ fn of_cluster(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
                 arrows: Vec::new(),
                 instead: None,
             });
-            def.finding(Validity::Invalid { witness }, missing, comparison.missing.len())
+            def.finding(
+                Validity::Invalid { witness },
+                comparison.losses(),
+                comparison.missing.len(),
+            )
         }
         _ => def.finding(Validity::Unknown { reason: summary.clone() }, summary.clone(), 0),
     };

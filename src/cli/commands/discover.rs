@@ -71,7 +71,7 @@ fn with_all_members(target: &TargetRef, required: bool) -> Result<(TargetRef, Ve
     let target = with_members(&target, &listed, &members);
     if let Some(unknown) = not_found(&members) {
         return Err(refuse(format!(
-            "{unknown}. Start it, or give `--target` and every node's address, without `--discover`. \
+            "{unknown}. Fix that, or give `--target` and every node's address, without `--discover`. \
              These were found: {}",
             target.arguments()
         )));

@@ -327,7 +327,11 @@ impl Explorer<'_> {
         }
         match addresses.is_empty() {
             false => Ok(addresses),
-            true if host.sockets.is_empty() => Err(Place::Unknown(format!(
+            true if member.uses_unix_socket => Err(Place::Unknown(
+                "it replicates over a Unix socket, which no partition can block (set `host=127.0.0.1` in its \
+                 `primary_conninfo`)".into(),
+            )),
+true if host.sockets.is_empty() => Err(Place::Unknown(format!(
                 "finding its port on {} requires root privileges",
                 advertised(member)
             ))),

@@ -120,6 +120,14 @@ pub fn missing<'a>(nodes: &[Identity], reports: &'a [Reported]) -> Vec<&'a Repor
             unmatched.push(report);
         }
     }
+    // A standby on a Unix socket has no port, but it reports its upstream on one if it is a node.
+    let (upstreams, standbys): (Vec<_>, Vec<_>) = reports
+        .iter()
+        .filter(|it| it.member.uses_unix_socket)
+        .partition(|it| it.member.port.is_some());
+    if standbys.len() <= upstreams.len() {
+        unmatched.retain(|it| !it.member.uses_unix_socket || it.member.port.is_some());
+    }
     for is_supporting in [false, true] {
         let is_of_class = |it: &Reported| it.member.is_supporting == is_supporting;
         let is_spare = |node: &&Identity| {

@@ -61,6 +61,12 @@ impl Connections {
             name,
             nodes: Vec::from_iter(nodes),
         };
+        // A server that is not a node is a missing member, or belongs to another cluster.
+        for (_, end) in &self.nodes {
+            if let NodeEnd::Processes(own) = end {
+                own.iter().take(1).for_each(|it| _ = named.remove(host.label(*it)));
+            }
+        }
         named.into_iter().filter(|(name, _)| !name.is_empty()).map(neighbour).collect()
     }
 

@@ -18,9 +18,12 @@ pub fn explain(obstacle: Obstacle, target: &TargetRef, listed: &TargetSpec) -> S
             listed.name
         ),
         Obstacle::Refused { address, error } => {
-            let (help, shown) = (next_step(address, &error, target, listed), endpoint(address));
+            let has_next_step = error.contains(". Give ") || error.contains(". Run `");
+            let help = (!has_next_step).then(|| next_step(address, &error, target, listed));
+            let shown = endpoint(address);
             let error = error.trim_start_matches("n1: ").trim_start_matches(&format!("{shown}: "));
-            format!("{shown} did not report its members: {error}\nhelp: {help}")
+            let help = help.map(|it| format!("\nhelp: {it}")).unwrap_or_default();
+            format!("{shown} did not report its members: {error}{help}")
         }
         Obstacle::Proxy { index, program, server } => format!(
             "{} is `{program}`, a router or proxy, so a fault there would miss the servers\nhelp: {}",
@@ -74,7 +77,7 @@ fn next_step(
     }
     let mut help = String::from(match hints::fix(error, &listed.driver_config) {
         Some(fix) if url.is_some() && fix.contains("`tls") => {
-            "the URL's TLS options do not fit the server. Check its host name, `sslmode` (disable, require or \
+            "the URL's TLS options may not fit the server. Check its host name, `sslmode` (disable, require or \
              verify-full), `sslrootcert`, `sslcert` and `sslkey`"
         }
         Some(fix) if url.is_some() && fix.contains("`database`") => {
@@ -110,9 +113,10 @@ fn login_in_file(address: SocketAddrV4, listed: &TargetSpec, protocol: Option<Pr
     if listed.folder.is_some() {
         return "check `user` and `password` in the target file".into();
     }
-    let user = if protocol == Some(Protocol::Redis) { "" } else { "\n  user: USER" };
+    let (name, user) =
+        if protocol == Some(Protocol::Redis) { ("", "") } else { ("USER", "\n  user: USER") };
     let url = protocol.map(|it| {
-        format!("\nor give a URL: --attach {}://USER:PASSWORD@{}", it.scheme(), endpoint(address))
+        format!("\nor give a URL: --attach {}://{name}:PASSWORD@{}", it.scheme(), endpoint(address))
     });
     format!(
         "the server requires a login. Pass this file to `--target`:\n  driver: {}{user}\n  password: {{ env: \

@@ -54,6 +54,7 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
                 if hints::declines_tls(&error)
                     && matches!(url.tls.mode, None | Some(TlsMode::Prefer)) =>
             {
+                say("splitbrain: note: the server offers no TLS, and the URL does not require it");
                 change_url(&mut target, |url| url.tls.mode = Some(TlsMode::Off));
             }
             (Err(Obstacle::Refused { error, .. }), Some(url))
