@@ -41,5 +41,6 @@ mod shared;
 mod slowness;
 mod support;
 mod tables;
+mod urls;
 mod verdicts;
 mod worlds;

@@ -18,18 +18,18 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/attached/quick_
 /// The kernel's defaults, which a new namespace of the tests has lowered.
 const TCP_DEFAULTS: &str = "cd /proc/sys/net/ipv4; echo 15 >tcp_retries2; echo 6 >tcp_syn_retries";
 /// How long a replica may take to apply the deletion of the run's keys.
-const REPLICATION: Duration = Duration::from_secs(30);
+pub const REPLICATION: Duration = Duration::from_secs(30);
 
-struct QuickStart {
+pub struct QuickStart {
     /// Its name in the script.
     name: &'static str,
-    shell: Shell,
-    namespace: Namespace,
+    pub shell: Shell,
+    pub namespace: Namespace,
     _groups: Groups,
 }
 
 impl QuickStart {
-    fn new(name: &'static str) -> QuickStart {
+    pub fn new(name: &'static str) -> QuickStart {
         let (_groups, namespace) = (Groups::new(), Namespace::new());
         // PostgreSQL runs as its own user.
         fs::set_permissions(namespace.folder(), fs::Permissions::from_mode(0o711)).unwrap();
@@ -44,7 +44,7 @@ impl QuickStart {
         cluster
     }
 
-    fn script(&self, action: &str) -> Command {
+    pub fn script(&self, action: &str) -> Command {
         let mut command = self.namespace.command("timeout");
         command.args(["200", SCRIPT, action, self.name]);
         command.env("PATH", splitbrain_targets::tools::search_path());
@@ -52,7 +52,7 @@ impl QuickStart {
         command
     }
 
-    fn footprint(&self) -> Footprint {
+    pub fn footprint(&self) -> Footprint {
         let pids =
             fs::read_to_string(self.namespace.folder().join(self.name).join("pids")).unwrap();
         Footprint::of(&self.namespace, &Vec::from_iter(pids.lines().map(|it| it.parse().unwrap())))

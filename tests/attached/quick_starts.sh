@@ -2,10 +2,12 @@
 # Clusters on loopback, with the ports and timers of their vendors' guides and some data of a user. Run it as root,
 # in an empty directory and a private network namespace.
 #
-#   quick_starts.sh start NAME  starts the servers in the background, and writes their process IDs to `pids`
-#   quick_starts.sh data NAME   prints all data that users can see
+#   quick_starts.sh start NAME       starts the servers in the background, and writes their process IDs to `pids`
+#   quick_starts.sh data NAME        prints all data that users can see
+#   quick_starts.sh order NAME TEXT  writes a new row or key, as an application would
+#   quick_starts.sh copies NAME      prints a line for each replica, with its tables, rows and keys
 #
-# NAME is etcd, zookeeper, postgres, redis-cluster, sentinel, mongodb or mongodb-arbiter.
+# The functions below are named ACTION_NAME.
 set -euo pipefail
 
 serve() {
@@ -46,6 +48,17 @@ start_etcd() {
 data_etcd() {
     etcdctl get --prefix ''
     etcdctl lease list
+}
+
+order_etcd() {
+    etcdctl put "$1" 1
+}
+
+copies_etcd() {
+    local port
+    for port in 2379 22379 32379; do
+        etcdctl --endpoints 127.0.0.1:$port get --consistency s --prefix '' | xargs
+    done
 }
 
 JAVA=(java -Xmx128m -XX:-UsePerfData -XX:TieredStopAtLevel=1
@@ -89,14 +102,15 @@ sql() {
 }
 
 # A primary and two standbys from `pg_basebackup -R`. The IPC namespace and mmap leave no shared memory after a kill.
+# The argument is the host by which the standbys know the primary.
 start_postgres() {
     local port versions=(/usr/lib/postgresql/*/bin)
     local bin=${versions[-1]} as=(unshare --ipc setpriv --reuid postgres --regid postgres --clear-groups)
     chown postgres .
     "${as[@]}" "$bin/initdb" --no-sync --no-locale --auth trust 5432
     for port in 5432 5433 5434; do
-        [ $port = 5432 ] || "${as[@]}" "$bin/pg_basebackup" --host 127.0.0.1 --checkpoint fast -R --pgdata $port
-        serve "${as[@]}" "$bin/postgres" -D $port -p $port -k '' -c dynamic_shared_memory_type=mmap
+        [ $port = 5432 ] || "${as[@]}" "$bin/pg_basebackup" --host "${1:-127.0.0.1}" --checkpoint fast -R --pgdata $port
+        serve "${as[@]}" "$bin/postgres" -D $port -p $port -k "$PWD" -c dynamic_shared_memory_type=mmap
         await sql --port $port --command SELECT
     done
     await prints 2 sql --command "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
@@ -105,6 +119,71 @@ start_postgres() {
 
 data_postgres() {
     sql --command '\list' --command '\dn' --command '\d' --command 'TABLE registers'
+}
+
+order_postgres() {
+    sql --command "INSERT INTO registers VALUES ('$1')"
+}
+
+copies_postgres() {
+    local port
+    for port in 5432 5433 5434; do
+        sql --port $port --command '\dn' --command '\d' --command 'TABLE registers' | xargs
+    done
+}
+
+start_postgres_socket() {
+    start_postgres "$PWD"
+}
+
+# PgBouncer on port 6432, and HAProxy on port 5000, which also has the standbys on port 5001.
+proxies_postgres() {
+    echo '"postgres" ""' >users
+    printf '%s\n' '[databases]' 'postgres = host=127.0.0.1' '[pgbouncer]' 'listen_addr = 127.0.0.1' \
+        'unix_socket_dir =' 'auth_type = trust' 'auth_file = users' 'pool_mode = transaction' >pgbouncer.ini
+    printf '%s\n' global 'maxconn 100' 'listen writes' 'bind 127.0.0.1:5000' 'server a 127.0.0.1:5432' \
+        'listen reads' 'bind 127.0.0.1:5001' 'server b 127.0.0.1:5433' 'server c 127.0.0.1:5434' >haproxy.cfg
+    serve /usr/sbin/pgbouncer --user postgres pgbouncer.ini
+    serve /usr/sbin/haproxy -f haproxy.cfg
+    await sql --port 6432 --command SELECT
+    await sql --port 5000 --command SELECT
+}
+
+# maria PORT STATEMENTS
+maria() {
+    mariadb --no-defaults --socket "$1.socket" --skip-column-names --execute "$2"
+}
+
+# "Setting up replication", with row events as in MySQL. The replicas accept writes, which is the default.
+start_mariadb() {
+    local port options=(--no-defaults --user=root --innodb-log-file-size=16M)
+    # A copy is not confined by the packaged AppArmor profile.
+    cp /usr/sbin/mariadbd .
+    MYSQLD_BOOTSTRAP=$PWD/mariadbd mariadb-install-db "${options[@]}" --datadir="$PWD/empty" --skip-test-db
+    for port in 3306 3307 3308; do
+        cp -a empty $port
+        serve ./mariadbd "${options[@]}" --datadir="$PWD/$port" --socket="$PWD/$port.socket" --port=$port \
+            --server-id=$port --log-bin=bin --binlog-format=ROW
+        await maria $port 'DO 1'
+    done
+    maria 3306 "CREATE DATABASE shop; GRANT ALL ON *.* TO dba IDENTIFIED BY 'hush/hush';
+        GRANT ALL ON shop.* TO app IDENTIFIED BY 'app';
+        CREATE TABLE shop.orders (note TEXT); INSERT INTO shop.orders VALUES ('precious')"
+    for port in 3307 3308; do
+        maria $port "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='dba', MASTER_PASSWORD='hush/hush'; START SLAVE"
+        await prints precious maria $port 'SELECT * FROM shop.orders'
+    done
+}
+
+order_mariadb() {
+    maria 3306 "INSERT INTO shop.orders VALUES ('$1')"
+}
+
+copies_mariadb() {
+    local port
+    for port in 3306 3307 3308; do
+        maria $port 'SHOW DATABASES; SHOW TABLES IN shop; SELECT * FROM shop.orders' | xargs
+    done
 }
 
 # serve_redis PORT OPTION...
@@ -175,6 +254,58 @@ data_sentinel() {
     redis_keys 6379 6380 6381
 }
 
+# A replica of a replica. Both accept writes.
+start_redis_chain() {
+    local port
+    serve_redis 6379 --repl-diskless-sync-delay 0
+    redis-cli -e set k1 precious
+    for port in 6380 6381; do
+        serve_redis $port --replicaof 127.0.0.1 $((port - 1)) --replica-read-only no --repl-diskless-sync-delay 0
+        await prints precious redis-cli -p $port get k1
+    done
+}
+
+order_redis_chain() {
+    redis-cli -e set "$1" 1
+}
+
+copies_redis_chain() {
+    local port
+    for port in 6379 6380 6381; do
+        redis_keys $port | xargs
+    done
+}
+
+# One sentinel monitors two groups. `main` is also the name in the built-in recipe.
+start_two_groups() {
+    serve_redis 6379
+    serve_redis 6390
+    printf 'sentinel monitor %s 127.0.0.1 %s 1\n' main 6379 staging 6390 >sentinel.conf
+    serve redis-server sentinel.conf --sentinel
+    await prints name=sentinel- redis-cli -p 6379 client list
+    await prints name=sentinel- redis-cli -p 6390 client list
+}
+
+# Only on IPv6 loopback. The replica uses its primary's TLS port, 7379.
+start_redis_tls() {
+    openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=redis -keyout key -out cert 2>>log
+    local options=(--bind ::1 --tls-cert-file "$PWD/cert" --tls-key-file "$PWD/key" --tls-ca-cert-file "$PWD/cert"
+        --tls-auth-clients no --tls-replication yes --repl-diskless-sync-delay 0)
+    serve redis-server --port 6379 --tls-port 7379 "${options[@]}"
+    serve redis-server --port 6380 --tls-port 7380 --replicaof ::1 7379 "${options[@]}"
+    await prints master_link_status:up redis-cli -h ::1 -p 6380 info
+}
+
+# The fourth server has no JetStream.
+start_nats() {
+    local number routes=nats://127.0.0.1:6221,nats://127.0.0.1:6222,nats://127.0.0.1:6223
+    for number in 1 2 3 4; do
+        serve nats-server --addr 127.0.0.1 --port 422$number --name s$number --cluster_name shop --routes $routes \
+            --cluster nats://127.0.0.1:622$number --store_dir $number --jetstream=$((number < 4))
+    done
+    await grep -q 'metadata leader' log
+}
+
 # mongosh writes a log to the home directory.
 mongo() {
     HOME=$PWD mongosh --quiet "$1" --eval "$2"
@@ -202,6 +333,18 @@ data_mongodb() {
     mongo "$REPLICA_SET" "printjson([db.getMongo().getDBNames(), db.getCollectionNames(), db.registers.find().toArray()])"
 }
 
+order_mongodb() {
+    mongo "$REPLICA_SET" "db.registers.insertOne({ note: '$1' })"
+}
+
+copies_mongodb() {
+    local port
+    for port in 27017 27018 27019; do
+        mongo localhost:$port/shop \
+            'print(JSON.stringify([db.getMongo().getDBNames(), db.getCollectionNames(), db.registers.distinct("note")]))'
+    done
+}
+
 start_mongodb_arbiter() {
     start_mongodb true
 }
@@ -211,4 +354,4 @@ data_mongodb_arbiter() {
 }
 
 export ETCDCTL_API=3
-"$1_${2//-/_}"
+"$1_${2//-/_}" "${@:3}"

@@ -11,6 +11,8 @@
 //!
 //! The last two are optional. `MAY_FAIL` lists the data types whose invariants the server does not guarantee.
 
+mod replicated;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;

@@ -1,0 +1,163 @@
+//! Replicated clusters with their vendors' defaults and an application that keeps writing. The oracle is the
+//! vendor's client: after a run, a new row reaches every replica, and no node has anything of ours.
+
+use std::thread;
+use std::time::Duration;
+
+use crate::quick_starts::{QuickStart, REPLICATION};
+use crate::scene::{Run, light};
+use crate::support::{holds_within, need, succeed};
+
+const PARTITION: [&str; 3] =
+    ["healthy: 1s", "{ partition: { isolate: follower }, for: 2s }", "healthy: 1s"];
+const REPLICAS: usize = 3;
+
+impl QuickStart {
+    fn run_beside_application(&self, attach: &str) -> Run {
+        thread::scope(|scope| {
+            let run = scope
+                .spawn(|| self.shell.run(&light(&PARTITION), &format!("--yes --attach {attach}")));
+            for number in (1..).take_while(|_| !run.is_finished()) {
+                // A fault may fail it.
+                self.script("order").arg(format!("order-{number}")).output().unwrap();
+                thread::sleep(Duration::from_millis(300));
+            }
+            run.join().unwrap()
+        })
+    }
+
+    fn assert_unharmed_by(&self, attach: &str) -> Run {
+        let footprint = self.footprint();
+        let run = self.run_beside_application(attach);
+        assert!(run.exit == 0 && summary(&run).contains("as before"), "{}", run.story());
+        assert_eq!(self.footprint(), footprint);
+        succeed(self.script("order").arg("afterwards"));
+        let copies = || succeed(&mut self.script("copies"));
+        let is_intact = |copy: &&str| {
+            ["precious", "order-", "afterwards"].iter().all(|it| copy.contains(it))
+                && !copy.contains("splitbrain")
+        };
+        let are_intact = || copies().lines().filter(is_intact).count() == REPLICAS;
+        assert!(holds_within(REPLICATION, are_intact), "{}\n{}", copies(), run.story());
+        run
+    }
+
+    /// Runs `damage` once the history has `event`. `$run` is the process of the run.
+    fn run_with_damage(&self, phases: &[&str], attach: &str, event: &str, damage: &str) -> Run {
+        let flags = format!(
+            "--yes --attach {attach} & run=$!
+             until grep -qs '{event}' results/*/*/history.jsonl; do kill -0 $run; sleep 0.1; done
+             {{ {damage}; }} >&2; wait $run"
+        );
+        self.shell.run(&light(phases), &flags)
+    }
+}
+
+fn summary(run: &Run) -> &str {
+    run.verdict["cluster"]["summary"].as_str().unwrap_or_default()
+}
+
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+fn assert_no_recovery(run: &Run) {
+    let reason = &run.verdict["outcome"]["reasons"][0];
+    assert!(run.exit == 1 && reason["name"] == "recovers", "{}", run.story());
+    assert!(summary(run).starts_with("replication stopped on n2"), "{}", run.story());
+}
+
+#[cfg(feature = "mysql")]
+#[test]
+fn mariadb_replicas_get_no_writes_and_the_password_stays_secret() {
+    need("mariadbd", "mariadb-server");
+    let cluster = QuickStart::new("mariadb");
+    cluster.shell.write(
+        "app.yaml",
+        "{ driver: mariadb, user: app, password: app, mysql: { database: shop } }",
+    );
+    cluster.shell.write("calm.yaml", &light(&["healthy: 1s"]));
+    for command in ["run calm.yaml", "driver-test"] {
+        let command = format!("{command} -t app.yaml --attach 127.0.0.1:3307");
+        cluster.shell.rejects(&command, "only replicas accept writes");
+        cluster.shell.rejects(&format!("{command},127.0.0.1:3306"), "REPLICA MONITOR");
+    }
+    let run = cluster.assert_unharmed_by("mysql://dba:hush/hush@localhost:3307/shop");
+    assert!(!run.story().contains("hush"), "{}", run.story());
+    assert_eq!(cluster.shell.succeed("grep -rl hush results || true"), "");
+}
+
+#[cfg(feature = "mysql")]
+#[test]
+fn a_replica_that_stays_stopped_fails_the_run_and_gets_no_writes() {
+    need("mariadbd", "mariadb-server");
+    let cluster = QuickStart::new("mariadb");
+    let replica = "mariadb --no-defaults -h 127.0.0.1 -P 3307 -u dba -phush/hush -Ne";
+    let (url, stop) = ("mysql://dba:hush/hush@localhost/shop", format!("{replica} 'STOP SLAVE'"));
+    assert_no_recovery(&cluster.run_with_damage(&["healthy: 4s"], url, "invoke", &stop));
+    assert_eq!(cluster.shell.succeed(&format!("{replica} 'SELECT @@gtid_binlog_pos'")).trim(), "");
+}
+
+#[cfg(feature = "postgres")]
+#[test]
+fn postgres_is_found_behind_its_proxies() {
+    need("pgbouncer", "pgbouncer");
+    need("haproxy", "haproxy");
+    let cluster = QuickStart::new("postgres");
+    succeed(&mut cluster.script("proxies"));
+    let run = cluster.assert_unharmed_by("postgres://postgres@localhost:6432");
+    for part in ["`pgbouncer` in front of 127.0.0.1:5432", "n2, n3\n", "retains no WAL"] {
+        assert!(run.stderr.contains(part), "{part}: {}", run.story());
+    }
+    let file =
+        cluster.shell.succeed("splitbrain doctor --attach postgres://localhost:5001 --discover");
+    assert!(file.matches(":543").count() == REPLICAS && !file.contains(":5001"), "{file}");
+    cluster.shell.rejects(
+        "run w.yaml -t postgres --attach localhost:6432,localhost:5000",
+        "only passes requests on",
+    );
+}
+
+#[cfg(feature = "postgres")]
+#[test]
+#[ignore = "long: make test-all"]
+fn a_standby_whose_wal_was_removed_fails_the_run() {
+    need("/usr/lib/postgresql", "postgresql");
+    let phases = ["healthy: 1s", "{ partition: { isolate: n2 }, for: 12s }", "healthy: 1s"];
+    let import = "sleep 1; for _ in 1 2 3 4; do psql -h 127.0.0.1 -U postgres \
+                  -c \"INSERT INTO registers VALUES ('')\" -c 'SELECT pg_switch_wal()'; done; sleep 2; \
+                  psql -h 127.0.0.1 -U postgres -c CHECKPOINT";
+    let cluster = QuickStart::new("postgres");
+    assert_no_recovery(&cluster.run_with_damage(
+        &phases,
+        "postgres://localhost",
+        "partition",
+        import,
+    ));
+}
+
+#[test]
+fn a_chain_of_writable_redis_replicas_is_unharmed_and_an_interrupt_reports_damage() {
+    need("redis-server", "redis-server");
+    let cluster = QuickStart::new("redis-chain");
+    cluster.assert_unharmed_by("redis://localhost");
+    cluster.shell.succeed("rm -r results");
+    let damage = "redis-cli -p 6381 replicaof 127.0.0.1 1; kill $run";
+    let run = cluster.run_with_damage(&["healthy: 1m"], "redis://localhost", "invoke", damage);
+    assert!(
+        run.exit == 2 && summary(&run).starts_with("replication stopped on n3"),
+        "{}",
+        run.story()
+    );
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn etcd_is_unharmed() {
+    need("etcdctl", "etcd-client");
+    QuickStart::new("etcd").assert_unharmed_by("127.0.0.1:2379");
+}
+
+#[cfg(feature = "mongodb")]
+#[test]
+#[ignore = "long: make test-all"]
+fn mongodb_with_the_database_of_its_url_is_unharmed() {
+    QuickStart::new("mongodb").assert_unharmed_by("'mongodb://localhost/shop?replicaSet=rs0'");
+}
