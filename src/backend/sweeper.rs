@@ -260,10 +260,14 @@ impl Written {
 
     fn drop_tables(&self, nodes: &[Place]) -> Result<(), String> {
         match &self.tables {
-            Some(Ok(new)) => {
-                at_any(nodes, |node| new.drop_empty(&*self.driver, &self.cluster, node))
-                    .map_err(|why| format!("the cleanup is incomplete: {why}"))
-            }
+            Some(Ok(new)) => at_any(nodes, |node| {
+                new.drop_empty(&*self.driver, &self.cluster, node)
+            })
+            .map_err(|why| {
+                format!(
+                    "the cleanup is incomplete: {why}. Finish it on each server that accepts writes"
+                )
+            }),
             Some(Err(why)) if !self.keys.is_empty() => {
                 Err(format!("no table was dropped, as none is known to be ours: {why}"))
             }

@@ -236,6 +236,9 @@ impl TargetArgs {
         }
         // A name may contain a source flag too, as in `-t 'maelstrom --node ./p'`.
         let names = positional.iter().chain(&self.target);
+        if names.clone().any(|name| name.split(' ').next().is_some_and(|it| it.contains("://"))) {
+            return Err("a URL is not a target. Pass it to `--attach`".into());
+        }
         let mut targets: Vec<TargetRef> = names.map(|name| name.as_str().into()).collect();
         for source in targets.iter_mut().map(|target| &mut target.source).chain([&mut given]) {
             if let Source::Attach { addresses, .. } = source

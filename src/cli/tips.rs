@@ -74,7 +74,7 @@ fn for_argument(word: &str, command: &Command) -> Option<String> {
         hint(word, &flags)
     } else if flags.contains(&"--target") && splitbrain_targets::target(word).is_some() {
         Some(format!("to choose a target, use `--target {word}`"))
-    } else if flags.contains(&"--attach") && crate::spec::url::is_url(word) {
+    } else if flags.contains(&"--attach") && word.contains("://") {
         Some("to test an existing cluster, put `--attach` before its URL".into())
     } else if flags.contains(&"--diverges")
         && word.split(',').all(|it| crate::faults::fault(it).is_some())

@@ -105,7 +105,7 @@ const REQUIRES_LOGIN: &str =
 const WRONG_LOGIN: &str =
     "the server rejected the login. Check `user` and `password` in the target file";
 const REQUIRES_TLS: &str = "the server requires TLS. Set `tls` in a target file";
-const NO_TLS: &str = "the server has no TLS on this port. Remove `tls`, or use its TLS port";
+const NO_TLS: &str = "the server has no TLS on this port. Remove `tls`, or use its TLS port. In a URL, `sslmode=disable` turns TLS off";
 /// Most servers drop a connection without an error if only one side uses TLS.
 const DROPPED: [&str; 7] = [
     "connection reset",
@@ -142,7 +142,7 @@ pub fn fix(error: &str, section: &Json) -> Option<&'static str> {
     match CAUSES.iter().find(|(parts, _)| has(parts)) {
         Some((_, fix)) => Some(fix),
         None if has_tls && (has(&DROPPED) || has(&UNANSWERED)) => Some(
-            "the server did not accept the TLS connection. Remove `tls` if this port has no TLS, or set \
+            "the server is busy, or did not accept the TLS connection. Remove `tls` if this port has no TLS, or set \
              `cert` and `key` in it if the server requires a client certificate",
         ),
         None if has(&DROPPED) => Some(

@@ -192,7 +192,8 @@ impl Comparison {
         } else if after == before {
             self.unchanged.extend((!after.is_empty()).then(|| format!("{noun} {names}")));
         } else if after.is_empty() {
-            self.changed.push("no node is the leader".into());
+            self.changed
+                .push("no node is the leader (check from which server they replicate)".into());
         } else {
             let was = if before.is_empty() { "none".into() } else { text::list(&before) };
             self.changed.push(format!("new {noun} {names} (before: {was})"));
@@ -221,6 +222,18 @@ impl Comparison {
         };
         let total = |of: &Health| of.reports().map(|(_, it)| known(it)).sum::<usize>();
         if peers(end) < peers(start) || supporting(end) < supporting(start) {
+            let follows = |of: &Health, node| {
+                Some(of.offsets().contains_key(&of.report(node)?.position.as_ref()?.log))
+            };
+            let stray = start
+                .0
+                .keys()
+                .find(|it| (follows(start, *it), follows(end, *it)) == (Some(true), Some(false)));
+            if let Some(node) = stray {
+                return self.missing.push(format!(
+                    "{node} follows no primary among the nodes (correct its source)"
+                ));
+            }
             let fewer = counts.find(|(_, before, after)| after < before).map(describe);
             let fewer = fewer.unwrap_or_else(|| "a member is missing".into());
             self.missing.push(format!("{fewer} (restart or rejoin the missing ones)"));

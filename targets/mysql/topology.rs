@@ -138,7 +138,7 @@ impl Topology {
         (are_replicas && !accepting.is_empty()).then(|| {
             format!(
                 "only replicas accept writes ({names}), and a write can stop their replication. Add the \
-                 primary to the nodes, run `RESET REPLICA ALL` on a server that was promoted, or {OVERRIDE}"
+                 primary (see `SHOW REPLICA STATUS`) to the nodes, run `RESET REPLICA ALL` on a server that was promoted, or {OVERRIDE}"
             )
         })
     }

@@ -419,7 +419,7 @@ impl SentinelClient {
         let mut named = self.locator.primary(&self.cluster, &self.node.name, time).await?;
         let mut hops = if self.locator.sentinels.is_some() { 0 } else { self.cluster.nodes.len() };
         loop {
-            let address = self.resolve(node_address(&self.cluster, named)).await;
+            let address = self.resolve(node_address(&self.cluster, named)).await?;
             refuse_across_a_cut(&self.cluster, &self.node.name, &address)?;
             let mut server = self.open(address.clone(), time).await?;
             match time.connect(&address, async { Ok::<_, String>(server.upstream().await) }).await?
@@ -433,11 +433,13 @@ impl SentinelClient {
 
     /// A replica reports its primary as configured: often by a name that only the nodes can resolve, or with a
     /// TLS port. That is the node which is a primary, and has the port of that name or the replica's history.
-    async fn resolve(&self, named: String) -> String {
+    ///
+    /// While a node is a primary, any other server must have replaced it. Otherwise it belongs to another cluster.
+    async fn resolve(&self, named: String) -> Result<String, String> {
         let (nodes, login) = (&self.cluster.nodes, &self.locator.login);
         let is_node = nodes.iter().any(|node| node.endpoint(PORT).to_string() == named);
         if is_node || self.locator.sentinels.is_some() {
-            return named;
+            return Ok(named);
         }
         let own = info(login, &self.node).await.unwrap_or_default();
         let mut infos = JoinSet::from_iter(nodes.iter().cloned().map(|node| {
@@ -445,14 +447,25 @@ impl SentinelClient {
             async move { (node.endpoint(PORT), info(&login, &node).await.unwrap_or_default()) }
         }));
         let is_name = named.parse::<std::net::SocketAddr>().is_err();
+        let mut is_foreign = false;
         while let Some(Ok((address, info))) = infos.join_next().await {
+            if field(&info, "role") != Some("master") {
+                continue;
+            }
             let is_meant = is_name && named.ends_with(&format!(":{}", address.port()))
                 || field(&info, "master_replid") == field(&own, "master_replid");
-            if is_meant && field(&info, "role") == Some("master") {
-                return address.to_string();
+            if is_meant {
+                return Ok(address.to_string());
             }
+            is_foreign |= field(&info, "master_replid") != field(&own, "master_replid2");
         }
-        named
+        match is_foreign {
+            true => Err(format!(
+                "{} replicates from {named}, which is not in the cluster",
+                self.node.name
+            )),
+            false => Ok(named),
+        }
     }
 
     async fn send_here(&mut self, command: &Cmd) -> Result<RedisValue, Trouble> {

@@ -53,7 +53,8 @@ fn of_workload(plan: &RunSpec) -> Vec<String> {
     }
     if plan.target.driver_config["tls"]["verify"] == false {
         lines.push(
-            "note: with `verify: false`, connections are encrypted, but the servers' certificates are not verified".into(),
+            "note: connections are encrypted, but the servers' certificates are not verified"
+                .into(),
         );
     }
     lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));

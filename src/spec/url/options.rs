@@ -138,6 +138,10 @@ impl Options {
             ("PGSSLROOTCERT", "sslrootcert", self.tls.ca.is_some()),
             ("PGSSLCERT", "sslcert", self.tls.cert.is_some()),
             ("PGSSLKEY", "sslkey", self.tls.key.is_some()),
+            ("PGCHANNELBINDING", "channel_binding", false),
+            ("PGGSSENCMODE", "gssencmode", false),
+            ("PGREQUIREAUTH", "require_auth", false),
+            ("PGSSLCRL", "sslcrl", false),
         ] {
             if let Some(value) = environment(variable).filter(|_| !is_given) {
                 self.set(name, value).map_err(|error| format!("{variable}: {error}"))?;

@@ -150,6 +150,20 @@ fn a_chain_of_writable_redis_replicas_is_unharmed_and_an_interrupt_reports_damag
 
 #[test]
 #[ignore = "long: make test-all"]
+fn redis_clients_do_not_follow_a_replica_into_another_cluster() {
+    need("redis-server", "redis-server");
+    let cluster = QuickStart::new("redis-chain");
+    cluster.shell.succeed("redis-server --port 6390 --daemonize yes --repl-diskless-sync-delay 0 --dbfilename other.rdb");
+    let damage = "redis-cli -p 6381 replicaof 127.0.0.1 6390; sleep 3; redis-cli client kill type normal; sleep 1; kill $run";
+    let run = cluster.run_with_damage(&["healthy: 1m"], "redis://localhost", "invoke", damage);
+    assert!(summary(&run).starts_with("n3 follows no primary among the nodes"), "{}", run.story());
+    let commands = cluster.shell.succeed("redis-cli -p 6390 info commandstats");
+    assert!(!commands.contains("_set:") && !commands.contains("_del:"), "{commands}");
+    assert_eq!(cluster.shell.succeed("redis-cli keys 'splitbrain*'").trim(), "");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
 fn etcd_is_unharmed() {
     need("etcdctl", "etcd-client");
     QuickStart::new("etcd").assert_unharmed_by("127.0.0.1:2379");

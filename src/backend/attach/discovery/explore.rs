@@ -13,7 +13,7 @@ use splitbrain_targets::members::{Member, Replication, Roles};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::inquiry::{Inquiry, advertised, is_unlocated};
+use super::inquiry::{Inquiry, is_unlocated};
 use super::matching::{Identity, Reported, unrelated};
 use super::proxy::Proxy;
 use super::survey::{identity, is_accessible, report};
@@ -331,10 +331,7 @@ impl Explorer<'_> {
                 "it replicates over a Unix socket, which no partition can block (set `host=127.0.0.1` in its \
                  `primary_conninfo`)".into(),
             )),
-true if host.sockets.is_empty() => Err(Place::Unknown(format!(
-                "finding its port on {} requires root privileges",
-                advertised(member)
-            ))),
+true if host.sockets.is_empty() => Err(Place::Unknown("finding its port requires root privileges (use sudo)".into())),
             true => Err(Place::Unknown("no process of this host has its ports".into())),
         }
     }

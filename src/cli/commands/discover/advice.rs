@@ -81,7 +81,7 @@ fn next_step(
              verify-full), `sslrootcert`, `sslcert` and `sslkey`"
         }
         Some(fix) if url.is_some() && fix.contains("`database`") => {
-            "name an existing database in the URL's path"
+            "name an existing database in the URL's path, and not a pooler's alias"
         }
         Some(fix) => fix,
         None => "check the address, the target, the login and TLS",

@@ -8,7 +8,7 @@ use console::Term;
 use splitbrain_targets::loopback::{self, endpoint};
 
 use super::advice;
-use crate::backend::attach::discovery::{self, Discovered, Obstacle};
+use crate::backend::attach::discovery::{self, Discovered, Obstacle, Place};
 use crate::cli::commands::{loading, refuse, runtime};
 use crate::cli::urls;
 use crate::drivers::hints;
@@ -37,7 +37,10 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
         let (listed, url) = (loading::target(&target, &[])?, target.source.url());
         let discovered = runtime()?.block_on(discovery::discover(&listed));
         match (discovered, url) {
-            (Ok(members), _) => {
+            (Ok(members), url) => {
+                if url.is_some_and(|it| it.tls.mode != stated_tls) {
+                    require_no_tls(&target, &listed, &members)?;
+                }
                 let variant = members.iter().find_map(|it| it.member.status.variant);
                 if let Some(variant) = variant.filter(|_| given.base.is_empty()) {
                     target.base = variant.into();
@@ -54,7 +57,6 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
                 if hints::declines_tls(&error)
                     && matches!(url.tls.mode, None | Some(TlsMode::Prefer)) =>
             {
-                say("splitbrain: note: the server offers no TLS, and the URL does not require it");
                 change_url(&mut target, |url| url.tls.mode = Some(TlsMode::Off));
             }
             (Err(Obstacle::Refused { error, .. }), Some(url))
@@ -80,6 +82,31 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
             (Err(obstacle), _) => return Err(refuse(advice::explain(obstacle, &target, &listed))),
         }
     }
+}
+
+/// All nodes share one TLS setting, so a server without TLS must not turn it off for another.
+fn require_no_tls(
+    target: &TargetRef,
+    listed: &TargetSpec,
+    members: &[Discovered],
+) -> Result<(), Exit> {
+    let found = members.iter().filter_map(|it| match it.place {
+        Place::At(address) if !it.member.is_supporting => Some(address),
+        _ => None,
+    });
+    for address in addresses(listed).into_iter().chain(found) {
+        let mut probe = target.clone();
+        set_addresses(&mut probe, &[address]);
+        change_url(&mut probe, |url| url.tls.mode = Some(TlsMode::Prefer));
+        if runtime()?.block_on(discovery::discover(&loading::target(&probe, &[])?)).is_ok() {
+            return Err(refuse(format!(
+                "{} offers TLS, but another server does not. Enable it on all, or add `sslmode=disable` to the URL",
+                endpoint(address)
+            )));
+        }
+    }
+    say("splitbrain: note: the servers offer no TLS, and the URL does not require it");
+    Ok(())
 }
 
 /// The target with a driver that can ask its servers. A bare address becomes a URL if its program has one, so
