@@ -167,7 +167,7 @@ impl Options {
                 Some(TlsMode::Encrypt)
             }
             _ if tls.ca.is_some() => Some(TlsMode::Verify),
-            None if tls.cert.is_some() && !protocol.is_sql() => Some(TlsMode::Verify),
+            None if tls.cert.is_some() && !protocol.is_relational() => Some(TlsMode::Verify),
             mode => mode.max(tls.cert.as_ref().map(|_| TlsMode::Encrypt)),
         };
         Ok(tls)

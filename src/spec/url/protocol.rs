@@ -83,7 +83,7 @@ impl Protocol {
     }
 
     /// SQL servers negotiate TLS on their plain port, and can have users without a password.
-    pub fn is_sql(self) -> bool {
+    pub fn is_relational(self) -> bool {
         matches!(self, Protocol::Postgres | Protocol::Mysql)
     }
 }

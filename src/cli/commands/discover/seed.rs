@@ -133,7 +133,7 @@ pub fn with_driver(given: &TargetRef) -> Result<TargetRef, Exit> {
     }
     // These drivers reject a user without a password, unless a target file has it.
     let needs_password =
-        url.user.is_some() && !url.protocol.is_sql() && loading::registry().knows(&target);
+        url.user.is_some() && !url.protocol.is_relational() && loading::registry().knows(&target);
     if needs_password && variable(url.password_variable()).is_none() {
         match may_prompt(&url) {
             true => prompt(&url)?,

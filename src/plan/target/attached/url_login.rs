@@ -75,7 +75,7 @@ fn fields(url: &ConnectionUrl, is_own: impl Fn(&str) -> bool) -> Vec<Entry> {
     );
     let files = [("ca", &url.tls.ca), ("cert", &url.tls.cert), ("key", &url.tls.key)];
     let mut tls = Vec::from_iter(files.iter().filter_map(|(name, it)| field(name, it.as_deref())));
-    let prefers_tls = url.protocol.is_sql() && !is_own("tls");
+    let prefers_tls = url.protocol.is_relational() && !is_own("tls");
     match url.tls.mode.or(prefers_tls.then_some(TlsMode::Prefer)) {
         None | Some(TlsMode::Off) => return fields,
         // Discovery turns `Prefer` off if the server has no TLS.
