@@ -153,7 +153,7 @@ mod tests {
     use splitbrain_checkers::notation;
 
     use super::*;
-    use crate::compat::driver_errors::tagged;
+    use crate::drivers::errors::tagged;
 
     fn before(operations: &[Operation], end: Time) -> Baseline<'_> {
         within(operations, Time(0)..end)

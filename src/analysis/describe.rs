@@ -7,7 +7,7 @@ use splitbrain_checkers::invariants;
 use splitbrain_checkers::watch::{Event, Response};
 
 use super::RunData;
-use crate::compat::messages::{NamedRevisions, named_revisions};
+use crate::analysis::messages::{NamedRevisions, named_revisions};
 use crate::support::text;
 
 /// Steps of a transaction beyond this number are counted instead of printed.

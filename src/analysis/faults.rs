@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
 use super::faults_of;
-use crate::compat::fault_names;
+use crate::faults::fault_names;
 use crate::faults::{self, FaultRecord};
 use crate::support::text;
 

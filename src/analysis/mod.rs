@@ -27,6 +27,7 @@ pub mod isolation;
 mod key_prefix;
 pub mod limits;
 mod measurements;
+mod messages;
 pub(crate) mod nemesis;
 mod operator;
 mod outcome;
@@ -66,8 +67,8 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
 
-use crate::compat::driver_errors::tagged;
-use crate::compat::fault_names::name_records;
+use crate::drivers::errors::tagged;
+use crate::faults::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;

@@ -13,7 +13,7 @@ use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 use super::course::{Course, course};
 use super::outcome::{Outcome, Reason, Status, asks_for_cap, reasons_if};
 use super::{Isolation, LimitView, Messages, Role, RunData, Scope, SevereLines};
-use crate::compat::messages::verdict_reason;
+use crate::analysis::messages::verdict_reason;
 use crate::spec::{Assumed, Behaviour};
 
 /// What a run came to.

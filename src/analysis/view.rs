@@ -11,7 +11,7 @@ use super::{
     faults, limits, longest_use, stale, triggers, wall_clock, window,
 };
 use crate::analysis::check::Promises;
-use crate::compat::messages::verdict_reason;
+use crate::analysis::messages::verdict_reason;
 use crate::faults::partition::PARTITION;
 use crate::spec::{Clients, PhaseSpec, RunSpec, expect};
 use crate::store::RunFolder;

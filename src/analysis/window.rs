@@ -4,7 +4,7 @@ use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 
 use super::RunData;
-use crate::compat::fault_names;
+use crate::faults::fault_names;
 use crate::faults::{FaultRecord, Spelling};
 
 /// The windows of a run in time order, in the form that the availability checker takes. Faults that

@@ -3,6 +3,7 @@
 pub mod access;
 pub mod attach;
 pub(crate) mod cluster;
+mod compat;
 pub mod doctor;
 mod readiness;
 mod sandboxed;

@@ -2,10 +2,12 @@
 
 mod check;
 pub mod commands;
+mod compat;
 mod dispatch;
 mod help;
 mod line;
 mod mapping;
+mod messages;
 mod options;
 mod target;
 mod tips;
@@ -16,10 +18,10 @@ use std::time::Duration;
 
 use clap::CommandFactory;
 
-pub use crate::compat::cli::arguments::*;
+pub use crate::cli::compat::arguments::*;
 #[doc(hidden)]
-pub use crate::compat::cli::parser::Cli;
-pub use crate::compat::cli::parser::*;
+pub use crate::cli::compat::parser::Cli;
+pub use crate::cli::compat::parser::*;
 use crate::output;
 use crate::support::duration;
 use crate::support::exit::Exit;

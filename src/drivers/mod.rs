@@ -1,5 +1,6 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
+pub(crate) mod errors;
 mod following;
 pub(crate) mod hints;
 pub(crate) mod kube_secret;

@@ -9,12 +9,15 @@ mod capabilities;
 mod choice;
 mod clients;
 mod clock;
+mod compat;
 mod context;
 mod crash_point;
 mod delete_pod;
 mod disk;
 mod effect;
 mod evidence;
+pub(crate) mod fault_names;
+pub(crate) mod format;
 mod holds;
 mod kill;
 mod link;
@@ -51,7 +54,7 @@ use nix::sys::signal::Signal;
 use splitbrain_checkers::history::Name;
 
 #[doc(hidden)]
-pub use crate::compat::faults::*;
+pub use crate::faults::compat::*;
 pub(crate) use capabilities::Capabilities;
 pub use choice::Choice;
 pub(crate) use clock::largest_offset;

@@ -17,7 +17,7 @@ use super::pause::PAUSE;
 use super::pause_clients::PAUSE_CLIENTS;
 use super::stutter::STUTTER;
 use super::{Effect, NodeState, Options};
-use crate::compat::fault_names;
+use crate::faults::fault_names;
 
 /// One fault of a run, as it was measured. A fault that could not be injected or healed ends the run
 /// and has no record. One that was injected but had no effect is [`unverified`](Self::unverified).

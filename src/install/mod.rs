@@ -6,6 +6,7 @@
 
 mod built_in;
 mod checksum;
+mod compat;
 mod conda;
 mod debian;
 mod go;
@@ -23,7 +24,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 
-pub use crate::compat::install::{Installation, is_found, is_installed};
+pub use crate::install::compat::{Installation, is_found, is_installed};
 pub(crate) use host::for_this_host;
 pub(crate) use identify::{first_line, is_present, is_satisfied, own_installation};
 pub(crate) use release::{nearest, published};

@@ -15,10 +15,13 @@
 //! | `rules` | validates a workload against a cluster |
 //! | `target` | reads a recipe and resolves it with its settings |
 //! | `workload` | reads a workload and adapts it to the cluster |
+//! | `format` | defines `plan.yaml`, and converts it to and from the spec |
 //! | `load` | runs the stages: read, adapt, validate, resolve |
 //! | `output` | writes `plan.yaml`, workload files, schemas and the summary |
 
 mod arguments;
+mod compat;
+mod format;
 mod load;
 mod output;
 mod registry;
@@ -29,12 +32,12 @@ mod tests;
 mod workload;
 mod yaml;
 
-pub use crate::compat::plan::*;
-#[doc(hidden)]
-pub use crate::compat::plan::{Moment, Turn, schedule};
 pub use crate::document::mistakes::{Mistake, Mistakes};
 pub use crate::document::source::{Place, Source};
 pub use crate::faults::partition::shape::dealt;
+pub use crate::plan::compat::*;
+#[doc(hidden)]
+pub use crate::plan::compat::{Moment, Turn, schedule};
 pub(crate) use crate::spec::built_in::{AUDIT_PREFIX, EVERY_NODE, is_listed};
 pub use crate::spec::built_in::{OWN_TARGETS, WORKLOADS, for_any_target};
 pub use crate::spec::request::command;
@@ -66,7 +69,6 @@ pub(crate) use target::compose::default_file as default_compose_file;
 pub(crate) use target::matrix::RowLabels;
 pub use target::matrix::{Claim, Promise, Row};
 pub(crate) use target::{login as login_fields, program};
-pub(crate) use workload::adapt::decisions::{Feature, decide};
 pub(crate) use workload::adapt::partition_length;
 
 pub(crate) use workload::expectations::add_expectations;

@@ -56,3 +56,16 @@ pub struct SectionMistake {
     pub message: String,
     pub accepted: String,
 }
+
+/// For the error about an unknown field in a driver's section: the path of its map, its name, and the
+/// fields that the driver reads there.
+pub(crate) fn unknown_field(mistake: &SectionMistake) -> Option<(&[String], &str, Vec<&str>)> {
+    let (name, path) = mistake.path.split_last()?;
+    let known = mistake.accepted.split(", ").filter(|known| !known.is_empty());
+    (mistake.message == format!("unknown field `{name}`")).then(|| (path, &**name, known.collect()))
+}
+
+/// The field that an error about a driver's section reports as missing.
+pub(crate) fn missing_field(mistake: &SectionMistake) -> Option<&str> {
+    Some(mistake.message.strip_prefix('`')?.split_once("` is missing")?.0)
+}

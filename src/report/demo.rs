@@ -12,7 +12,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::html::{HtmlError, STYLE};
 use super::labels::State;
 use crate::analysis::Side;
-pub use crate::compat::demo::{page, table};
+pub use crate::report::compat::demo::{page, table};
 use crate::support::screen::{Screen, wrap, wrap_beside};
 use crate::support::text;
 pub(crate) use observed::Observed;

@@ -8,7 +8,7 @@ use std::path::Path;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use crate::analysis::{CheckResult, LimitView, Reason, Role, RunData, Source, Status, Workloads};
-pub use crate::compat::junit::without_verdict;
+pub use crate::report::compat::junit::without_verdict;
 use crate::spec::RunSpec;
 use crate::support::text::is_xml;
 

@@ -20,6 +20,7 @@ pub mod badge;
 mod chart;
 mod command;
 pub mod compare;
+mod compat;
 pub(crate) mod conclude;
 pub mod cost;
 mod counterexamples;

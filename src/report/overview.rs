@@ -21,7 +21,7 @@ use crate::analysis::{
     CheckResult, KeyPrefix, Level, Role, RunData, Source, Status, TriggerNote, conditions,
     faults_of, warnings, with_circumstances,
 };
-use crate::compat::fault_names;
+use crate::faults::fault_names;
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.

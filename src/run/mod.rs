@@ -5,6 +5,7 @@
 
 pub mod clients;
 pub(crate) mod command;
+mod compat;
 pub(crate) mod console;
 mod controller;
 pub(crate) mod driver_test;
@@ -48,9 +49,9 @@ use crate::backend::cluster::monitor::Monitor;
 use crate::backend::cluster::references::Expanded;
 use crate::backend::sweeper::{ClusterState, Sweeper};
 use crate::backend::{Backend, Sandboxed};
-pub use crate::compat::run::run;
 use crate::drivers;
 use crate::faults::TriggerEvent;
+pub use crate::run::compat::run;
 use crate::sandbox::{Inside, NodeEntry};
 use crate::spec::{PhaseSpec, RunSpec, WorkloadSpec};
 use crate::store::exits::Cause;

@@ -1,6 +1,6 @@
 //! The internal model of a run: what planning produces, and what every later stage reads.
 //!
-//! These types are private to the crate, so they can gain fields and variants. `compat` converts them to
+//! These types are private to the crate, so they can gain fields and variants. `plan::format` converts them to
 //! and from the released types, which are also the format of `plan.yaml`. Types that are `pub` here are
 //! shared with the released API and cannot change.
 
@@ -15,6 +15,7 @@ pub(crate) mod data;
 mod decisions;
 pub(crate) mod expect;
 pub(crate) mod fail_fast;
+pub(crate) mod format;
 pub(crate) mod health;
 pub(crate) mod hooks;
 pub(crate) mod hunt;

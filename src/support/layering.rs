@@ -1,5 +1,4 @@
-//! Neither the top-level modules nor the stages of `plan` have a dependency cycle. Re-exports from
-//! `compat` do not count.
+//! Neither the top-level modules nor the stages of `plan` have a dependency cycle.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -41,9 +40,7 @@ fn no_module_uses_one_that_uses_it() {
     for file in sources(&root) {
         let within = file.strip_prefix(&root).unwrap().iter().next().unwrap();
         let module = Path::new(within).file_stem().unwrap().to_string_lossy().into_owned();
-        let others = used_by(&file, "crate::")
-            .into_iter()
-            .filter(|other| *other != module && other != "compat");
+        let others = used_by(&file, "crate::").into_iter().filter(|other| *other != module);
         uses.entry(module.clone()).or_default().extend(others);
     }
     assert!(uses["run"].contains("spec"), "{uses:?}");
@@ -61,13 +58,16 @@ fn no_module_uses_one_that_uses_it() {
 }
 
 /// The modules of `plan`. Each may use only those before it.
-const STAGES: [&str; 8] =
-    ["arguments", "registry", "yaml", "rules", "target", "workload", "load", "output"];
+const STAGES: [&str; 9] =
+    ["arguments", "registry", "yaml", "rules", "target", "workload", "format", "load", "output"];
 
 #[test]
 fn each_stage_of_the_planner_uses_only_earlier_ones() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/plan");
-    for file in sources(&root).into_iter().filter(|file| *file != root.join("mod.rs")) {
+    // The module's API is above all stages.
+    let is_api =
+        |file: &Path| ["mod.rs", "compat"].iter().any(|it| file.starts_with(root.join(it)));
+    for file in sources(&root).into_iter().filter(|file| !is_api(file)) {
         let within = file.strip_prefix(&root).unwrap();
         let stage = Path::new(within.iter().next().unwrap()).file_stem().unwrap();
         let position = STAGES.iter().position(|it| stage == *it).expect("a stage in `STAGES`");

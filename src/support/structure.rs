@@ -1,13 +1,16 @@
-//! Patterns that may not appear outside `compat` and tests. Each is a way to keep data in a field that
-//! means something else, or to branch on a name where a trait or a table should decide.
+//! Patterns that may appear only in the released API, the stored formats and tests. Each is a way to keep data
+//! in a field that means something else, or to branch on a name where a trait or a table should decide.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::layering::sources;
 
-/// The directory that no rule applies to.
-const EXEMPT: &str = "compat";
+/// Whether the file has released API or a stored format, which cannot change.
+fn is_frozen(file: &Path) -> bool {
+    file.with_extension("").iter().any(|part| part == "compat")
+        || ["faults/format", "plan/format", "spec/format"].iter().any(|it| file.starts_with(it))
+}
 
 /// A line of production code, or a whole `use` declaration.
 struct Line {
@@ -35,7 +38,7 @@ fn lines_of(file: &Path, code: &str) -> Vec<Line> {
             _ => lines.push(Line { file: file.into(), number, text: text.into() }),
         }
     }
-    lines.retain(|line| !line.text.starts_with("pub use crate::compat::"));
+    lines.retain(|line| !(line.text.starts_with("pub use ") && line.text.contains("::compat::")));
     lines
 }
 
@@ -45,7 +48,7 @@ fn forbid(advice: &str, is_forbidden: impl Fn(&Line) -> bool) {
     let (root, mut found, mut files) = (root(), String::new(), 0);
     for path in sources(&root) {
         let file = path.strip_prefix(&root).unwrap();
-        if file.starts_with(EXEMPT) {
+        if is_frozen(file) {
             continue;
         }
         files += 1;
@@ -117,7 +120,7 @@ impl Line {
 
 #[test]
 fn released_encodings_stay_in_compat() {
-    forbid("add a typed field to `spec`, and convert it in `compat`", |line| {
+    forbid("add a typed field to `spec`, and convert it in `plan::format`", |line| {
         line.has(&["$splitbrain", "extras(", "TargetRef::parse", "NodeFault"])
             || line.has_word(&["BOTH_WAYS", "RENDERED", "GROW_ONLY", "KEYLESS"])
     });
@@ -188,6 +191,6 @@ fn the_rules_recognise_their_patterns() {
     assert!(breaks("let it = crate::plan::load();", planner));
     assert!(!breaks("use crate::planned;\nmod tests {\nuse crate::plan;", planner));
     let released = |line: &Line| line.has(&["NodeFault"]);
-    assert!(!breaks("pub use crate::compat::plan::{\n    NodeFault,\n};", released));
-    assert!(breaks("use crate::compat::plan::{\n    NodeFault,\n};", released));
+    assert!(!breaks("pub use crate::plan::format::{\n    NodeFault,\n};", released));
+    assert!(breaks("use crate::plan::format::{\n    NodeFault,\n};", released));
 }

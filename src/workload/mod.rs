@@ -22,6 +22,7 @@ mod names;
 mod native;
 mod objects;
 pub(crate) mod on_cas;
+pub(crate) mod outside;
 pub(crate) mod padding;
 pub(crate) mod preload;
 mod priority_queue;

@@ -65,7 +65,7 @@ fn lacks_driver(target: &str) -> bool {
 fn built_in(&(name, yaml): &(&str, &str)) -> Option<String> {
     let (target, flags) = match field(yaml, "target") {
         Some(target) => (target, ""),
-        // These require a cluster. `compat::plan::tests` plans them for fixed pods.
+        // These require a cluster. `plan::tests::sweep` plans them for fixed pods.
         None if ["audit/api-server-partition", "audit/delete-leader"].contains(&name) => {
             return None;
         }

@@ -13,7 +13,7 @@ use splitbrain_checkers::response::Response;
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
 use crate::analysis::violations::end;
 use crate::analysis::{ClusterOutcome, baseline};
-use crate::compat::driver_errors::tagged;
+use crate::drivers::errors::tagged;
 use crate::faults::{FaultRecord, wipe};
 use crate::spec::RunSpec;
 use crate::store::exits::{Exits, Reason};

@@ -12,7 +12,7 @@ use super::delays::Delays;
 use super::elections::{MARGIN, SLOW};
 use super::measure::doubt;
 use crate::analysis::RunData;
-use crate::compat::fault_names;
+use crate::faults::fault_names;
 use crate::spec::expect::{INITIAL, Limit};
 use crate::store::LeaderSample;
 use crate::support::text;

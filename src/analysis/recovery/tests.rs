@@ -7,7 +7,7 @@ use splitbrain_checkers::response::{MISSING, Response};
 
 use super::Service::{Reads, Ready, ReplicaReads, Restart, Writes};
 use super::*;
-use crate::compat::driver_errors::tagged;
+use crate::drivers::errors::tagged;
 use crate::store::probes::{NodeSnapshot, Sample};
 use crate::store::recovery::Stalled;
 

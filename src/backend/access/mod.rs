@@ -20,7 +20,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
 
-pub use crate::compat::backend::access::{command_line, open};
+pub use crate::backend::compat::access::{command_line, open};
 use crate::spec::Site;
 pub(crate) use rights::as_root;
 

@@ -13,7 +13,7 @@ use nix::sched::{CloneFlags, setns};
 
 use super::rights::run_as_root;
 use super::{AccessError, Machine, Output};
-pub use crate::compat::backend::access::enter;
+pub use crate::backend::compat::access::enter;
 use crate::spec::Site;
 
 /// The network namespace of a process of this host.

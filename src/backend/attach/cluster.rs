@@ -27,7 +27,7 @@ use super::supervision::Supervision;
 use super::supervisor::Supervisor;
 use super::{Managed, open_machines, tell};
 use crate::backend::access::Machine;
-use crate::compat::backend::owner;
+use crate::backend::attach::owner;
 use crate::faults::{Fault, NodeState, Server, Servers};
 use crate::sandbox::link_log::LinkLog;
 use crate::spec::{NodeRole, NodeSpec, Nodes, RunSpec};

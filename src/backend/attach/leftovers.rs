@@ -11,8 +11,8 @@ use super::keeper::{self, Held, KeeperError};
 use crate::backend::access::Machine;
 use crate::backend::access::local::LocalMachine;
 use crate::backend::access::namespace::NamespaceMachine;
+use crate::backend::attach::owner;
 use crate::backend::doctor::{Check, Status};
-use crate::compat::backend::owner;
 use crate::support::process;
 
 /// A run that lives is heard every five seconds; on a busy machine, so many may pass.

@@ -46,6 +46,7 @@ mod marks;
 mod nemesis;
 mod newcomers;
 mod outsiders;
+mod owner;
 mod peers;
 pub(crate) mod pods;
 mod preflight;
@@ -63,7 +64,7 @@ mod supervision;
 mod supervisor;
 mod verify;
 
-pub use crate::compat::backend::attach::{commands, examine, example_rules, machines};
+pub use crate::backend::compat::attach::{commands, examine, example_rules, machines};
 pub use crate::faults::Servers;
 use crate::support::screen::say;
 pub(crate) use backend::Attached;

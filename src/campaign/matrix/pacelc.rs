@@ -85,7 +85,7 @@ impl Serialize for Pacelc {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compat::matrix_tables::read_pacelc;
+    use crate::campaign::matrix::report::matrix_tables::read_pacelc;
 
     #[test]
     fn each_half_has_its_word_and_is_read_again() {

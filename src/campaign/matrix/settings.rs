@@ -36,8 +36,8 @@ pub fn label(set: &Settings, shown: &Settings, is_vendor_default: bool) -> Strin
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::campaign::matrix::report::matrix_tables::names_settings;
     use crate::campaign::matrix::sample::settings;
-    use crate::compat::matrix_tables::names_settings;
 
     #[test]
     fn the_recipes_own_choices_are_shown_only_if_a_row_sets_them() {

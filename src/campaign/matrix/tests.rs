@@ -247,7 +247,7 @@ fn an_audit_is_collected_and_not_repeated_unless_it_is_incomplete() {
 #[test]
 fn the_cells_of_runs_and_audits_are_read_as_they_are_written() {
     use super::report::markdown::partitions::{AuditCell, RunsCell, rows};
-    use crate::compat::matrix_tables::PartitionRow;
+    use crate::campaign::matrix::report::matrix_tables::PartitionRow;
     for (violated, count, findings) in [
         ("", usize::MAX, "; no violations in "),
         ("", 6, "; no violations in 6 schedules; incomplete"),

@@ -7,8 +7,8 @@ use splitbrain_checkers::partition::Partition;
 
 use super::loading::{Planned, registry, with_registry};
 use super::refuse;
-use crate::compat::fault_names::record_name;
 use crate::faults::Spelling;
+use crate::faults::fault_names::record_name;
 use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
 use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};

@@ -12,9 +12,9 @@ use crate::campaign::audit::{
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::AtOnce;
+pub use crate::cli::compat::commands::audit;
+use crate::cli::messages::rejection_reason;
 use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
-pub use crate::compat::cli::commands::audit;
-use crate::compat::cli::messages::rejection_reason;
 use crate::plan::maelstrom::{names_workload, workload_setting};
 use crate::plan::{EVERY_NODE, Mistakes, Planner, add_expectations};
 use crate::spec::command::with_command;

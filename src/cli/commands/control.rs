@@ -8,8 +8,8 @@ use serde_json::json;
 
 use super::shell::run_directories;
 use super::{fault, refuse};
+use crate::cli::messages::rendered_errors;
 use crate::cli::{ControlArguments, InjectArguments, RevertArguments};
-use crate::compat::cli::messages::rendered_errors;
 use crate::run::console::protocol::{
     self, CONTROL, NodeCondition, NodeStatus, Request, Response, SOCKET_VARIABLE, Status,
 };

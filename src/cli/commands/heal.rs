@@ -16,8 +16,8 @@ use crate::backend::attach::{
     clear_marks, keeper, mend_host, open_machines, restore, start_containers,
 };
 use crate::backend::sweeper;
+pub use crate::cli::compat::commands::heal;
 use crate::cli::{Selection, TargetArgs, TargetUse};
-pub use crate::compat::cli::commands::heal;
 use crate::plan::{Registry, load_target_spec, project_containers};
 use crate::sandbox::heal_memory_groups;
 use crate::spec::TargetSpec;

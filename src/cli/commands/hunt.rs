@@ -23,8 +23,8 @@ use crate::campaign::hunt::{
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::AtOnce;
+pub use crate::cli::compat::commands::{hunt, hunt_with};
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
-pub use crate::compat::cli::commands::{hunt, hunt_with};
 use crate::plan::search_space::{DEFAULT, HuntInput, SearchSpace};
 use crate::plan::{Planner, load_target_spec};
 use crate::spec::{RunRequest, RunSpec};

@@ -14,7 +14,7 @@ use splitbrain_checkers::transactions::Level;
 
 use super::{fault, loading, refuse};
 use crate::cli::Listing;
-pub use crate::compat::cli::commands::list;
+pub use crate::cli::compat::commands::list;
 use crate::faults::partition::PARTITION;
 use crate::faults::{Fault, KINDS};
 use crate::install::is_present;

@@ -15,7 +15,6 @@ use super::{again, command, discover, images, refuse};
 use crate::backend::access::docker;
 use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
-use crate::compat::plan::encode_types;
 use crate::install::{for_this_host, is_satisfied};
 use crate::plan::{
     Able, Mistakes, Registry, SectionMistake, load_recipe_needs, load_target_spec,
@@ -23,6 +22,7 @@ use crate::plan::{
 };
 use crate::sandbox::MemoryGroups;
 use crate::spec::built_in::TARGETS;
+use crate::spec::format::encode_types;
 use crate::spec::versions::Build;
 use crate::spec::{
     NativeType, NativeTypes, Need, RunRequest, RunSpec, TargetRef, TargetSpec, Tolerance, quoted,

@@ -9,7 +9,7 @@ use splitbrain_targets::reference::{
 };
 
 use super::fault;
-pub use crate::compat::cli::commands::hidden;
+pub use crate::cli::compat::commands::hidden;
 use crate::support::exit::Exit;
 
 pub fn serve(arguments: Arguments) -> Exit {

@@ -14,7 +14,7 @@ use super::run::print_conclusion;
 use super::{audit, fault, hunt, refuse};
 use crate::campaign::audit::Scorecard;
 use crate::cli::DivergesOption;
-pub use crate::compat::cli::commands::report;
+pub use crate::cli::compat::commands::report;
 use crate::plan::add_expectations;
 use crate::report::conclude::conclude_views;
 use crate::spec::expect::Expectation;

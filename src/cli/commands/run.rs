@@ -12,8 +12,8 @@ use super::{again, command, consent, discover, fault, images, refuse, unwritable
 use crate::analysis::{ClusterOutcome, Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
+pub use crate::cli::compat::commands::{played, run, run_with};
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
-pub use crate::compat::cli::commands::{played, run, run_with};
 use crate::report::conclude::{Conclusion, NoVerdict, conclude_views};
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;

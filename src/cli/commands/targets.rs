@@ -1,8 +1,8 @@
 //! `splitbrain targets install`: installs the programs that targets need.
 
 use super::{fault, loading, refuse};
+pub use crate::cli::compat::commands::install;
 use crate::cli::{InstallArguments, TargetArgs, TargetUse};
-pub use crate::compat::cli::commands::install;
 use crate::install::{Steps, is_satisfied};
 use crate::spec::Need;
 use crate::support::exit::Exit;

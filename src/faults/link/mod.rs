@@ -24,7 +24,7 @@ use super::{
     Choice, Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs,
     NodeState, Ongoing, Options, RecoveredBy, Roles, Topology,
 };
-use crate::compat::fault_names::names_in_label;
+use crate::faults::fault_names::names_in_label;
 use asked::Asked;
 pub(crate) use baseline::{AppliedNetwork, BaselineNetwork, NetworkRecord};
 pub(crate) use impairer::{Heal, Impairer};

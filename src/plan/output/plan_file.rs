@@ -1,12 +1,12 @@
-//! Writes `plan.yaml`, and reads and validates it to repeat a run. `compat` defines the format.
+//! Writes `plan.yaml`, and reads and validates it to repeat a run. `format` defines its fields.
 
 use std::fmt::Display;
 use std::path::Path;
 
-use crate::compat::plan::{DecodeError, decode, encode, fault_path};
 use crate::document;
 use crate::document::mistakes::{Mistake, Mistakes};
 use crate::document::source::{Place, Source};
+use crate::plan::format::{DecodeError, decode, encode, fault_path};
 use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
 use crate::plan::workload::draw;
 use crate::spec::{PhaseSpec, RunSpec};

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use super::{TARGET, WORKLOAD, good, load_texts, server, with};
-use crate::compat::plan::Plan;
+use crate::plan::format::Plan;
 use crate::sandbox::data_paths::SHARED;
 use crate::spec::{RunSpec, TargetSpec};
 

@@ -10,8 +10,8 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_targets::members::Roles;
 
 use crate::analysis::RunData;
-use crate::compat::plan::encode_types;
 use crate::faults::Spelling;
+use crate::spec::format::encode_types;
 use crate::spec::phase_yaml::written_phase;
 use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::support::duration;

@@ -15,6 +15,7 @@
 
 mod background;
 mod beside;
+mod compat;
 mod context;
 mod duties;
 mod group;
@@ -43,9 +44,9 @@ pub(crate) use self::group::ClientGroup;
 pub(super) use self::service::{Probe, ServiceProbe};
 use self::suspension::Suspension;
 use super::controller::Seen;
-pub use crate::compat::clients::Shared;
 use crate::drivers::Patience;
 use crate::faults::Pausable;
+pub use crate::run::clients::compat::Shared;
 use crate::workload::DataType;
 use crate::workload::final_reads::SettleClient;
 pub use crate::workload::final_reads::replicas::Copy;

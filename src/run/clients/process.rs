@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use super::beside::Beside;
 use super::long_waits::LongWait;
 use super::{ClientContext, Mode};
-use crate::compat::driver_errors::tagged;
+use crate::drivers::errors::tagged;
 use crate::run::record::Entry;
 use crate::run::recovery::service_of;
 use crate::store::probes::Sample;

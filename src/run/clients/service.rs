@@ -15,7 +15,7 @@ use splitbrain_targets::driver::{Driver, Reply, Request};
 use super::ClientContext;
 use super::beside::Beside;
 use super::process::LogicalProcess;
-use crate::compat::driver_errors::tagged;
+use crate::drivers::errors::tagged;
 use crate::run::recovery::service_of;
 use crate::store::recovery::{Service, Stalled};
 use crate::workload::Objects;

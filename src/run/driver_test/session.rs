@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::START;
 use super::register::said_fail;
 use crate::backend::doctor::{Check, Status};
-use crate::compat::driver_errors::{is_shadowed_condition, split_accepted};
+use crate::drivers::errors::{is_shadowed_condition, split_accepted};
 
 /// How long an answer of a healthy cluster may take. An external driver that never answers is
 /// found out a little earlier, and then says more.

@@ -24,8 +24,8 @@ use super::clients::{ClientContext, ClientGroup, NodeClients};
 use super::feed::Events;
 use crate::backend::Handles;
 use crate::backend::cluster::monitor::Monitor;
-use crate::compat::fault_names::record_name;
 use crate::faults::admin::{AdminContext, Operator};
+use crate::faults::fault_names::record_name;
 use crate::faults::partition::{ActivePartitions, Change};
 use crate::faults::{
     Effect, Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState,

@@ -5,6 +5,7 @@ pub(crate) mod audit;
 mod isolation;
 mod map;
 pub(crate) mod markdown;
+pub(super) mod matrix_tables;
 mod page;
 mod picture;
 

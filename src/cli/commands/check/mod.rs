@@ -37,7 +37,7 @@ use crate::analysis::check::{
 };
 use crate::cli::CheckArguments;
 use crate::cli::check::CheckArgs;
-pub use crate::compat::cli::commands::check;
+pub use crate::cli::compat::commands::check;
 use crate::support::exit::Exit;
 use crate::support::memory;
 use crate::support::text::count;

@@ -27,7 +27,7 @@ use splitbrain_checkers::shrink::{Shrunk, shrink_from};
 
 use super::{Examined, Request, examine, plume};
 use crate::cli::CheckArguments;
-use crate::compat::cli::messages::explanation_without_details;
+use crate::cli::messages::explanation_without_details;
 use crate::support::text::{count, thousands};
 
 /// What was written.

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use super::validator::{resolve, violations};
 use super::*;
 use crate::cli::commands::with_registry;
-use crate::compat::driver_errors::unknown_field;
 use crate::document::{self, source::Source};
 use crate::faults::KINDS;
+use crate::plan::registry::unknown_field;
 use crate::spec::built_in::{TARGETS, WORKLOADS};
 
 fn of(kind: Kind) -> Value {

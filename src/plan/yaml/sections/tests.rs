@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::cli::commands::with_registry;
-use crate::compat::driver_errors::unknown_field;
 use crate::plan::SectionMistake;
+use crate::plan::registry::unknown_field;
 
 /// Their examples stand for the user's own files and variables.
 const EXTERNAL: [&str; 3] = ["user", "password", "tls"];

@@ -9,8 +9,8 @@ use super::isolation::{Words, words};
 use super::staleness;
 use crate::analysis::cost::waits_in_short;
 use crate::analysis::{Cost, Scope};
+use crate::campaign::matrix::report::matrix_tables::{self, names_settings};
 use crate::campaign::matrix::{Isolated, Row, System};
-use crate::compat::matrix_tables::{self, names_settings};
 use crate::report::cost::milliseconds;
 use crate::support::text;
 

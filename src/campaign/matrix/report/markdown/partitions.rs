@@ -6,8 +6,10 @@ use splitbrain_checkers::verdict::Kind;
 use super::{Block, escaped};
 use crate::campaign::matrix::report::audit::{self, NOT_AUDITED};
 use crate::campaign::matrix::report::claimed;
+use crate::campaign::matrix::report::matrix_tables::{
+    PartitionRow, names_counterexample, names_settings,
+};
 use crate::campaign::matrix::{Audited, Pacelc, Row, System, is_consistent, settle};
-use crate::compat::matrix_tables::{PartitionRow, names_counterexample, names_settings};
 use crate::report::labels::State;
 use crate::spec::Behaviour;
 

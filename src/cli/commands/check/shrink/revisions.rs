@@ -5,7 +5,7 @@ use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{History, Operation, Outcome, Value};
 
-use crate::compat::cli::messages::describes_revision;
+use crate::cli::messages::describes_revision;
 
 /// Whether its histories have the `receive` operations that [`only_of`] abridges.
 pub(super) fn are_checked_by(checker: &Checker) -> bool {

@@ -1,7 +1,7 @@
 //! Adds suggestions to a driver's errors about its section.
 
-use crate::compat::driver_errors::{missing_field, unknown_field};
 use crate::plan::registry::SectionMistake;
+use crate::plan::registry::{missing_field, unknown_field};
 use crate::support::names::{instead_of, nearest};
 
 /// An unknown field gets the usual hint. The field that it stands for is then not reported as missing.

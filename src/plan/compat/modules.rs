@@ -5,11 +5,11 @@
 pub mod enough {
     use std::time::Duration;
 
-    use crate::compat::plan::phase::{to_phases, to_specs};
     use crate::plan::partition_length;
     pub use crate::plan::partition_length::{Change, whole};
     use crate::plan::{Phase, Plan, Workload};
     use crate::spec::WorkloadSpec;
+    use crate::spec::format::{to_phases, to_specs};
 
     /// How long a partition must last so that each node gets enough operations of each class. `None` if
     /// no length suffices. For a closed loop, whose rate is unknown, it is a lower bound.
@@ -61,8 +61,8 @@ pub mod enough {
 /// What a run is expected to show: `--expect` and the field `expect` of a workload. Verdicts are
 /// alternatives, and all limits must hold.
 pub mod expect {
-    pub use crate::compat::plan::expectation::{Expectation, Limit, limits, verdicts};
-    pub use crate::compat::plan::figures::{FIGURES, Figure, Quantity};
+    pub use crate::plan::format::expectation::{Expectation, Limit, limits, verdicts};
+    pub use crate::plan::format::figures::{FIGURES, Figure, Quantity};
     use crate::plan::{self, Mistakes, Plan};
     use crate::spec::RunSpec;
     pub use crate::spec::expect::{Amount, Needs, NotExpected, Part, Side, Takes};

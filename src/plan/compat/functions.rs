@@ -5,9 +5,9 @@ use std::path::Path;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
-use super::phase::{to_phases, to_specs};
 use super::{Need, Phase, Plan, Request, Target, Workload};
 use crate::plan::{self, Mistakes, Registry};
+use crate::spec::format::{to_phases, to_specs};
 use crate::spec::{RunSpec, WorkloadSpec};
 
 /// Reads and validates a request. The error lists all mistakes in both files and on the command line.

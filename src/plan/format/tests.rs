@@ -61,7 +61,7 @@ fn a_stored_plan_does_not_depend_on_the_name_of_its_workload() {
 
 #[test]
 fn in_an_old_plan_the_name_implies_the_decisions() {
-    let stored = include_str!("../../plan/tests/stored/etcd/plan.yaml");
+    let stored = include_str!("../tests/stored/etcd/plan.yaml");
     let mut plan: Plan = serde_yaml::from_str(stored).unwrap();
     // Whether the rate adapts, `durable` is advisory, and the leader rotates.
     for (name, expected) in [

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::implied;
-use super::model::is_default;
+use crate::faults::format::is_default;
 use crate::spec::{KeyChoice, Load, PhaseSpec, RatePolicy, Routing};
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

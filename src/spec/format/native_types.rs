@@ -1,4 +1,4 @@
-//! The list in [`Target::types`](super::Target::types) and [`Able::types`](crate::plan::Able::types): each
+//! The list in [`Target::types`](crate::plan::Target::types) and [`Able::types`](crate::plan::Able::types): each
 //! native type is followed by its restrictions, as in `set`, `grow-only-set`.
 
 use crate::spec::{NativeType, NativeTypes};

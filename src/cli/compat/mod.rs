@@ -2,6 +2,6 @@
 
 pub mod arguments;
 pub mod commands;
+mod conclusion;
 mod convert;
-pub mod messages;
 pub mod parser;

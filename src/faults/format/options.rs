@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
+use super::Configuration;
 use crate::faults::Options;
 use crate::faults::recipe::Rendered;
 use crate::faults::run::Commands;
-use crate::plan::Configuration;
 
 const RENDERED: &str = "rendered";
 

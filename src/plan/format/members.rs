@@ -9,7 +9,7 @@ use splitbrain_checkers::history::Function;
 use super::Workload;
 use super::convert::split_workload;
 use super::extras::Extras;
-use super::native_types::{decode_types, encode_types};
+use crate::spec::format::{decode_types, encode_types};
 use crate::spec::{ClientProfile, Member, WorkloadSpec};
 use crate::support::duration;
 

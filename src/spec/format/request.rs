@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::{Args, Command, FromArgMatches};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::model::is_default;
+use crate::faults::format::is_default;
 use crate::spec::{PodSelection, RunRequest, TargetRef, TargetSource};
 use crate::variables::words;
 

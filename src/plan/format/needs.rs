@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::model::is_default;
+use crate::faults::format::is_default;
 use crate::spec::{self, CondaPackage, GoModule, MavenArtifacts, NpmPackage, PypiPackage};
 
 const PIP_INSTALL: &str = "pip install ";

@@ -9,8 +9,10 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Function, Name};
 
 use super::expectation::Expectation;
-use super::{Need, Phase, Request, Site};
+use super::{Need, Site};
+use crate::faults::format::is_default;
 use crate::faults::{FaultSpec, Needs};
+use crate::spec::format::{Phase, Request};
 use crate::spec::{Check, Clients, NodeSpec, TargetSpec, WorkloadSpec};
 use crate::support::duration;
 use crate::workload::{DataType, HOLD, Transaction};
@@ -131,10 +133,6 @@ pub struct NodePlan {
     /// Where clients connect; `None`: the database's usual port.
     pub port: Option<u16>,
     pub site: Site,
-}
-
-pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
 }
 
 impl Workload {

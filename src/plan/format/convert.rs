@@ -5,9 +5,9 @@ use splitbrain_checkers::history::Name;
 
 use super::extras::{Extras, NodeExtras, driver_section};
 use super::load::StoredLoad;
-use super::native_types::{decode_types, encode_types};
-use super::phase::{to_phases, to_specs};
 use super::{NodePlan, Plan, Target, Workload, implied};
+use crate::spec::format::{decode_types, encode_types};
+use crate::spec::format::{to_phases, to_specs};
 use crate::spec::{
     NO_DRIVER, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec, Site, TargetSpec, WorkloadSpec,
 };

@@ -1,7 +1,7 @@
 //! What the name of a built-in workload implies in the plans up to 37b4dee, which store no decisions.
 
-use crate::plan::Feature::{self, *};
-use crate::plan::decide;
+use crate::plan::workload::adapt::decisions::Feature::{self, *};
+use crate::plan::workload::adapt::decisions::decide;
 use crate::spec::built_in::base_name;
 use crate::spec::{Decisions, RatePolicy, RunSpec};
 

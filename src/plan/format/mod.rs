@@ -5,33 +5,21 @@
 //! of the spec is stored in [`extras`].
 
 mod convert;
-mod expectation;
+pub(super) mod expectation;
 mod extras;
-mod figures;
-mod functions;
+pub(super) mod figures;
 mod implied;
 mod load;
 mod members;
 mod model;
-mod modules;
-mod native_types;
 mod needs;
-mod phase;
 mod replication;
-mod request;
-mod schedule;
 mod site;
 #[cfg(test)]
 mod tests;
 mod yaml;
 
-pub use functions::{as_drawn, as_recorded, load, load_needs, load_target, written};
 pub use model::{NodePlan, Plan, Target, Workload};
-pub use modules::{enough, expect, login, printed, stored};
-pub(crate) use native_types::{decode_types, encode_types};
 pub use needs::{Need, Origin};
-pub use phase::{NodeFault, Phase};
-pub use request::Request;
-pub use schedule::{Moment, Turn, schedule};
-pub use site::{Configuration, Server, Site};
+pub use site::Site;
 pub(crate) use yaml::{DecodeError, decode, encode, fault_path};

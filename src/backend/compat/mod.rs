@@ -2,4 +2,3 @@
 
 pub mod access;
 pub mod attach;
-pub mod owner;

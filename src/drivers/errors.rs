@@ -3,8 +3,6 @@
 use splitbrain_checkers::response::Response;
 use splitbrain_targets::driver::{CONFLICT, NOT_LEADER, SHADOWED};
 
-use crate::plan::SectionMistake;
-
 /// Tags with the phrases that suggest them, by precedence. `^` is the start of the error.
 const PHRASES: [(&str, &str); 7] = [
     ("timed out: ", "timed out|timeout|deadline exceeded"),
@@ -38,19 +36,6 @@ pub(crate) fn split_accepted(error: &str) -> (&str, Option<&str>) {
 /// Whether an HTTP response matched two conditions of the target file.
 pub(crate) fn is_shadowed_condition(error: &str) -> bool {
     error.starts_with(SHADOWED)
-}
-
-/// For the error about an unknown field in a driver's section: the path of its map, its name, and the
-/// fields that the driver reads there.
-pub(crate) fn unknown_field(mistake: &SectionMistake) -> Option<(&[String], &str, Vec<&str>)> {
-    let (name, path) = mistake.path.split_last()?;
-    let known = mistake.accepted.split(", ").filter(|known| !known.is_empty());
-    (mistake.message == format!("unknown field `{name}`")).then(|| (path, &**name, known.collect()))
-}
-
-/// The field that an error about a driver's section reports as missing.
-pub(crate) fn missing_field(mistake: &SectionMistake) -> Option<&str> {
-    Some(mistake.message.strip_prefix('`')?.split_once("` is missing")?.0)
 }
 
 #[cfg(test)]

@@ -132,11 +132,11 @@ impl Serialize for PhaseSpec {
     }
 }
 
-pub(super) fn to_specs(phases: &[Phase]) -> Vec<PhaseSpec> {
+pub(crate) fn to_specs(phases: &[Phase]) -> Vec<PhaseSpec> {
     phases.iter().map(PhaseSpec::from).collect()
 }
 
-pub(super) fn to_phases(specs: &[PhaseSpec]) -> Vec<Phase> {
+pub(crate) fn to_phases(specs: &[PhaseSpec]) -> Vec<Phase> {
     specs.iter().map(Phase::from).collect()
 }
 
@@ -148,7 +148,7 @@ pub struct NodeFault {
     pub fault: String,
     pub nodes: Choice,
     /// What it is told beside the nodes.
-    #[serde(default, skip_serializing_if = "super::model::is_default")]
+    #[serde(default, skip_serializing_if = "crate::faults::format::is_default")]
     pub options: Options,
     /// All nodes in the order in which the seed drew them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -1,0 +1,10 @@
+//! The stored forms of a fault's options and of the servers in them.
+
+mod options;
+mod server;
+
+pub use server::{Configuration, Server};
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}

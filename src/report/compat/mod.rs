@@ -1,0 +1,4 @@
+//! The released functions of [`crate::report`].
+
+pub mod demo;
+pub mod junit;
