@@ -37,7 +37,9 @@ unpack() {
     local directory=$1 package
     shift
     mkdir -p "$directory/debs"
-    (cd "$directory/debs" && apt-get download -qq -o APT::Sandbox::User="$(id -un)" "$@") ||
+    # With dpkg's status, apt would choose a newer installed version, even if its source has been removed.
+    (cd "$directory/debs" && apt-get download -qq -o Dir::State::status=/dev/null -o Dir::Cache::pkgcache= \
+        -o APT::Sandbox::User="$(id -un)" "$@") ||
         die "cannot download the Debian packages. Run \`apt-get update\` and try again."
     for package in "$directory"/debs/*.deb; do
         dpkg-deb --extract "$package" "$directory"
