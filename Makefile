@@ -9,18 +9,28 @@ expand = $(patsubst ~,$(HOME),$(patsubst ~/%,$(HOME)/%,$(1)))
 BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
 # Without Rust nothing is installed, and the host check that follows fails.
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
+BUILD_QUICK = cargo build --profile quick --locked $(FEATURES) && scripts/link-quick-build "$(BUILT)"
 
-.PHONY: demo build install targets test test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
+.PHONY: demo build install targets test test-ci test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
+
+# FEATURES has Cargo's flags for the drivers. The upper tiers, their parts and the lints default to all drivers.
+FULL_GOALS := test-ci test-all targets tested suite whole parts attached lint $(if $(UPDATE_DOCS),docs)
+$(FULL_GOALS): FEATURES ?= --all-features
 
 # Windows has no uname.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
 
 ifeq ($(SYSTEM),Linux)
+# With less available memory, Cargo runs one job. FULL_GOALS compile the root crate and its unit tests at once.
+PARALLEL_BUILD_MB := $(if $(filter $(FULL_GOALS),$(MAKECMDGOALS)),11000,7000)
+ifeq ($(shell [ "$$(scripts/available-memory)" -lt $(PARALLEL_BUILD_MB) ] 2>/dev/null && echo short),short)
+export CARGO_BUILD_JOBS ?= 1
+endif
+
 demo:
 	$(DEPENDENCIES) run
 	@scripts/check-host demo $(QUICK)
-	cargo build --profile quick --locked $(FEATURES)
-	@scripts/link-quick-build "$(BUILT)"
+	$(BUILD_QUICK)
 	$(QUICK) demo
 else
 demo:
@@ -51,40 +61,60 @@ TARGETS := $(SAMPLE) olric couchdb ferretdb cassandra nats rabbitmq kafka
 targets: tested
 	$(QUICK) targets install $(TARGETS)
 
-# The unit tests and a sample of the other tests.
-test: TARGETS = $(SAMPLE)
-test: FILTER = not (binary(servers) & test(/^(cassandra|mongodb|nats|olric)::/))
+# The first tier: the tests without a cluster, and the runs in .config/first-tier.txt. It needs no root.
+test:
+	$(DEPENDENCIES) test
+	@scripts/check-host test $(QUICK)
+	$(BUILD_QUICK)
+	$(FIRST_TIER) all $(QUICK) "$(ONLY)" $(FEATURES)
 
-# `test-all` adds the long tests, `msrv`, `semver` and all databases, and tests the program of `make package`.
-# MongoDB is included only if mongod or a conda client is installed.
+# The second tier: real databases, existing clusters, Chromium, all drivers and all cases of the sampled tests.
+# It does not repeat the first tier's sandbox runs, doctests and unit tests of checkers/. The oracles need no
+# driver, so they run from the first tier's build.
+test-ci: PACKAGES = --workspace --exclude splitbrain-checkers
+test-ci: TARGETS = $(SAMPLE)
+test-ci: PROFILE = ci
+test-ci: EXCLUDED = $(shell awk '/^(sandbox|fuse) / { printf "binary(whole) & test(%s) | ", $$2 }' .config/first-tier.txt) none()
+
+# The third tier has all tests, with the long ones, `msrv`, `semver` and all databases. It tests the program of
+# `make package`. `matrix` includes MongoDB only if mongod or a conda client is installed.
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
 test-all matrix: TARGETS += etcd-3.6 patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
-test-all: FILTER = all() $(if $(HAS_MONGODB),,- test(/mongodb_(itself|with)/)) $(if $(HAS_CONDA),,- test(mysql_itself))
 test-all: LONG = --include-ignored
 ABSOLUTE_BUILT := $(if $(filter /%,$(BUILT)),,$(CURDIR)/)$(BUILT)
 test-all: export SPLITBRAIN = $(ABSOLUTE_BUILT)/$(MUSL)/release/splitbrain
 test-all: export SPLITBRAIN_PACKAGES = $(ABSOLUTE_BUILT)/packages
 bugs: export SPLITBRAIN = $(ABSOLUTE_BUILT)/release/splitbrain
 
+# Tests run all their cases, and fail if a prerequisite is missing (tests/shared/tier.rs).
+test-ci test-all: export SPLITBRAIN_FULL_TESTS = 1
+
 # `make test-all SHARD=1/4` runs the first quarter of the tests.
-test test-all:
+test-ci test-all:
+	@scripts/tiers/announce $@ $(TARGETS)
 	$(DEPENDENCIES) $@
-	@scripts/check-host test $(QUICK)
-	$(MAKE) targets TARGETS="$(TARGETS)"
+	@scripts/check-host test-ci $(QUICK)
+	$(MAKE) targets PACKAGES="$(PACKAGES)" FEATURES="$(FEATURES)" TARGETS="$(TARGETS)"
 	$(if $(LONG),$(MAKE) package)
-	$(MAKE) suite FILTER="$(FILTER)" LONG=$(LONG)
-	$(TEST) --doc
+	@scripts/as-root true
+	$(if $(LONG),$(TEST) --doc,$(MAKE) oracles FEATURES=)
+	$(call nextest,$(ALL_TESTS))
 	$(if $(LONG),$(MAKE) msrv semver)
 
-# Every test command selects the same packages and features, so that they share one build.
-TEST := scripts/with-apparmor-profile cargo test --workspace --all-features --profile quick --locked
+PACKAGES := --workspace
+BUILD_FLAGS = $(PACKAGES) --profile quick --locked $(FEATURES)
+TEST = scripts/with-apparmor-profile cargo test $(BUILD_FLAGS)
+FIRST_TIER := scripts/with-apparmor-profile python3 -B scripts/tiers/first.py
 ALL_TESTS := --lib --bins --examples --test '*'
-# FILTER is a nextest filterset, as in `make suite FILTER='binary(docs)'`.
+# FILTER and EXCLUDED are nextest filtersets, as in `make suite FILTER='binary(docs)'`.
 FILTER := all()
-# The arguments are a profile of .config/nextest.toml, Cargo's targets, and optionally a filterset to leave out.
-nextest = scripts/nextest $(1) --workspace --all-features --cargo-profile quick --locked $(2) \
-	--filterset '($(FILTER))$(if $(3), - ($(3)))' $(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(ONLY)
+EXCLUDED := none()
+# A profile of .config/nextest.toml.
+PROFILE := default
+# The argument has Cargo's targets.
+nextest = scripts/nextest $(PROFILE) $(subst --profile,--cargo-profile,$(BUILD_FLAGS)) $(1) \
+	--filterset '($(FILTER)) - ($(EXCLUDED))' $(if $(SHARD),--partition hash:$(SHARD)) -- $(LONG) $(ONLY)
 
 # Builds all tests, and the program with all drivers.
 tested:
@@ -103,8 +133,8 @@ style:
 CLIPPY := cargo clippy --workspace --profile quick --locked
 
 lint: style
-	$(CLIPPY) --all-features --all-targets -- --deny warnings
-	$(CLIPPY) --all-features --test '*' -- --deny warnings
+	$(CLIPPY) $(FEATURES) --all-targets -- --deny warnings
+	$(CLIPPY) $(FEATURES) --test '*' -- --deny warnings
 	$(CLIPPY) --no-default-features --features splitbrain-targets/libraries --lib --examples -- --deny warnings
 
 # Checks the workspace with the `rust-version` of Cargo.toml. In `make lint`, clippy's `incompatible_msrv`
@@ -116,39 +146,38 @@ msrv:
 semver:
 	scripts/check-semver
 
-# Includes the tests of the manual and of the released API.
+# The first tier without its end-to-end tests. Includes the oracles, the manual and the released API.
 unit:
-	$(call nextest,unit,$(ALL_TESTS))
-	$(TEST) --doc
+	$(BUILD_QUICK)
+	$(FIRST_TIER) unit $(QUICK) "$(ONLY)" $(FEATURES)
 
 # Checks the links and the command lines of all Markdown files.
 docs:
 	$(TEST) --test docs
 
-# The unit tests of src/ with an incremental build. `make quick ONLY=schedule` runs those with that name.
+# The unit tests of src/. `make quick ONLY=schedule` runs those with that name. CRATE selects checkers, injectors
+# or targets instead.
+quick: PACKAGES = --package splitbrain$(CRATE:%=-%)
 quick:
-	scripts/with-apparmor-profile cargo test --lib --locked $(FEATURES) -- --quiet $(ONLY)
+	$(TEST) --lib $(if $(filter checkers,$(CRATE)),--config .config/checker-units.toml) -- --quiet $(ONLY)
 
 oracles whole:
-	$(call nextest,all,--test $@)
+	$(call nextest,--test $@)
 
 # Tests of single components: drivers against real servers, the sandbox and the fault injectors.
 parts:
-	$(call nextest,all,$(addprefix --test ,servers sandbox clock disk links))
-
-NEEDS_CONDA := binary(attached) & test(/^(kubernetes::|compose::a_partition_blocks)/)
+	$(call nextest,$(addprefix --test ,servers sandbox clock disk links))
 
 # `suite` has all of the above. Tests of existing clusters require root, and cannot ask for a password themselves.
 suite attached:
-	$(if $(HAS_CONDA),,@echo "skipped: the Docker and Kubernetes tests require micromamba, mamba or conda")
 	@scripts/as-root true
-	$(call nextest,all,$(if $(filter suite,$@),$(ALL_TESTS),--test $@),$(if $(HAS_CONDA),,$(NEEDS_CONDA)))
+	$(call nextest,$(if $(filter suite,$@),$(ALL_TESTS),--test $@))
 
 # Runs every seeded bug of the reference store, and the same command without the bug.
 bugs: build
 	$(MAKE) whole LONG=--ignored ONLY=bugs::
 
-# Measures every target with every setting three times, including the slow ones that `make test` omits.
+# Measures every target with every setting three times, including the slow ones that `make test-ci` omits.
 # Takes hours. Rows that already have a verdict are skipped.
 matrix:
 	$(MAKE) build FEATURES=--all-features

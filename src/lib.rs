@@ -39,6 +39,9 @@ pub mod sandbox;
 mod spec;
 pub mod store;
 pub mod support;
+#[cfg(test)]
+#[path = "../tests/shared/tier.rs"]
+mod tier;
 mod variables;
 pub mod workload;
 

@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/prepare-tests
-      - run: make test
+      - run: make test test-ci
 
   packages:
     strategy:

@@ -23,6 +23,8 @@ mod stream;
 #[allow(dead_code, reason = "the oracles use the rest")]
 #[path = "../tests/support/mod.rs"]
 mod support;
+#[path = "../../tests/shared/tier.rs"]
+mod tier;
 mod usage;
 
 /// A part, how it is run, and with how many operations if none are given.

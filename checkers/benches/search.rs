@@ -22,6 +22,8 @@ mod search_support;
 #[allow(dead_code, reason = "the oracles use the rest")]
 #[path = "../tests/support/mod.rs"]
 mod support;
+#[path = "../../tests/shared/tier.rs"]
+mod tier;
 mod usage;
 
 use std::path::{Path, PathBuf};

@@ -37,6 +37,8 @@ mod stack_oracle;
 mod staleness_oracle;
 mod support;
 mod text_oracle;
+#[path = "../../tests/shared/tier.rs"]
+mod tier;
 mod transactions_blind;
 mod transactions_mutations;
 mod transactions_named;

@@ -14,8 +14,9 @@ pub mod source;
 mod tree;
 mod unquoted;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use serde_yaml::options::{DuplicateKeyPolicy, MergeKeyPolicy, NonFiniteFloatPolicy};
 
@@ -158,7 +159,20 @@ impl Entry {
 }
 
 /// Reads a YAML text; a text that does not parse is one mistake with its place.
+/// A built-in file is parsed once per process.
 pub fn parse(source: &Arc<Source>) -> Result<Node, Box<Mistake>> {
+    static BUILT_IN: Mutex<BTreeMap<String, Node>> = Mutex::new(BTreeMap::new());
+    if !source.is_built_in() {
+        return parse_uncached(source);
+    }
+    let mut by_text = BUILT_IN.lock().unwrap_or_else(PoisonError::into_inner);
+    if !by_text.contains_key(&source.text) {
+        by_text.insert(source.text.clone(), parse_uncached(source)?);
+    }
+    Ok(by_text[&source.text].clone())
+}
+
+fn parse_uncached(source: &Arc<Source>) -> Result<Node, Box<Mistake>> {
     let text = without_empty_end(&source.text);
     let mut root = tree(text).map_err(|error| {
         let mistake = does_not_parse(source, &error, "YAML");

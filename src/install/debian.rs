@@ -55,6 +55,16 @@ mod tests {
 
     use super::*;
 
+    /// Whether this host denies user namespaces. If so, reports the test as skipped.
+    fn is_skipped() -> bool {
+        let mount = "unshare --user --map-root-user --mount mount -t tmpfs none /run";
+        let is_denied = !Command::new("sh").args(["-c", mount]).output().unwrap().status.success();
+        if is_denied {
+            crate::tier::skip("user namespaces are not allowed");
+        }
+        is_denied
+    }
+
     /// Runs the script in a user namespace with an empty /run, `root` as the system's root, and a
     /// shell script in place of `apt-get`.
     fn install_with(root: &Path, setup: &str, apt: &str) -> Output {
@@ -84,6 +94,9 @@ PATH=/run/programs:$PATH exec sh -c \"$3\" install store";
 
     #[test]
     fn apt_sees_no_systemd_and_can_resolve_names() {
+        if is_skipped() {
+            return;
+        }
         let apt = "cd /run/systemd; find . -type d -print -o -type f -exec cat {} +";
         let resolver = "mkdir -p /run/systemd/system /run/systemd/resolve; \
                         echo 'nameserver 127.0.0.53' > /run/systemd/resolve/stub-resolv.conf";
@@ -94,12 +107,18 @@ PATH=/run/programs:$PATH exec sh -c \"$3\" install store";
 
     #[test]
     fn apt_is_forbidden_to_remove_packages() {
+        if is_skipped() {
+            return;
+        }
         let calls = printed("true", "echo \"$@\"");
         assert_eq!(calls, "update -q\ninstall -y -q --no-remove --no-install-recommends store\n");
     }
 
     #[test]
     fn only_new_services_are_disabled_even_if_apt_fails() {
+        if is_skipped() {
+            return;
+        }
         const WANTS: &str = "etc/systemd/system/multi-user.target.wants";
         let setup = format!(
             "mkdir -p lib/systemd/system etc/init.d {WANTS}; \

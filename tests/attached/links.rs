@@ -255,7 +255,7 @@ fn an_audit_of_etcd_runs_every_network_schedule_clean() {
 #[ignore = "long: make test-all"]
 fn a_slow_election_finds_the_stale_reads_of_rqlite() {
     if splitbrain_targets::tools::find("rqlited").is_none() {
-        return println!("skipped: rqlite is not installed");
+        return crate::shared::tier::skip_optional("rqlite is not installed");
     }
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let cluster = rqlite_on_loopback(&namespace);

@@ -1,18 +1,17 @@
 //! What the programs of whole runs share: the binary under test, and the one rule for runs that a
 //! busy machine spoilt.
 
+pub mod tier;
+
 use std::path::PathBuf;
+
+pub use tier::report_retry;
 
 /// The binary under test: the one that `SPLITBRAIN` names, as `make test-all` does with the
 /// optimised one; else the one that was built with the tests.
 pub fn binary() -> PathBuf {
     std::env::var_os("SPLITBRAIN")
         .map_or_else(|| env!("CARGO_BIN_EXE_splitbrain").into(), PathBuf::from)
-}
-
-/// Prints the line by which `scripts/nextest` counts retries.
-pub fn report_retry(reason: &str) {
-    println!("\nRETRY: {}", reason.trim());
 }
 
 /// Runs once more, and says so, if `spoilt` tells why the machine kept the first run from deciding

@@ -46,10 +46,8 @@ fn no_recipe_names_a_version_of_debians_postgresql() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "cassandra"), ignore = "requires the cassandra driver")]
 fn cassandra_is_rejected_on_a_java_that_it_does_not_support() {
-    if splitbrain_targets::is_left_out("cassandra") {
-        return;
-    }
     let scene = crate::scene::Scene::new();
     let java = scene.file("java", "#!/bin/sh\necho 'openjdk 25.0.1 2025-10-21'\n");
     std::fs::set_permissions(&java, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();

@@ -44,7 +44,7 @@ impl FakeHost {
     fn script(&self, name: &str) -> Command {
         let mut command = Command::new(format!("{SCRIPTS}/{name}"));
         command.env("PATH", format!("{}:/usr/bin:/bin", self.0.path().display()));
-        command.env("SPLITBRAIN_TEST_ROOT", self.0.path());
+        command.env("SPLITBRAIN_TEST_ROOT", self.0.path()).env_remove("CARGO_BUILD_JOBS");
         command
     }
 
@@ -93,6 +93,8 @@ fn the_oldest_supported_rust_and_low_memory_are_accepted() {
     host.program("cargo", concat!("echo cargo ", env!("CARGO_PKG_RUST_VERSION"), ".0"));
     host.file("proc/meminfo", "MemAvailable:    2000000 kB\n");
     host.check(0, &["warning: 2048 MB"]);
+    host.file("sys/fs/cgroup/memory.max", "1000000000\n");
+    host.check(0, &["warning: 1000 MB"]);
 }
 
 #[test]
@@ -112,10 +114,12 @@ fn ubuntu_is_offered_the_profile_and_accepted_with_it() {
 fn a_build_needs_no_sandbox_and_the_tests_need_fuse() {
     let host = FakeHost::new();
     host.program("sudo", "true");
-    host.check_goal("test", 254, &["/dev/fuse"]);
+    host.check_goal("test-ci", 254, &["/dev/fuse"]);
     host.file("dev/fuse", "");
-    host.check_goal("test", 0, &[]);
+    host.check_goal("test-ci", 0, &[]);
     host.deny("*");
+    host.check_goal("sandbox", 254, &["namespaces"]);
+    host.check_goal("test", 0, &[]);
     host.check_goal("build", 0, &["minutes on 2 CPUs"]);
 }
 

@@ -73,6 +73,7 @@ mod shop;
 mod sql;
 mod support;
 mod target_flags;
+mod tiers;
 mod triggers;
 mod tutorial;
 mod types;

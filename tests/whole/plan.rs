@@ -1,6 +1,5 @@
 //! What is said without running anything: plans, lists, the doctor, and what is refused.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::Value;
@@ -149,41 +148,6 @@ fn a_plan_shows_the_exact_rules_and_starts_nothing() {
     assert_eq!(rules, expected.lines().skip(1).collect::<Vec<_>>(), "{said}");
     assert_eq!(std::fs::read_dir(&elsewhere).unwrap().count(), 0);
     scene.assert_nothing_is_left();
-}
-
-/// Every workload, and every target that splitbrain starts, in some plan and at its widest. Of a cluster
-/// that runs already the plan has commands and rules to be copied, as wide as they are.
-#[test]
-fn a_plan_fits_80_columns() {
-    let mut planned = BTreeSet::new();
-    let mut targets = entries(&["list", "targets", "--json"]);
-    targets.retain(|target| !target["kind"].as_str().unwrap().contains("runs already"));
-    for name in names(&["list", "workloads", "--json"]) {
-        for target in targets.iter().map(|target| target["name"].as_str().unwrap()) {
-            // More nodes make more of the same lines.
-            let sizes: &[&[&str]] =
-                if target == "reference" { &[&[], &["--set", "n=5"]] } else { &[&[]] };
-            for &size in sizes {
-                let parts = [&*name, target].map(|part| (part.to_string(), size));
-                if parts.iter().all(|part| planned.contains(part)) {
-                    continue;
-                }
-                let arguments = [&["plan", &name, "--target", target, "--rules"], size].concat();
-                let said = say(&arguments);
-                if said.exit == 0 {
-                    planned.extend(parts);
-                    // What is to be copied is never broken.
-                    let could_break = |line: &&str| {
-                        line.trim().contains(' ') && !line.trim().starts_with("-A SPLITBRAIN")
-                    };
-                    let mut wide = said.stdout.lines().filter(|line| line.chars().count() > 80);
-                    let wide = wide.find(could_break);
-                    assert_eq!(wide, None, "{arguments:?}");
-                }
-            }
-        }
-    }
-    assert!(planned.len() >= 100, "{planned:?}");
 }
 
 fn entries(arguments: &[&str]) -> Vec<Value> {

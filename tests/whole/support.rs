@@ -25,7 +25,9 @@ pub fn is_skipped(target: &str) -> bool {
     let entry = listed.iter().find(|it| it["name"] == target).expect(target);
     let is_missing = entry["kind"] != "ready to run";
     if is_missing {
-        println!("skipped: {target} is not installed. Run `make targets TARGETS={target}`");
+        shared::tier::skip_optional(&format!(
+            "{target} is not installed. Run `make targets TARGETS={target}`"
+        ));
     }
     is_missing
 }

@@ -198,7 +198,7 @@ fn seaweedfs_grants_a_name_twice_until_its_fix() {
         .iter()
         .all(|it| splitbrain_targets::tools::find(it).is_none())
     {
-        return println!("skipped: no conda client");
+        return crate::shared::tier::skip("no conda client is installed");
     }
     for (flags, exit) in [(&[][..], 1), (&["--control"][..], 0)] {
         let scene = Scene::new();

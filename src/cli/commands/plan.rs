@@ -72,7 +72,7 @@ fn supervision_warning(plan: &RunSpec) -> Option<String> {
 }
 
 /// What each partition of a phase blocks.
-fn partitions(plan: &RunSpec, phase: &PhaseSpec, with_rules: bool) -> String {
+pub(crate) fn partitions(plan: &RunSpec, phase: &PhaseSpec, with_rules: bool) -> String {
     let partitions = phase.faults().iter().filter(|fault| fault.shape().is_some());
     let rules = partitions.map(|fault| describe(plan, fault, with_rules));
     let note = outlook::without_sides(plan, phase)

@@ -16,7 +16,7 @@ mod needs;
 mod replication;
 mod site;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 mod yaml;
 
 pub use model::{NodePlan, Plan, Target, Workload};

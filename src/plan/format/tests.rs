@@ -2,7 +2,7 @@
 
 use super::{Plan, decode, encode};
 use crate::cli::commands::with_registry;
-use crate::plan::{WORKLOADS, load_with_command, plan_on_pods};
+use crate::plan::load_with_command;
 use crate::spec::command::UserCommand;
 use crate::spec::{
     NodeRole, NodeSpec, Origin, RunRequest, RunSpec, Service, TargetSource, fail_fast,
@@ -20,24 +20,10 @@ fn planned(workload: &str, target: &str, faults: &[&str]) -> Option<RunSpec> {
 }
 
 #[track_caller]
-fn assert_round_trip(spec: &RunSpec) {
+pub(in crate::plan) fn assert_round_trip(spec: &RunSpec) {
     assert_eq!(RunSpec::from(&Plan::from(spec)), *spec);
     let text = encode(spec).unwrap();
     assert_eq!(decode(&text).ok().as_ref(), Some(spec), "{text}");
-}
-
-#[test]
-fn every_built_in_workload_survives() {
-    // The empty target is the workload's own.
-    let targets =
-        ["", "reference", "etcd", "etcd@3.6.4,3.6.5", "postgres", "maelstrom --node /bin/sh"];
-    for (name, text) in WORKLOADS.iter() {
-        let mut specs: Vec<_> = targets.iter().filter_map(|it| planned(name, it, &[])).collect();
-        specs.extend(plan_on_pods(name, &[]));
-        // The driver of a finding's own target may be left out of this build.
-        assert!(!specs.is_empty() || text.contains("\ntarget:"), "no target supports {name}");
-        specs.iter().for_each(assert_round_trip);
-    }
 }
 
 #[test]

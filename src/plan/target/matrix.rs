@@ -265,7 +265,8 @@ fn promise(reader: &Reader, fields: &Fields) -> Option<Promise> {
 }
 
 fn has_several_workloads(name: &str) -> bool {
-    let root = built_in::text(name).and_then(|text| document::parse(&Source::new(name, text)).ok());
+    let root = built_in::text(name)
+        .and_then(|text| document::parse(&Source::built_in("workload", name, text)).ok());
     root.is_some_and(|root| root.entry("workloads").is_some())
 }
 

@@ -296,7 +296,7 @@ fn checked(
 
 /// Refuses a text that does not look like the example.
 fn form(reader: &Reader, node: &Node, written: &str, fits: bool, example: &str) -> Option<()> {
-    debug_assert!(!matches!(node.kind, Kind::Map(_) | Kind::List(_)), "a text");
+    assert!(!matches!(node.kind, Kind::Map(_) | Kind::List(_)), "a text");
     if !fits {
         let message = format!("`{written}` has an invalid format");
         reader.refuse(

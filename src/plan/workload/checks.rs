@@ -196,10 +196,11 @@ impl Items<'_> {
             self.add(check, bytes);
             return Some(());
         }
-        let is_expectation = word.contains(SIGNS) || word.parse::<Expectation>().is_ok();
+        // A failed parse computes a suggestion, which a valid check does not need.
+        let is_expectation = || word.contains(SIGNS) || word.parse::<Expectation>().is_ok();
         match self.find(word) {
-            Some(check) if !(is_expectation && self.is_expect) => self.add(check, bytes),
-            None if !is_expectation && !self.is_expect => return self.unknown(word, bytes),
+            Some(check) if !(self.is_expect && is_expectation()) => self.add(check, bytes),
+            None if !self.is_expect && !is_expectation() => return self.unknown(word, bytes),
             _ => expectations::push(self.reader, bytes, word, self.draft)?,
         }
         Some(())

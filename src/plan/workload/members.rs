@@ -194,8 +194,9 @@ fn scenario(reader: &Reader, fields: &Fields) -> Option<Vec<Entry>> {
 /// located by its file.
 pub fn scenarios() -> impl Iterator<Item = (&'static str, Node)> {
     let listed = built_in::for_any_target().filter(|(name, _)| built_in::is_listed(name));
-    let parsed = listed
-        .filter_map(|&(name, text)| Some((name, document::parse(&Source::new(name, text)).ok()?)));
+    let parsed = listed.filter_map(|&(name, text)| {
+        Some((name, document::parse(&Source::built_in("workload", name, text)).ok()?))
+    });
     parsed.filter(|(_, root)| {
         root.entry("type").is_some()
             && root.entry("target").or(root.entry("transactions")).is_none()

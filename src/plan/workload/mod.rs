@@ -438,7 +438,8 @@ pub fn is_word(node: &Node, word: &str) -> bool {
 /// The built-in workload of that name, as it is written. `None` also if it has `workloads`.
 pub fn read_built_in(name: &str, seed: u64) -> Option<Draft> {
     let source = Source::new(name, built_in::text(name)?);
-    let root = document::parse(&source).expect("a built-in workload is YAML");
+    let root = document::parse(&Source::built_in("workload", name, &source.text))
+        .expect("a built-in workload is YAML");
     let is_single = root.entry(members::FIELD.0).is_none();
     is_single.then(|| read(&Reader::new(&source), &root, built_in::base_name(name), seed))
 }

@@ -269,7 +269,7 @@ mod tests {
         };
         let Some(is_seen_without_traffic) = observe(false).ok().and_then(HostTraffic::finish)
         else {
-            return eprintln!("skipped: the kernel does not report closed sockets");
+            return crate::tier::skip("the kernel does not report closed sockets");
         };
         assert!(!is_seen_without_traffic);
         for (is_probed, data, is_held, counts) in [

@@ -90,7 +90,7 @@ impl Score {
 /// Requires the true result of each case.
 pub async fn assert_truth(cases: impl IntoIterator<Item = impl Case>) {
     let mut score = Score::default();
-    for case in cases {
+    for case in crate::tier::sample(3, cases) {
         score.add(&case, 1).await;
     }
     score.assert(0);

@@ -29,6 +29,7 @@ use splitbrain_checkers::verdict::Kind;
 use crate::analysis::{Outcome, RunData, Status, violated_model, warnings};
 use crate::spec::WEAK_VERDICTS;
 use crate::spec::expect::Expectation;
+use crate::tier;
 use crate::workload::{DataType, REGISTER, TYPES};
 use Sabotage::*;
 use harness::{plan, record, run, run_and};
@@ -187,7 +188,7 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
 
 async fn assert_all(cells: impl Iterator<Item = Cell>) {
     let cells = cells.filter(|(data_type, .., sabotage)| sabotage.applies_to(data_type));
-    let mistakes = stream::iter(cells).then(mistake);
+    let mistakes = stream::iter(tier::sample(17, cells)).then(mistake);
     let mistakes: Vec<String> = mistakes.collect::<Vec<_>>().await.into_iter().flatten().collect();
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
@@ -279,7 +280,9 @@ async fn no_prefix_of_a_correct_history_violates_a_model() {
     };
     let broken = cells(Fault::Kill, &[InventsAValue]);
     let broken = broken.filter(|(it, ..)| ["set", "bank", "list-append"].contains(&it.name));
-    let all = stream::iter(cells(Fault::Kill, &[Nothing]).chain(broken));
+    let all = stream::iter(
+        tier::sample(8, cells(Fault::Kill, &[Nothing])).chain(tier::sample(3, broken)),
+    );
     all.for_each(check).await;
 }
 

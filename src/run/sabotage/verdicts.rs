@@ -16,6 +16,7 @@ use crate::analysis::{RunData, Status, judge_run};
 use crate::spec::RunSpec;
 use crate::spec::expect::Expectation;
 use crate::support::error::HarnessFault;
+use crate::tier;
 use crate::workload::REGISTER;
 
 pub const SANDBOX: &str = "driver: memory\nnodes: 3\nstart: exec true";
@@ -136,7 +137,7 @@ async fn assert_no_wrong_verdict(seeds: Range<u64>, existing: fn(u64) -> Option<
 
 #[tokio::test(start_paused = true)]
 async fn no_random_cluster_gets_a_wrong_verdict() {
-    assert_no_wrong_verdict(0..10, |_| None).await;
+    assert_no_wrong_verdict(0..tier::size(1, 10), |_| None).await;
 }
 
 /// An existing cluster on which one step of every injection and heal takes 5 s, or every step.
@@ -147,7 +148,7 @@ fn slow(seed: u64) -> Option<Existing> {
 
 #[tokio::test(start_paused = true)]
 async fn slow_injections_and_heals_change_no_verdict() {
-    assert_no_wrong_verdict(0..4, slow).await;
+    assert_no_wrong_verdict(0..tier::size(1, 4), slow).await;
 }
 
 /// With this seed, the rate rises above the store's capacity just before the first partition.

@@ -27,6 +27,7 @@ use splitbrain_targets::tools;
 use crate::namespace::Namespace;
 use crate::scene::{Scene, Started};
 use crate::servers::{Server, home};
+use crate::shared::tier;
 use crate::support::{holds_within, splitbrain_in, succeed};
 
 const PATIENCE: Duration = Duration::from_secs(180);
@@ -91,7 +92,11 @@ fn names_and_emulated_sets_leave_nothing_in_an_object_store() {
 
 fn check_everything(name: &str, announced: &str) {
     let Some(database) = Database::start(name) else {
-        return println!("skipped: {name} is not installed");
+        let reason = format!("{name} is not installed");
+        return match name {
+            "apache_couchdb" | "rqlite" => tier::skip_optional(&reason),
+            _ => tier::skip(&reason),
+        };
     };
     let types = TYPES.iter().map(|it| it.name).filter(|it| database.supports(it));
     let types = Vec::from_iter(types);

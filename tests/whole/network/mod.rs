@@ -4,7 +4,7 @@
 use std::fs;
 
 use crate::scene::Scene;
-use crate::support::{Run, run, run_as, run_until_decided};
+use crate::support::{Run, run, run_until_decided};
 
 #[test]
 #[ignore = "long: make test-all"]
@@ -78,10 +78,8 @@ fn killing_the_leader_causes_an_election_and_killing_a_follower_none() {
 
 #[test]
 #[ignore = "long: make test-all"]
+#[cfg(feature = "cassandra")]
 fn cassandra_with_two_datacenters_is_linearizable_only_with_quorum() {
-    if splitbrain_targets::is_left_out("cassandra") {
-        return;
-    }
     let scene = Scene::new();
     let install =
         crate::support::splitbrain().args(["targets", "install", "cassandra"]).output().unwrap();
@@ -89,7 +87,7 @@ fn cassandra_with_two_datacenters_is_linearizable_only_with_quorum() {
     for (control, linearizable, exit) in [(&[][..], "invalid", 1), (&["--control"][..], "valid", 0)]
     {
         let arguments = [&["targets/cassandra/two-datacenters.yaml"][..], control].concat();
-        let run = run_as(&scene.results(), arguments);
+        let run = crate::support::run_as(&scene.results(), arguments);
         assert_eq!(
             (run.exit, &*run.finding("linearizable")),
             (exit, linearizable),

@@ -29,8 +29,12 @@ struct Sshd {
 }
 
 impl Sshd {
-    async fn start() -> Sshd {
-        assert!(Path::new(PROGRAM).exists(), "no {PROGRAM}: apt-get install openssh-server");
+    /// `None` if the test is skipped.
+    async fn start() -> Option<Sshd> {
+        if !Path::new(PROGRAM).exists() {
+            crate::tier::skip("the package openssh-server is not installed");
+            return None;
+        }
         let turn = fs::File::open(PROGRAM).unwrap();
         turn.lock().unwrap();
         let made_roots_folder = geteuid().is_root() && fs::create_dir(ROOTS_FOLDER).is_ok();
@@ -59,7 +63,7 @@ impl Sshd {
         let sshd = Sshd { process, folder, port, made_roots_folder, _turn: turn };
         sshd.know_key("host-key");
         sshd.wait_until_it_listens().await;
-        sshd
+        Some(sshd)
     }
 
     async fn wait_until_it_listens(&self) {
@@ -143,7 +147,7 @@ fn children(parent: Pid) -> Vec<Pid> {
 
 #[tokio::test]
 async fn it_is_known_from_where_and_to_where_we_log_in() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     assert_eq!(machine.name(), format!("n2 ({}@127.0.0.1 by ssh)", sshd.host().user.unwrap()));
     assert_eq!(machine.login(), Some(([127, 0, 0, 1].into(), sshd.port)));
@@ -153,7 +157,7 @@ async fn it_is_known_from_where_and_to_where_we_log_in() {
 
 #[tokio::test]
 async fn every_word_arrives_as_it_is() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     let words = [
         "plain", "", " ", "two w.", "it's", "\"", "''", "\n", "a\nb\n", "$HOME", "`id`", "$(id)",
@@ -167,7 +171,7 @@ async fn every_word_arrives_as_it_is() {
 
 #[tokio::test]
 async fn input_outputs_and_status_come_through() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     let input: Vec<u8> = (0..1_000_000_u32).map(|number| (number % 251) as u8).collect();
     let script = "tee /dev/stderr; exit 7";
@@ -187,7 +191,7 @@ async fn input_outputs_and_status_come_through() {
 
 #[tokio::test]
 async fn files_are_written_and_read() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     let path = sshd.path("it's a file");
     let path = path.to_str().unwrap();
@@ -199,7 +203,7 @@ async fn files_are_written_and_read() {
 
 #[tokio::test]
 async fn programs_run_side_by_side_in_one_session() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     let runs = (0..8).map(|number: i32| {
         let machine = &machine;
@@ -215,7 +219,7 @@ async fn programs_run_side_by_side_in_one_session() {
 
 #[tokio::test]
 async fn a_host_with_an_unknown_or_another_key_is_refused() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     sshd.know_key("other-key");
     let error = sshd.open().await.unwrap_err().to_string();
     let remove = format!("`ssh-keygen -R '[127.0.0.1]:{}' -f /", sshd.port);
@@ -230,7 +234,7 @@ async fn a_host_with_an_unknown_or_another_key_is_refused() {
 
 #[tokio::test]
 async fn a_key_that_does_not_open_the_host_is_refused() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let host = SshHost { key: Some(sshd.path("other-key")), ..sshd.host() };
     let error = SshMachine::open("n2", &host).await.unwrap_err().to_string();
     assert!(error.contains("Permission denied") && error.contains("key: FILE"), "{error}");
@@ -239,7 +243,7 @@ async fn a_key_that_does_not_open_the_host_is_refused() {
 /// The other name because ssh does not go to a host through itself; its key is not known.
 #[tokio::test]
 async fn a_host_on_the_way_that_does_not_let_us_through_is_named() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let jump = format!("localhost:{}", sshd.port);
     let host = SshHost { jump: Some(jump.clone()), ..sshd.host() };
     let error = SshMachine::open("n2", &host).await.unwrap_err().to_string();
@@ -248,7 +252,7 @@ async fn a_host_on_the_way_that_does_not_let_us_through_is_named() {
 
 #[tokio::test]
 async fn a_lost_session_is_said_and_the_next_program_gets_a_new_one() {
-    let sshd = Sshd::start().await;
+    let Some(sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     let loss = async {
         sleep(Duration::from_millis(300)).await;
@@ -261,7 +265,7 @@ async fn a_lost_session_is_said_and_the_next_program_gets_a_new_one() {
 
 #[tokio::test]
 async fn a_host_without_an_sshd_is_unreached() {
-    let mut sshd = Sshd::start().await;
+    let Some(mut sshd) = Sshd::start().await else { return };
     let machine = sshd.open().await.unwrap();
     sshd.end_sessions();
     sshd.process.kill().unwrap();
