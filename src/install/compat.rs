@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::install::{self, Error, Steps};
-use crate::plan::Need;
 use crate::spec;
+use crate::spec::format::Need;
 
 /// The steps of an installation.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -191,6 +191,6 @@ fn the_rules_recognise_their_patterns() {
     assert!(breaks("let it = crate::plan::load();", planner));
     assert!(!breaks("use crate::planned;\nmod tests {\nuse crate::plan;", planner));
     let released = |line: &Line| line.has(&["NodeFault"]);
-    assert!(!breaks("pub use crate::plan::format::{\n    NodeFault,\n};", released));
-    assert!(breaks("use crate::plan::format::{\n    NodeFault,\n};", released));
+    assert!(!breaks("pub use crate::plan::compat::{\n    NodeFault,\n};", released));
+    assert!(breaks("use crate::plan::compat::{\n    NodeFault,\n};", released));
 }

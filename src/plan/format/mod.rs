@@ -12,7 +12,6 @@ mod implied;
 mod load;
 mod members;
 mod model;
-mod needs;
 mod replication;
 mod site;
 #[cfg(test)]
@@ -20,6 +19,5 @@ pub(super) mod tests;
 mod yaml;
 
 pub use model::{NodePlan, Plan, Target, Workload};
-pub use needs::{Need, Origin};
 pub use site::Site;
 pub(crate) use yaml::{DecodeError, decode, encode, fault_path};

@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Function, Name};
 
 use super::expectation::Expectation;
-use super::{Need, Site};
+use super::Site;
 use crate::faults::format::is_default;
 use crate::faults::{FaultSpec, Needs};
-use crate::spec::format::{Phase, Request};
+use crate::spec::format::{Need, Phase, Request};
 use crate::spec::{Check, Clients, NodeSpec, TargetSpec, WorkloadSpec};
 use crate::support::duration;
 use crate::workload::{DataType, HOLD, Transaction};
