@@ -69,8 +69,7 @@ test:
 	$(FIRST_TIER) all $(QUICK) "$(ONLY)" $(FEATURES)
 
 # The second tier: real databases, existing clusters, Chromium, all drivers and all cases of the sampled tests.
-# It does not repeat the first tier's sandbox runs, doctests and unit tests of checkers/. The oracles need no
-# driver, so they run from the first tier's build.
+# It does not repeat the first tier's sandbox runs, doctests and tests of checkers/, which need no driver.
 test-ci: PACKAGES = --workspace --exclude splitbrain-checkers
 test-ci: TARGETS = $(SAMPLE)
 test-ci: PROFILE = ci
@@ -98,7 +97,7 @@ test-ci test-all:
 	$(MAKE) targets PACKAGES="$(PACKAGES)" FEATURES="$(FEATURES)" TARGETS="$(TARGETS)"
 	$(if $(LONG),$(MAKE) package)
 	@scripts/as-root true
-	$(if $(LONG),$(TEST) --doc,$(MAKE) oracles FEATURES=)
+	$(if $(LONG),$(TEST) --doc)
 	$(call nextest,$(ALL_TESTS))
 	$(if $(LONG),$(MAKE) msrv semver)
 

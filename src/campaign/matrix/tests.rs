@@ -46,6 +46,7 @@ fn measured(target: &str, named: &[String]) -> Vec<System> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "rabbitmq"), ignore = "requires the rabbitmq driver")]
 fn a_selected_version_is_a_system_with_the_rows_that_it_supports() {
     for (target, has_mirroring) in [("rabbitmq@3.13.7", true), ("rabbitmq@4.2.5", false)] {
         let found = with_registry(|it| systems(&[target.into()], it, |_| Vec::new())).unwrap();

@@ -56,21 +56,24 @@ fn assert_fits(plan: &RunSpec) {
 
 #[test]
 fn every_built_in_workload_is_copied_stored_and_printed() {
-    let targets = ["", "reference", "etcd", "etcd@3.6.4,3.6.5", "memcached", "postgres", PROGRAM];
+    let targets = ["reference", "etcd", "memcached", "postgres", PROGRAM, "", "etcd@3.6.4,3.6.5"];
     let mut unused = Vec::from_iter(targets.into_iter().filter(|it| !is_left_out(it)));
     for (name, text) in tier::sample(21, WORKLOADS.iter()) {
-        let on_pods = plan_on_pods(name, &[]).inspect(assert_round_trip);
-        let mut is_supported = on_pods.is_ok();
+        let mut plans = Vec::new();
         for target in targets {
-            let Some(plan) = planned_like_its_copy(name, (target, None, None)) else { continue };
-            assert_round_trip(&plan);
-            assert_fits(&plan);
+            // The plan of `sql` names its file, and a second version adds nothing to a copy.
+            let is_copied = target != "postgres" && !target.contains('@');
+            let plan = if is_copied { planned_like_its_copy } else { planned };
+            let Some(plan) = plan(name, (target, None, None)) else { continue };
             unused.retain(|it| *it != target);
-            is_supported = true;
+            plans.push(plan);
         }
+        plans.iter().take(1).for_each(assert_fits);
+        plans.extend(plan_on_pods(name, &[]));
+        plans.iter().for_each(assert_round_trip);
         planned(name, ("reference", Some("n=5"), None)).inspect(assert_fits);
         // The driver of a finding's own target may be left out of this build.
-        assert!(is_supported || text.contains("\ntarget:"), "no target supports {name}");
+        assert!(!plans.is_empty() || text.contains("\ntarget:"), "no target supports {name}");
     }
     assert!(unused.is_empty(), "no workload runs on {unused:?}");
 }
@@ -78,7 +81,8 @@ fn every_built_in_workload_is_copied_stored_and_printed() {
 /// Plans for existing clusters have commands to copy, which may be wider.
 #[test]
 fn a_plan_of_every_target_fits_80_columns() {
-    let targets = TARGETS.iter().filter(|it| !it.recipe.contains("\naccess:"));
+    let targets =
+        TARGETS.iter().filter(|it| !is_left_out(it.name) && !it.recipe.contains("\naccess:"));
     let plans = tier::sample(4, targets).filter_map(|it| {
         WORKLOADS.iter().find_map(|(name, _)| planned(name, (it.name, None, None)))
     });

@@ -88,7 +88,7 @@ fn most_disjoint(all: &[Range<u64>], from: u64) -> usize {
 #[test]
 fn the_metrics_equal_a_count_of_every_instant() {
     let milliseconds = |time: u64| Amount::from(Duration::from_millis(time));
-    for seed in 0..12 {
+    for seed in 0..crate::tier::size(3, 12) {
         let world = World::draw(&mut ChaCha8Rng::seed_from_u64(seed));
         // The leader changes a tick before each fault.
         let leader = |time| world.leaders[world.fault_at(time + TICK).unwrap_or(0)];

@@ -126,7 +126,7 @@ fn placeholder_at(mark: char) -> String {
 fn planted_secrets_are_replaced_and_the_bundle_plans_as_the_original() {
     let projects = [(&RECIPE, &[][..]), (&ENCODED, &[]), (&CONFIG, &[]), (&COMPOSE, &[".env"])];
     for (project, include) in projects {
-        for seed in 0..15 {
+        for seed in crate::tier::sample(8, 0..15) {
             let (mut random, is_windows) = (ChaCha8Rng::seed_from_u64(seed), seed % 3 == 2);
             let original = Planted::new(project, is_windows, |mark| {
                 // The first seeds have the same word everywhere.

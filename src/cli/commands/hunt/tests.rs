@@ -98,7 +98,7 @@ fn the_printed_command_plans_what_the_hunt_ran() {
         let mut explorer = Explorer::new(&space, &reload, &|_| None, &[]);
         explorer.add_points(points());
         let clusters = Clusters::of(&planner, &space.plan, true);
-        for seed in 0..25 {
+        for seed in 0..crate::tier::size(3, 25) {
             let case = explorer.example(seed).unwrap();
             let text = clusters.written(&case, "");
             let shown = json!({
@@ -296,7 +296,7 @@ fn episodes(cases: &[Case]) -> BTreeSet<String> {
 #[test]
 fn the_first_runs_of_any_seed_have_every_class_of_pair() {
     let space = space("hunt", "reference", &settings("n=5"));
-    for first in (0..10).map(|hunt| hunt * 100) {
+    for first in (0..crate::tier::size(1, 10)).map(|hunt| hunt * 100) {
         let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
         let cases = Vec::from_iter((first..first + 30).map(|seed| explorer.example(seed).unwrap()));
         let drawn = episodes(&cases);

@@ -244,9 +244,9 @@ fn follow(history: &str, answers: &[(String, String)]) -> Result<(String, String
 
 #[test]
 fn a_random_layout_has_the_original_verdict_or_flags_that_lead_to_it() {
-    const CASES: u64 = 1_000;
+    let cases: u64 = crate::tier::size(80, 1_000);
     let (mut failures, mut without_flags) = (Vec::<String>::new(), 0_u64);
-    for seed in 0..CASES {
+    for seed in 0..cases {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let is_stale = seed % 2 == 1;
         let (steps, layout) = (simulate(&mut random, is_stale), Layout::random(&mut random));
@@ -264,7 +264,7 @@ fn a_random_layout_has_the_original_verdict_or_flags_that_lead_to_it() {
         failures.len(),
         failures[..failures.len().min(8)].join("\n")
     );
-    assert!((CASES / 100..CASES / 2).contains(&without_flags), "{without_flags}");
+    assert!((cases / 100..cases / 2).contains(&without_flags), "{without_flags}");
 }
 
 #[test]

@@ -155,7 +155,7 @@ fn an_unknown_field_never_reverses_a_verdict() {
         for verdict in [VALID, INVALID] {
             let original = history(templates, is_porcupine, verdict == INVALID);
             expect(&text(&original), model, verdict);
-            for _ in 0..100 {
+            for _ in 0..crate::tier::size(10, 100) {
                 let mut lines = original.clone();
                 let (flag, is_annotation) = mutate(&mut lines, &mut random);
                 let (history, answer) = (text(&lines), answer(&text(&lines), model));
