@@ -8,8 +8,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Function, Name};
 
-use super::expectation::Expectation;
 use super::Site;
+use super::expectation::Expectation;
 use crate::faults::format::is_default;
 use crate::faults::{FaultSpec, Needs};
 use crate::spec::format::{Need, Phase, Request};

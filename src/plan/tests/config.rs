@@ -97,6 +97,7 @@ fn an_old_name_replaces_the_recipes_option() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn mongodb_reads_both_services_back() {
     let plan =
         plan("config: { storage.syncPeriodSecs: 5, electionTimeoutMillis: 2000 }", "mongodb");

@@ -67,6 +67,7 @@ fn a_patroni_file_may_have_any_name_and_empty_sections() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn no_line_of_a_file_leaves_the_sandbox() {
     for (target, line) in [
         ("memcached", "-o modern,ext_path=/mnt/cache:1G"),

@@ -6,6 +6,7 @@ use super::plan_with;
 use crate::cli::commands::loading::registry;
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn what_cannot_apply_is_rejected() {
     let files = [
         ("t.yaml", "extends: etcd\nconfig: { max-wals: 1 }"),

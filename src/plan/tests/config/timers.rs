@@ -6,6 +6,7 @@ use super::{node, plan, text};
 use crate::cli::commands::loading::registry;
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn every_recipe_takes_options_and_restores_the_vendors_timers() {
     let recipes =
         splitbrain_targets::TARGETS.iter().filter(|it| it.recipe.contains("\noptions:\n"));

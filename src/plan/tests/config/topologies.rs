@@ -21,6 +21,7 @@ fn when_changes_single_nodes() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn mixed_topologies_are_settings() {
     for (line, nodes, expected) in [
         ("zookeeper --set n=5 --set observers=2", 5, ":observer"),

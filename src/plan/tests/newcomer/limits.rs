@@ -364,6 +364,7 @@ fn every_question_of_the_examples_plans_without_warnings() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn a_level_beyond_the_promise_of_the_target_gets_the_lines_to_write() {
     let warning = |fields: &str, target: &str| {
         let text = file(KILL, fields).replace("register", "list-append");

@@ -58,6 +58,7 @@ fn a_number_in_a_range_reaches_commands_and_conditions() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn recipes_and_drivers_accept_the_bounds_of_their_ranges() {
     let mut count = 0;
     for target in splitbrain_targets::TARGETS.iter() {

@@ -171,6 +171,7 @@ fn an_empty_value_is_not_the_default() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "all-drivers"), ignore = "requires all drivers")]
 fn a_file_with_a_section_inherits_the_properties_of_the_servers() {
     let database = ["db-0", "db-1", "db-2"].map(|name| pod(name, |_| {}));
     let nodes = nodes(&Default::default(), &[&database]).unwrap();
