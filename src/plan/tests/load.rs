@@ -168,7 +168,8 @@ fn the_maximum_of_a_partition_depends_on_the_flags_and_on_whose_cluster_it_is() 
     let existing = "driver: http\naccess: local\noperations: [read, write, cas]\n\
         nodes: { n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }\nhttp: { read: { method: GET } }\n";
     assert_eq!(longest(file(WORKLOAD)), 180);
-    assert_eq!(longest(good(WORKLOAD, existing, &[], None)), 24);
+    assert_eq!(longest(good(WORKLOAD, existing, &[], None)), 180);
+    assert_eq!(longest(good(WORKLOAD, &format!("failover: false\n{existing}"), &[], None)), 24);
     assert_eq!(longest(good(&format!("adapt: true\n{WORKLOAD}"), existing, &[], None)), 180);
 }
 

@@ -47,7 +47,9 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 
 /// Whether a value of `--attach` is more than a list of addresses, and may thus have a password.
 pub(crate) fn is_url(value: &str) -> bool {
-    value.contains("://") || value.contains(['@', '='])
+    // An HTTP endpoint without a login is a mistyped address, and its error has the correction.
+    let is_http = value.contains("http://") || value.contains("https://");
+    value.contains("://") && !is_http || value.contains(['@', '='])
 }
 
 impl ConnectionUrl {

@@ -14,7 +14,9 @@ impl Flag<'_> {
         };
         let ParsedUrl { url, password, ignored } = match ConnectionUrl::parse(written, &variable) {
             Ok(parsed) => parsed,
-            Err(error) => return reject("invalid URL", error),
+            Err(error) => {
+                return reject(&format!("invalid URL: {error}"), "see docs/urls.md".into());
+            }
         };
         if password.is_some() {
             let advice = format!("remove it, and set {}", url.password_variable());
