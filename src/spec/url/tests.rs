@@ -48,7 +48,8 @@ fn an_option_is_applied_listed_or_rejected() {
     {
         assert!(parse(&format!("postgres://h/d?{option}")).is_err(), "{option}");
     }
-    for text in ["http://h:1", "u:p@h:1", "mongodb+srv://h", "redis://h/a", "nats://a@h,nats://b@h"]
+    for text in
+        ["http://u@h:1", "u:p@h:1", "mongodb+srv://h", "redis://h/a", "nats://a@h,nats://b@h"]
     {
         assert!(parse(text).is_err(), "{text}");
     }

@@ -198,7 +198,7 @@ impl Flag<'_> {
         if let Some((_, rest)) = node.as_text()?.split_once("://") {
             let address = rest.rsplit('@').next().and_then(|it| it.split('/').next());
             let advice = format!("use `{}`", address.unwrap_or(rest));
-            self.line.refuse(&node.bytes, "`--supporting` takes HOST:PORT, not a URL", advice);
+            self.line.refuse(&node.bytes, "this address must be HOST:PORT, not a URL", advice);
             return None;
         }
         address_of(self.line, node).map(|(_, address)| address)
