@@ -51,7 +51,7 @@ fn a_leader_that_keeps_writing_beside_a_shared_container_has_no_cap_verdict() {
     let run = scene.run(&["--expect", "CP"]);
     assert_eq!(run.exit, 2, "{}", run.story());
     assert_names(&run, "witness");
-    assert!(run.stderr.contains(&format!("engine       {}", socket.display())), "{}", run.stderr);
+    assert!(run.stderr.contains(&format!("engine        {}", socket.display())), "{}", run.stderr);
 
     let report = || {
         let mut report = splitbrain_in(network.controller());

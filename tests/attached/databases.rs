@@ -146,7 +146,7 @@ phases: [{ healthy: 1s }]";
         let target = SINGLE_POSTGRES;
 
         let (said, _) = run(&namespace, target, BANK);
-        assert!(said.contains("connections  at most 20 per server"), "{said}");
+        assert!(said.contains("connections   at most 20 per server"), "{said}");
         assert!(!server.log().contains("too many clients"), "{}", server.log());
         assert_eq!(tables(), "", "{said}");
         Scene::new(&namespace, target, BANK).say("doctor");
@@ -187,7 +187,7 @@ phases: [{ healthy: 1s }]";
                       user: app, password: app }";
 
         let (said, history) = run(&namespace, target, BANK);
-        assert!(said.contains("connections  at most 64 per server"), "{said}");
+        assert!(said.contains("connections   at most 64 per server"), "{said}");
         assert!(!history.contains("Too many connections") && !history.contains("error 1020"));
         run(&namespace, target, QUEUE);
         let databases = sql("SHOW DATABASES").unwrap();

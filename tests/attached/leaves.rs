@@ -108,7 +108,7 @@ fn no_connection_stays_marked() {
     let mut run = scene.start();
     run.until_cut();
     let told = run.stderr();
-    assert!(told.contains("partitions   isolate n3 for up to"), "{told}");
+    assert!(told.contains("partitions    isolate n3 for up to"), "{told}");
     assert!(world.marks() > 0, "connections are told apart by marks");
     signal(&run, Signal::SIGINT);
     assert_eq!(run.end(), 2, "{}", run.stderr());

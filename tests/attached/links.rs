@@ -69,7 +69,7 @@ fn check_one_way_delay(access: Access) {
     assert!((0..3).map(client).min().unwrap() < DELAY, "nor are clients");
     signal(&run, Signal::SIGINT);
     run.end();
-    assert!(run.stderr().contains("links        link "), "announced: {}", run.stderr());
+    assert!(run.stderr().contains("links         link "), "announced: {}", run.stderr());
     let fault = fs::read_to_string(scene.newest().join("faults.jsonl")).unwrap();
     let fault: Value = serde_json::from_str(&fault).unwrap();
     assert!(fault["seen"].as_str().unwrap().starts_with("probes took 4"), "{fault}");

@@ -135,7 +135,7 @@ fn a_process_at_both_sides_prevents_a_pass_unless_it_is_named() {
     };
     let unnamed = run("", "");
     assert_eq!(unnamed.exit, 2, "{}", unnamed.story());
-    let name = format!("connected to bash (process {})", watcher.process());
+    let name = format!("connected to watch.sh (bash, process {})", watcher.process());
     assert!(reasons(&unnamed).contains(&name), "{}", unnamed.story());
 
     let application = run("applications: [watch.sh]", "");
