@@ -9,7 +9,7 @@ expand = $(patsubst ~,$(HOME),$(patsubst ~/%,$(HOME)/%,$(1)))
 BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
 # Without Rust nothing is installed, and the host check that follows fails.
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
-BUILD_QUICK = cargo build --profile quick --locked $(FEATURES) && scripts/link-quick-build "$(BUILT)"
+BUILD_QUICK = cargo build $(BUILD_FLAGS) && scripts/link-quick-build "$(BUILT)"
 
 .PHONY: demo build install targets test test-ci test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
 
