@@ -11,10 +11,10 @@ BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
 BUILD_QUICK = cargo build $(BUILD_FLAGS) && scripts/link-quick-build "$(BUILT)"
 
-.PHONY: demo build install targets test test-ci test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
+.PHONY: demo build install targets test prepare-ci test-ci test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
 
 # FEATURES has Cargo's flags for the drivers. The upper tiers, their parts and the lints default to all drivers.
-FULL_GOALS := test-ci test-all targets tested suite whole parts attached lint $(if $(UPDATE_DOCS),docs)
+FULL_GOALS := prepare-ci test-ci test-all targets tested suite whole parts attached lint $(if $(UPDATE_DOCS),docs)
 $(FULL_GOALS): FEATURES ?= --all-features
 
 # Windows has no uname.
@@ -70,10 +70,15 @@ test:
 
 # The second tier: real databases, existing clusters, Chromium, all drivers and all cases of the sampled tests.
 # It does not repeat the first tier's sandbox runs, doctests and tests of checkers/, which need no driver.
-test-ci: PACKAGES = --workspace --exclude splitbrain-checkers
-test-ci: TARGETS = $(SAMPLE)
+test-ci prepare-ci: PACKAGES = --workspace --exclude splitbrain-checkers
+test-ci prepare-ci: TARGETS = $(SAMPLE)
 test-ci: PROFILE = ci
 test-ci: EXCLUDED = $(shell awk '/^(sandbox|fuse) / { printf "binary(whole) & test(%s) | ", $$2 }' .config/first-tier.txt) none()
+
+# Builds and installs what the second tier needs, so that `make test` skips nothing in CI.
+prepare-ci:
+	$(DEPENDENCIES) test-ci
+	$(MAKE) targets PACKAGES="$(PACKAGES)" FEATURES="$(FEATURES)" TARGETS="$(TARGETS)"
 
 # The third tier has all tests, with the long ones, `msrv`, `semver` and all databases. It tests the program of
 # `make package`. `matrix` includes MongoDB only if mongod or a conda client is installed.
