@@ -31,6 +31,10 @@ pub const SHADOWED: &str = "shadowed condition: ";
 /// A setting for an external driver, which is present if its target has `primary: false`.
 pub const NO_PRIMARY: &str = "splitbrain.no-primary";
 
+/// A setting that is present if the plan emulates every data type. A driver that implements
+/// [`Driver::denied_command`] then reports no [types](Driver::types).
+pub const NO_NATIVE_TYPES: &str = "splitbrain.no-native-types";
+
 /// One operation to execute.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Request {
@@ -319,6 +323,12 @@ pub trait Driver: Send + Sync {
     /// built on compare-and-set.
     fn types(&self) -> Vec<&str> {
         Vec::new()
+    }
+
+    /// A command of this native type that the login may not run at a node of an existing cluster. The run then
+    /// emulates the type. It must not write. The caller limits the time.
+    async fn denied_command(&self, _data_type: &str, _node: &Node) -> Option<String> {
+        None
     }
 
     /// Like [`Driver::connect`], for one of its [types](Driver::types).

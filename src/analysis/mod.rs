@@ -6,6 +6,7 @@
 
 pub mod baseline;
 mod cap;
+mod changes;
 pub mod check;
 pub(crate) mod checks;
 mod circumstances;
@@ -75,6 +76,7 @@ use crate::spec::RunSpec;
 use crate::store::{PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
 use crate::support::screen::say;
 use crate::workload::final_reads::settle_start;
+pub(crate) use changes::changes;
 use check::Promises;
 pub use checks::CheckResult;
 pub use checks::command::CommandRun;

@@ -127,7 +127,12 @@ impl Outcome {
     /// Decides from everything in `data` except `data.outcome`.
     pub fn of(data: &RunData) -> Outcome {
         let kind = data.verdict.kind;
-        let cap = (data.is_classified() && kind != Kind::Inconclusive).then_some(kind);
+        // The other services of an application may hold further copies.
+        let is_assumed = kind == Kind::SingleCopy
+            && data.plan.target.nodes.all().len() > 1
+            && !data.plan.asks_about_cap();
+        let cap =
+            (data.is_classified() && kind != Kind::Inconclusive && !is_assumed).then_some(kind);
         let workload = &data.plan.workload;
         let expected = Vec::from_iter(expect::verdicts(&workload.expect));
         let (reasons, excused) = judge(data, &expected, kind, workload.tolerance.assume);
@@ -226,8 +231,13 @@ fn why_undecided(data: &RunData) -> String {
     format!("{why}. Check `linearizable`, or use `--assume {weak}` instead of expecting it")
 }
 
-/// Checking `linearizable` and `available` asks for a CAP verdict, if a partition can give one.
+/// Whether the run cannot pass without a CAP verdict.
 pub(crate) fn asks_for_cap(data: &RunData) -> bool {
+    measures_cap(data) && data.plan.asks_about_cap()
+}
+
+/// Checking `linearizable` and `available` measures a CAP verdict, if a partition can give one.
+pub(super) fn measures_cap(data: &RunData) -> bool {
     let topology = data.plan.target.nodes.topology();
     data.is_classified()
         && data.plan.workload.wants_cap_verdict()

@@ -11,7 +11,7 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
-use super::outcome::{Outcome, Reason, Status, asks_for_cap, reasons_if};
+use super::outcome::{Outcome, Reason, Status, measures_cap, reasons_if};
 use super::{Isolation, LimitView, Messages, Role, RunData, Scope, SevereLines};
 use crate::analysis::messages::verdict_reason;
 use crate::spec::{Assumed, Behaviour};
@@ -184,7 +184,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
 
 /// A verdict that the run failed to determine could have been a weak one.
 pub(crate) fn unexcused(data: &RunData) -> Vec<Reason> {
-    let is_open = data.verdict.kind == Kind::Inconclusive && asks_for_cap(data);
+    let is_open = data.verdict.kind == Kind::Inconclusive && measures_cap(data);
     let assumed = data.plan.workload.tolerance.assume.or(is_open.then_some(Assumed::Neither));
     reasons_if(data, data.verdict.kind, assumed)
 }

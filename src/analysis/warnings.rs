@@ -1,12 +1,16 @@
 //! What a reader should know about a run although it does not change the outcome. Anything that leaves a
 //! run without evidence is in [`evidence`](super::evidence) instead.
 
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
+use splitbrain_checkers::history::{Name, Operation, Outcome};
+use splitbrain_checkers::partition::Partition;
 
 use super::replicas::{Cause, Replicas};
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files};
 use crate::config::unconfirmed_warning;
+use crate::faults::fault_names;
 use crate::support::text;
 
 /// One sentence each.
@@ -15,7 +19,7 @@ pub fn warnings(data: &RunData) -> Vec<String> {
     let unchecked = data.unchecked_loss.as_ref().map(|loss| {
         format!("the final reads show {loss}. Add `durable` to `check` to fail such a run.")
     });
-    let doubts = || [baseline::lasting_errors(data), undecided_loss(data)];
+    let doubts = || [baseline::lasting_errors(data), undecided_loss(data), untested_failover(data)];
     let doubts = (data.outcome.status == Status::Pass).then(doubts).into_iter().flatten();
     let warnings = [baseline::of(data).warning(), unchecked].into_iter().chain(doubts);
     let files = outside_files::warnings(&data.outside_files, &data.plan.target);
@@ -31,6 +35,54 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .chain(of_replicas(data))
         .chain(command)
         .collect()
+}
+
+/// A CAP verdict has its own clause about a missing failover.
+fn untested_failover(data: &RunData) -> Option<String> {
+    let topology = data.plan.target.topology();
+    let isolated = data.partition_records.iter().filter(|it| topology.splits_database(&it.cut));
+    let isolated = Vec::from_iter(isolated.filter_map(|partition| {
+        let leader = topology.database().iter().find(|node| data.led_before(partition, node))?;
+        let (side, voters) = (&partition.components[partition.side(leader)?], topology.voters());
+        let votes = voters.iter().filter(|it| side.contains(it)).count();
+        (side.len() == 1 || 2 * votes < voters.len()).then_some((partition, leader, side))
+    }));
+    let was_replaced = isolated.iter().any(|(partition, _, side)| {
+        let is_across = |node: &Name, time| {
+            !side.contains(node) && (partition.began..partition.heal_commanded).contains(&time)
+        };
+        // The samples of the leader can miss a short term.
+        let is_written = |it: &Operation| {
+            (it.class(), it.outcome) == (Some(Class::Write), Outcome::Ok)
+                && it.invoke > partition.began
+                && it
+                    .node
+                    .as_ref()
+                    .zip(it.complete)
+                    .is_some_and(|(node, time)| is_across(node, time))
+        };
+        data.diagnosis.leaders.iter().any(|span| is_across(&span.node, span.from))
+            || data.history.operations.iter().any(is_written)
+    });
+    let (_, leader, _) =
+        isolated.first().filter(|_| !was_replaced && data.outcome.cap.is_none())?;
+    let advice = match data.plan.target.traits.failover {
+        Some(false) => "The target has no failover",
+        _ => "Use a longer partition to test a failover",
+    };
+    Some(format!("the isolated leader ({leader}) was never replaced. {advice}."))
+}
+
+impl RunData {
+    /// Whether the node was the leader when the fault began, by the fault's own lookup or by the samples.
+    pub(crate) fn led_before(&self, window: &Partition, node: &str) -> bool {
+        let spans = self.diagnosis.leaders.iter();
+        let mut current =
+            spans.filter(|it| it.from <= window.commanded && window.commanded <= it.to);
+        // A deposed leader may still claim to lead, so the latest claim counts.
+        fault_names::isolates_primary(window, node)
+            || current.next_back().is_some_and(|span| *span.node == *node)
+    }
 }
 
 fn of_replicas(data: &RunData) -> Vec<String> {

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Outcome, Reason, RunData, Scope, Status, Summary, checks, judge_run_with};
-use crate::spec::RunSpec;
+use crate::spec::{Change, RunSpec};
 use crate::store::RunFolder;
 
 /// The workloads of one run, in the order of its file. Never empty.
@@ -35,6 +35,10 @@ impl Workloads {
 
     pub fn data(&self) -> impl Iterator<Item = &RunData> + Clone {
         self.0.iter().map(|(data, _)| data)
+    }
+
+    pub fn changes(&self) -> Vec<Change> {
+        Change::join(self.data().map(|it| (&it.plan, super::changes(it))))
     }
 
     /// The position of the first workload with the worst status.

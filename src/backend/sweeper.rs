@@ -196,6 +196,9 @@ pub fn serve(folder: &Path) -> Result<String, String> {
     if errors.is_empty() {
         errors.extend(workloads.iter().filter_map(|it| it.drop_tables(&nodes).err()));
         errors.dedup();
+        if !errors.is_empty() && sweep_each_node(&workloads, &nodes).is_ok() {
+            errors.clear();
+        }
     }
     if errors.is_empty() {
         return Ok("0".into());
@@ -208,6 +211,13 @@ pub fn serve(folder: &Path) -> Result<String, String> {
         let _ = log.and_then(|mut log| writeln!(log, "sweeper: keys or tables remain: {remains}"));
     }
     Ok(remains)
+}
+
+/// After a promotion, several servers may accept writes, and each has its own copy of the rows.
+fn sweep_each_node(workloads: &[Written], nodes: &[Place]) -> Result<(), String> {
+    let mut pairs = nodes.chunks(1).flat_map(|node| workloads.iter().map(move |it| (it, node)));
+    pairs.clone().try_for_each(|(workload, node)| workload.delete_keys(node, Duration::ZERO))?;
+    pairs.try_for_each(|(workload, node)| workload.drop_tables(node))
 }
 
 fn cluster_of(target: &TargetSpec) -> Cluster {

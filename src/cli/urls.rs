@@ -5,7 +5,7 @@
 use std::ffi::OsString;
 
 use crate::spec::url::{ConnectionUrl, ParsedUrl, Protocol, variable};
-use crate::support::screen::say;
+use crate::support::screen::{self, say};
 use crate::support::text;
 
 /// The arguments without passwords. A URL counts in any position, because usage errors quote arguments. The
@@ -28,6 +28,10 @@ pub(super) fn accept(text: &str) -> Result<ConnectionUrl, String> {
     let parsed = ConnectionUrl::parse(text, &variable);
     let ParsedUrl { url, password, ignored } =
         parsed.map_err(|why| format!("cannot use the URL: {why}"))?;
+    if url.protocol.allows_lone_password() && password.is_none() && !text.contains(":@") {
+        // Until a server accepts it as a user, the word before `@` may be a password.
+        screen::conceal_user(url.encoded_user());
+    }
     password.map_or(Ok(()), |it| export_password(&url, &it))?;
     if !ignored.is_empty() {
         say(format!(

@@ -253,6 +253,10 @@ impl Driver for LeaderByCommand {
         self.driver.footprint()
     }
 
+    async fn denied_command(&self, data_type: &str, node: &Node) -> Option<String> {
+        self.driver.denied_command(data_type, node).await
+    }
+
     fn types(&self) -> Vec<&str> {
         self.driver.types()
     }

@@ -1,5 +1,6 @@
 //! Creates the driver of a target, and describes the cluster to it.
 
+pub(crate) mod emulation;
 pub(crate) mod errors;
 mod following;
 pub(crate) mod hints;
@@ -16,8 +17,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use splitbrain_targets::DriverError;
 use splitbrain_targets::containers::Container;
-use splitbrain_targets::driver::{Cluster, Driver, NO_PRIMARY, Node};
+use splitbrain_targets::driver::{Cluster, Driver, NO_NATIVE_TYPES, NO_PRIMARY, Node};
 use splitbrain_targets::tables::OWN_NAMES;
 
 pub(crate) use self::mismatches::observes_mismatches;
@@ -42,8 +44,18 @@ pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));
     let has_own_names = target.is_attached() && !target.adopts_table;
     settings.extend(has_own_names.then(|| (OWN_NAMES.to_string(), String::new())));
+    settings
+        .extend(target.types.0.is_empty().then(|| (NO_NATIVE_TYPES.to_string(), String::new())));
     let driver = splitbrain_targets::make_driver(name, &section, &settings);
-    let driver = driver.map_err(|error| error.to_string())?;
+    let driver = driver.map_err(|error| match error {
+        DriverError::Mistakes(all) => {
+            let lines = all.iter().map(|it| {
+                format!("`{}`: {}\nhelp: {}", it.path.join("."), it.message, it.accepted)
+            });
+            Vec::from_iter(lines).join("\n")
+        }
+        unknown => unknown.to_string(),
+    })?;
     if target.hooks.leader.is_empty() {
         return Ok(driver);
     }

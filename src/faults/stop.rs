@@ -11,7 +11,8 @@ use super::kill::Down;
 use super::process::{self, PROCESS};
 use super::wipe::{self, WIPE};
 use super::{
-    Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options, RecoveredBy,
+    Fault, FaultContext, FaultRecord, Injector, InvalidOption, NodeState, Ongoing, Options,
+    RecoveredBy,
 };
 
 pub const STOP: Fault = Fault {
@@ -25,6 +26,16 @@ pub const STOP: Fault = Fault {
     leaves: NodeState::Ended,
     injector: &Stop,
 };
+
+/// Stored runs have this evidence, so it cannot be reworded.
+const KILLED: &str = "some processes did not exit on the stop signal and were killed";
+
+impl FaultRecord {
+    /// Whether a shutdown of this fault ended in SIGKILL.
+    pub(crate) fn became_kill(&self) -> bool {
+        self.seen.contains(KILLED)
+    }
+}
 
 pub struct Stop;
 
@@ -52,7 +63,7 @@ pub async fn shut_down(context: FaultContext) -> io::Result<Down> {
     let graceful = context.each(|server| server.stop()).await?;
     let words = match graceful.contains(&false) {
         false => format!("{} exited on the stop signal", process::affected(&context.options)),
-        true => "some processes did not exit on the stop signal and were killed".into(),
+        true => KILLED.into(),
     };
     Down::new(context, words).await
 }

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use crate::analysis::story::Story;
-use crate::analysis::{ClusterOutcome, RunData, Status, Summary, Workloads};
+use crate::analysis::{ClusterOutcome, RunData, Status, Summary, Workloads, changes};
 use crate::report::{badge, html, json, junit, workloads};
-use crate::spec::RunSpec;
+use crate::spec::{Change, RunSpec};
 use crate::store::node_data::NodeData;
 use crate::store::{BADGE, COST, FINDINGS, JUNIT, RunFolder, SUMMARY, VERDICT};
 use crate::support::exit::Exit;
@@ -81,6 +81,7 @@ struct SummaryFile<'a, R> {
     summary: &'a Summary,
     #[serde(skip_serializing_if = "Option::is_none")]
     lowered_rate: Option<R>,
+    changes: Vec<Change>,
     story: &'a Story,
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<&'a ClusterOutcome>,
@@ -92,6 +93,7 @@ fn summary_file<'a>(data: &'a RunData, summary: &'a Summary) -> SummaryFile<'a, 
     SummaryFile {
         summary,
         lowered_rate: data.plan.lowered_totals(),
+        changes: changes(data),
         story: &data.diagnosis.story,
         cluster: data.diagnosis.cluster.as_ref(),
         workloads: BTreeMap::new(),
@@ -106,6 +108,7 @@ impl Conclusion {
         });
         SummaryFile {
             workloads: workloads.collect(),
+            changes: self.workloads.changes(),
             ..summary_file(self.workloads.worst(), &self.summary)
         }
     }

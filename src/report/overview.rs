@@ -18,10 +18,11 @@ use super::{regions, replicas};
 use crate::analysis::describe::{self, Description};
 use crate::analysis::violations::Timing;
 use crate::analysis::{
-    CheckResult, KeyPrefix, Level, Role, RunData, Source, Status, TriggerNote, conditions,
+    CheckResult, KeyPrefix, Level, Role, RunData, Source, Status, TriggerNote, changes, conditions,
     faults_of, warnings, with_circumstances,
 };
 use crate::faults::fault_names;
+use crate::spec::{Change, Check};
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
@@ -38,6 +39,8 @@ pub struct Overview {
     pub checks: Vec<CheckRow>,
     /// Sentences on what the rows do not show: further reasons for the status, warnings, isolation levels.
     pub notes: Vec<String>,
+    /// Where the run differs from what the user wrote.
+    pub(super) changes: Vec<Change>,
     pub faults: Vec<FaultRow>,
     /// The position of the fault that the most severe violation belongs to.
     pub main_fault: Option<usize>,
@@ -98,6 +101,7 @@ impl Overview {
             verdict: verdict(data),
             checks: checks(data),
             notes: notes(data),
+            changes: changes(data),
             faults: faults(data),
             main_fault: recording.main_violation().and_then(|it| match it.timing {
                 Timing::FinalReads => data.partitions.len().checked_sub(1),
@@ -143,18 +147,21 @@ fn verdict(data: &RunData) -> Option<(&'static str, String)> {
 /// Why a run with partitions has no CAP verdict.
 fn undetermined(data: &RunData) -> Option<String> {
     let (workload, reason) = (&data.plan.workload, &data.verdict.reason);
-    let is_of_interest = data.is_cut() && !workload.is_of_promise() && workload.clients > 0;
-    // The headline of a run that lacks the verdict already gives the reason.
-    let is_headline = data.outcome.headline.contains(reason.as_str());
-    let text =
-        if is_headline { "not determined".into() } else { format!("not determined: {reason}") };
+    let is_checked = data.plan.asks_about_cap() || workload.checks.contains(&Check::Available);
+    let is_of_interest =
+        is_checked && data.is_cut() && !workload.is_of_promise() && workload.clients > 0;
+    let text = match &data.plan.decisions.short_partition {
+        Some(advice) => format!("not measured: {advice}"),
+        // The headline of a run that lacks the verdict already gives the reason.
+        None if data.outcome.headline.contains(reason.as_str()) => "not measured".into(),
+        None => format!("not measured: {reason}"),
+    };
     (is_of_interest && data.outcome.cap.is_none()).then_some(text)
 }
 
 /// A failed run mentions a missing verdict below its steps, and only if the workload asks for one.
 fn missing_verdict(data: &RunData) -> Option<String> {
-    let is_requested = data.verdict.expected.is_some()
-        || data.findings.iter().any(|it| it.role() == Role::Availability);
+    let is_requested = data.plan.asks_about_cap();
     let text = undetermined(data).filter(|_| is_requested && data.outcome.status == Status::Fail);
     text.map(|text| format!("CAP {text}"))
 }
@@ -317,7 +324,7 @@ pub(super) fn fault_name(data: &RunData, window: &Partition) -> String {
         }
         _ => {
             let side = |nodes: &Vec<_>| match labels::side_nodes(nodes, &topology) {
-                node if led(data, window, &node) => {
+                node if data.led_before(window, &node) => {
                     format!("{node} (leader)")
                 }
                 nodes => nodes,
@@ -327,15 +334,6 @@ pub(super) fn fault_name(data: &RunData, window: &Partition) -> String {
         }
     };
     topology.labelled(&name)
-}
-
-/// Whether the node was the leader when the fault began, by the fault's own lookup or by the samples.
-fn led(data: &RunData, window: &Partition, node: &str) -> bool {
-    let spans = data.diagnosis.leaders.iter();
-    let mut current = spans.filter(|it| it.from <= window.commanded && window.commanded <= it.to);
-    // A deposed leader may still claim to lead, so the latest claim counts.
-    fault_names::isolates_primary(window, node)
-        || current.next_back().is_some_and(|span| *span.node == *node)
 }
 
 fn is_blocked(window: &Partition, from: &str, to: &str) -> bool {

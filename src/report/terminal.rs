@@ -8,6 +8,7 @@ use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview
 use super::{command, logs, regions};
 use crate::analysis::story::Story;
 use crate::analysis::{RunData, Status};
+use crate::spec::Change;
 use crate::support::screen::{Screen, wrap_beside};
 use crate::support::text;
 
@@ -76,7 +77,12 @@ pub(super) fn of_overview(
 
 /// The outcome, the checks and the notes.
 fn top(overview: &Overview, screen: Screen) -> [Vec<String>; 3] {
-    [header(overview, screen), checks(&overview.checks, screen), notes(&overview.notes, screen)]
+    let head = [header(overview, screen), changes(&overview.changes, screen)].concat();
+    [head, checks(&overview.checks, screen), notes(&overview.notes, screen)]
+}
+
+pub(super) fn changes(all: &[Change], screen: Screen) -> Vec<String> {
+    all.iter().flat_map(|it| paragraph("changed  ", &it.message, SENTENCE, screen)).collect()
 }
 
 pub(super) fn notes(notes: &[String], screen: Screen) -> Vec<String> {

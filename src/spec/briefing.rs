@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{NodeRole, PhaseSpec, RunSpec, TargetSpec};
+use crate::support::proxies;
 use crate::support::{duration, text};
 
 /// Something that can make a run unknown, limit a pass, or damage the cluster.
@@ -43,7 +44,7 @@ impl TargetSpec {
     pub fn overview(&self) -> Vec<(&'static str, String)> {
         let (health, neighbours) = (&self.survey.health, &self.survey.neighbours);
         let programs = |is_proxy: bool| {
-            let programs = neighbours.iter().filter(|it| it.is_proxy == is_proxy);
+            let programs = neighbours.iter().filter(|it| proxies::is_proxy(&it.name) == is_proxy);
             let programs = programs.map(|it| format!("{} (to {})", it.name, it.nodes.join(" ")));
             Vec::from_iter(programs).join(", ")
         };
@@ -111,7 +112,7 @@ impl TargetSpec {
             let problem = format!("{}, so a partition there cannot be verified", link.cause);
             add(Topic::Links, problem, &link.fix);
         }
-        // A leader that needs votes steps down, whoever is connected to it.
+        // A leader that needs votes steps down regardless of its other connections.
         let has_voters = survey.health.reports().any(|(_, it)| it.roles.votes);
         if !survey.bypasses.is_empty() && self.traits.failover != Some(false) && !has_voters {
             let problem = format!(
@@ -131,16 +132,12 @@ impl TargetSpec {
 }
 
 impl RunSpec {
-    fn has_partitions(&self) -> bool {
-        self.workload.phases.iter().any(PhaseSpec::has_partition)
-    }
-
     /// The target's cautions that concern these faults.
     pub fn cautions(&self) -> impl Iterator<Item = Caution> {
         self.target.cautions().into_iter().filter(|it| match it.topic {
             Topic::Replication => true,
             Topic::Retention => self.workload.faults().next().is_some(),
-            Topic::Links | Topic::Bypass => self.has_partitions(),
+            Topic::Links | Topic::Bypass => self.workload.has_partitions(),
         })
     }
 
@@ -148,7 +145,7 @@ impl RunSpec {
     pub fn has_only_open_links(&self) -> bool {
         let open = BTreeSet::from_iter(self.target.survey.open_links.iter().map(|it| &it.ends));
         let nodes = self.target.nodes.all().len();
-        self.has_partitions()
+        self.workload.has_partitions()
             && !self.names_clients()
             && nodes > 1
             && open.len() == nodes * (nodes - 1) / 2

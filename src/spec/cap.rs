@@ -24,7 +24,7 @@ impl PhaseSpec {
 }
 
 impl WorkloadSpec {
-    /// Whether it expects a CAP verdict, or has the checks that ask for one.
+    /// Whether the run tries to measure a CAP verdict: it expects one, or has the checks for one.
     pub fn wants_cap_verdict(&self) -> bool {
         let is_expected = expect::verdicts(&self.expect).any(|kind| kind != Kind::Inconclusive);
         !self.is_of_promise()
@@ -40,6 +40,13 @@ impl WorkloadSpec {
 }
 
 impl RunSpec {
+    /// Whether the workload expects a CAP verdict, or lists `available` itself.
+    pub fn asks_about_cap(&self) -> bool {
+        expect::verdicts(&self.workload.expect).next().is_some()
+            || self.workload.checks.contains(&Check::Available)
+                && !self.decisions.advisory_available
+    }
+
     pub fn failover(&self) -> Failover {
         match self.target.traits.failover {
             Some(false) => Failover::Never,

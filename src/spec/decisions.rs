@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::transactions::Model;
 
-use super::{Check, RunSpec};
+use super::{Change, Check, RunSpec};
 use crate::support::text;
 
 /// The default is that of a workload without `adapt`, run without flags.
@@ -17,6 +17,18 @@ pub(crate) struct Decisions {
     /// Only `adapt` asks for `durable`, so an undecided result is a warning.
     #[serde(skip_serializing_if = "Not::not")]
     pub advisory_durable: bool,
+    /// `available` is only a default check, so the run passes without a CAP verdict.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub advisory_available: bool,
+    /// Why a partition cannot be judged, and the fix.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub short_partition: Option<String>,
+    /// The fields and settings of the workload that are not applied as written.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<Change>,
+    /// The command of the native type that an existing cluster does not permit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub denied_command: Option<String>,
     /// The workload is an audit schedule.
     #[serde(skip_serializing_if = "Not::not")]
     pub audit: bool,

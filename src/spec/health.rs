@@ -55,6 +55,9 @@ pub(crate) struct FinalHealth {
 pub(crate) struct Comparison {
     /// Members and replication streams that are gone.
     pub missing: Vec<String>,
+    /// The same without their fixes.
+    #[serde(skip)]
+    pub losses: Vec<String>,
     /// Nodes that no longer respond, or have not caught up.
     pub undecided: Vec<String>,
     /// Differences that do no harm, such as a new leader.
@@ -144,12 +147,17 @@ impl Comparison {
         comparison
     }
 
+    fn add_loss(&mut self, loss: String, fix: &str) {
+        self.missing.push(format!("{loss} ({fix})"));
+        self.losses.push(loss);
+    }
+
     fn add_node(&mut self, node: &Name, start: &Health, end: &FinalHealth) {
         let Some(before) = start.report(node) else { return self.unchecked.push(node.to_string()) };
         let after = match end.nodes.0.get(node) {
             Some(NodeHealth::Reported(after)) => after,
             Some(NodeHealth::Down) => {
-                return self.missing.push(format!("{node} is down (start it)"));
+                return self.add_loss(format!("{node} is down"), "start it");
             }
             Some(NodeHealth::Unanswered(error)) => {
                 return self.undecided.push(format!("{node} was not checked ({error})"));
@@ -159,7 +167,7 @@ impl Comparison {
         let is_behind = after.lag(&end.goals) > before.lag(&start.offsets());
         match (before.stopped(), after.stopped()) {
             (None, Some(state)) => {
-                self.missing.push(format!("replication stopped on {node} ({state})"));
+                self.add_loss(format!("replication stopped on {node}"), state);
             }
             (Some(_), Some(_)) => self.unchanged.push(format!("no replication on {node}")),
             (Some(_), None) => self.changed.push(format!("replication resumed on {node}")),
@@ -188,7 +196,7 @@ impl Comparison {
         };
         if after.len() > before.len().max(1) && (sees_all || after.iter().any(has_left)) {
             let fix = "make the extra one a replica again";
-            self.missing.push(format!("{names} are primaries at once ({fix})"));
+            self.add_loss(format!("{names} are primaries at once"), fix);
         } else if after == before {
             self.unchanged.extend((!after.is_empty()).then(|| format!("{noun} {names}")));
         } else if after.is_empty() {
@@ -230,13 +238,14 @@ impl Comparison {
                 .keys()
                 .find(|it| (follows(start, *it), follows(end, *it)) == (Some(true), Some(false)));
             if let Some(node) = stray {
-                return self.missing.push(format!(
-                    "{node} follows no primary among the nodes (correct its source)"
-                ));
+                return self.add_loss(
+                    format!("{node} follows no primary among the nodes"),
+                    "correct its source",
+                );
             }
             let fewer = counts.find(|(_, before, after)| after < before).map(describe);
             let fewer = fewer.unwrap_or_else(|| "a member is missing".into());
-            self.missing.push(format!("{fewer} (restart or rejoin the missing ones)"));
+            self.add_loss(fewer, "restart or rejoin the missing ones");
         } else if total(end) > total(start) {
             self.changed.extend(counts.find(|(_, before, after)| after > before).map(describe));
         } else {
@@ -247,11 +256,6 @@ impl Comparison {
     /// Whether there is nothing to wait for.
     pub fn is_recovered(&self) -> bool {
         self.missing.is_empty() && self.undecided.is_empty()
-    }
-
-    /// What is missing, without the details in parentheses.
-    pub fn losses(&self) -> String {
-        Vec::from_iter(self.missing.iter().filter_map(|it| it.split(" (").next())).join("; ")
     }
 
     /// One line for the user.

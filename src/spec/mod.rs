@@ -9,6 +9,7 @@ mod behaviour;
 mod briefing;
 pub(crate) mod built_in;
 mod cap;
+mod changes;
 mod check;
 pub(crate) mod command;
 pub(crate) mod data;
@@ -57,6 +58,7 @@ pub(crate) use crate::image::spec::{
 pub(crate) use crate::support::healthcheck::Healthcheck;
 pub use behaviour::{Behaviour, word};
 pub(crate) use cap::{FAILOVER_ADVICE, FAILOVER_WAIT, LONGEST_PARTITION};
+pub(crate) use changes::{Change, ChangeKind};
 pub(crate) use check::described_checks;
 pub use check::{CHECKS, Check};
 pub(crate) use decisions::{Adaptation, Decisions};

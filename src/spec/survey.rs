@@ -7,7 +7,7 @@ use super::briefing::Topic;
 use super::command::with_command;
 use super::health::Health;
 use super::request::command;
-use super::{Adaptation, PhaseSpec, RunRequest, RunSpec, TargetRef, TargetSource};
+use super::{Adaptation, RunRequest, RunSpec, TargetRef, TargetSource};
 use crate::support::text;
 
 /// Empty for the sandbox, for a driver that cannot ask, and in the plans up to 84dd4ceb.
@@ -42,7 +42,6 @@ pub(crate) struct Survey {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Neighbour {
     pub name: String,
-    pub is_proxy: bool,
     pub nodes: Vec<Name>,
 }
 
@@ -167,7 +166,7 @@ impl RunSpec {
     /// Why the run cannot pass, if a voter is missing and the workload has partitions, or lost them because
     /// only one node was listed.
     pub fn missing_voters(&self) -> Option<String> {
-        let has_partitions = self.workload.phases.iter().any(PhaseSpec::has_partition)
+        let has_partitions = self.workload.has_partitions()
             || self.decisions.adaptations.contains(&Adaptation::SingleNode);
         let reason = self.target.survey.missing_voters().filter(|_| has_partitions)?;
         Some(format!("{reason}. {}", self.members_remedy()))

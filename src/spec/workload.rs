@@ -61,6 +61,14 @@ pub(crate) struct WorkloadSpec {
 }
 
 impl WorkloadSpec {
+    pub fn has_partitions(&self) -> bool {
+        self.phases.iter().any(PhaseSpec::has_partition)
+    }
+
+    pub fn has_transactions(&self) -> bool {
+        self.data_type.functions().any(|f| f.as_str() == "txn")
+    }
+
     pub fn upgrades(&self) -> bool {
         self.faults().any(FaultSpec::is_upgrade)
     }

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::io::{self, IsTerminal};
 use std::os::fd::AsFd;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use anstream::stream::RawStream;
 use anstream::{AutoStream, ColorChoice};
@@ -74,10 +74,25 @@ pub(crate) fn say_above(bar: &ProgressBar) {
 /// Says something on standard error. On a terminal it is broken between words; elsewhere somebody
 /// may search for it.
 pub fn say(text: impl Display) {
-    let text = text.to_string();
+    let text = concealed(text.to_string());
     match PROGRESS.get().and_then(WeakProgressBar::upgrade) {
         Some(bar) => bar.suspend(|| print_folded(&text)),
         None => print_folded(&text),
+    }
+}
+
+static CONCEALED_USER: Mutex<Option<String>> = Mutex::new(None);
+
+/// Masks this user in the URLs of all later messages. `None` ends that.
+pub(crate) fn conceal_user(user: Option<String>) {
+    *CONCEALED_USER.lock().unwrap_or_else(PoisonError::into_inner) = user;
+}
+
+/// The mask has the user's length, so that an underline stays in place.
+pub(crate) fn concealed(text: String) -> String {
+    match &*CONCEALED_USER.lock().unwrap_or_else(PoisonError::into_inner) {
+        Some(user) => text.replace(&format!("//{user}"), &format!("//{}", "*".repeat(user.len()))),
+        None => text,
     }
 }
 

@@ -12,6 +12,7 @@ settings:
   min-replicas: ["0", "1", 0 to 8]  # min-replicas-to-write
   appendonly: ["no", "yes"]      # append-only file (AOF)
   appendfsync: [everysec, always]  # fsync policy of the AOF
+  lock: [compare-and-set, set-nx]  # set-nx: SET NX PX, without a fencing token
   n: [3, 4, 5, 7, 2 to 9]        # nodes
   save: [default, "off"]         # off: no snapshots (RDB), not even at a clean shutdown
   timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, HashMap};
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Cmd, RedisConnectionInfo, RedisResult, Value as RedisValue};
-use splitbrain_checkers::history::{Function, NOT_HELD, Name};
+use splitbrain_checkers::history::{Function, NOT_HELD, Name, Value};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
@@ -40,11 +40,7 @@ const REDIRECTIONS_MAX: usize = 5;
 #[derive(Debug)]
 pub struct RedisDriver {
     login: Login,
-    reads_replica: bool,
-    /// Replicas that have to confirm each write.
-    wait: u32,
-    /// Locks are keys that are set if they are not there.
-    sets_locks: bool,
+    settings: Settings,
 }
 
 impl RedisDriver {
@@ -58,29 +54,55 @@ impl RedisDriver {
     ) -> Result<RedisDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
         let login = Login::alone("redis", config, &mut mistakes);
-        let (reads_replica, wait) = read_settings("redis", &login, settings, mistakes)?;
-        let (ways, mut mistakes) = (["compare-and-set", "set-nx"], Vec::new());
-        let sets_locks = crate::choose_if_set(settings, "lock", &ways, &mut mistakes) == Some(1);
-        match mistakes.is_empty() {
-            true => Ok(RedisDriver { login, reads_replica, wait, sets_locks }),
-            false => Err(mistakes),
-        }
+        Ok(RedisDriver { settings: Settings::read("redis", &login, settings, mistakes)?, login })
     }
 }
 
-/// The settings `read` and `wait`: whether the client's own node serves reads, and how many replicas must
-/// acknowledge each write. `mistakes` are those of the driver's section.
-fn read_settings(
-    driver: &str,
-    login: &Login,
-    settings: &BTreeMap<String, String>,
-    mut mistakes: Vec<Mistake>,
-) -> Result<(bool, u32), Vec<Mistake>> {
-    let replicas = ["0", "1", "2", "3", "4", "5", "6", "7", "8"];
-    let accepted = [("read", ["primary", "replica"].as_slice()), ("wait", replicas.as_slice())];
-    login.require_password(driver, &mut mistakes);
-    let [read, wait] = crate::choices(settings, accepted, mistakes)?;
-    Ok((read == 1, wait as u32))
+/// The settings `read`, `wait` and `lock`.
+#[derive(Debug)]
+struct Settings {
+    /// Whether the client's own node serves reads.
+    reads_replica: bool,
+    /// How many replicas must acknowledge each write.
+    wait: u32,
+    /// The native types.
+    types: Vec<&'static str>,
+}
+
+impl Settings {
+    /// `mistakes` are those of the driver's section.
+    fn read(
+        driver: &str,
+        login: &Login,
+        settings: &BTreeMap<String, String>,
+        mut mistakes: Vec<Mistake>,
+    ) -> Result<Settings, Vec<Mistake>> {
+        let replicas = ["0", "1", "2", "3", "4", "5", "6", "7", "8"];
+        let accepted = [("read", ["primary", "replica"].as_slice()), ("wait", replicas.as_slice())];
+        login.require_password(driver, &mut mistakes);
+        let lock =
+            crate::choose_if_set(settings, "lock", &["compare-and-set", "set-nx"], &mut mistakes);
+        let [read, wait] = crate::choices(settings, accepted, mistakes)?;
+        let types =
+            objects::TYPES.iter().copied().chain((lock == Some(1)).then_some(objects::LOCK));
+        Ok(Settings { reads_replica: read == 1, wait: wait as u32, types: types.collect() })
+    }
+}
+
+/// The command for one of the `objects`, or else for a register. `waits`: `WAIT` follows a write.
+fn command(objects: Option<&Objects>, request: &Request, waits: bool) -> Result<Cmd, Reply> {
+    objects.map_or_else(|| register::command(request, waits), |it| it.command(request, waits))
+}
+
+fn reply(
+    objects: Option<&Objects>,
+    request: &Request,
+    response: Result<RedisValue, Trouble>,
+) -> Reply {
+    match objects {
+        Some(objects) => objects.reply(request, response),
+        None => register::reply(&request.f, response),
+    }
 }
 
 impl RedisDriver {
@@ -91,8 +113,8 @@ impl RedisDriver {
             own: node.endpoint(PORT).to_string(),
             node: node.name.clone(),
             cluster: cluster.clone(),
-            reads_replica: self.reads_replica,
-            wait: self.wait,
+            reads_replica: self.settings.reads_replica,
+            wait: self.settings.wait,
             connections: HashMap::new(),
             replica: None,
             owners: HashMap::new(),
@@ -116,8 +138,7 @@ impl Driver for RedisDriver {
     }
 
     fn types(&self) -> Vec<&str> {
-        let lock = self.sets_locks.then_some(objects::LOCK);
-        objects::TYPES.iter().copied().chain(lock).collect()
+        self.settings.types.clone()
     }
 
     async fn connect_for(
@@ -177,11 +198,7 @@ struct RedisClient {
 #[async_trait]
 impl Client for RedisClient {
     async fn request(&mut self, request: &Request) -> Reply {
-        let command = match &self.objects {
-            Some(objects) => objects.command(request, self.wait > 0),
-            None => register::command(request, self.wait > 0),
-        };
-        let command = match command {
+        let command = match command(self.objects.as_ref(), request, self.wait > 0) {
             Ok(command) => command,
             Err(unsendable) => return unsendable,
         };
@@ -201,10 +218,7 @@ impl Client for RedisClient {
         match self.send(&request.key, &command, time).await {
             Ok((answer, address)) => match self.reply(request, Ok(answer)) {
                 Reply::Ok(value) if request.f != Function::Read => {
-                    match self.confirm(&address).await {
-                        Reply::Ok(_) => Reply::Ok(value),
-                        unconfirmed => unconfirmed,
-                    }
+                    self.confirm(&address, value).await
                 }
                 reply => reply,
             },
@@ -221,15 +235,12 @@ impl Client for RedisClient {
 
 impl RedisClient {
     fn reply(&self, request: &Request, answer: Result<RedisValue, Trouble>) -> Reply {
-        match &self.objects {
-            Some(objects) => objects.reply(request, answer),
-            None => register::reply(&request.f, answer),
-        }
+        reply(self.objects.as_ref(), request, answer)
     }
 
-    async fn confirm(&mut self, address: &str) -> Reply {
+    async fn confirm(&mut self, address: &str, result: Value) -> Reply {
         match self.connections.get_mut(address) {
-            Some(connection) => register::confirm(connection, self.wait).await,
+            Some(connection) => register::confirm(connection, self.wait, result).await,
             None => Reply::Info(format!("lost the connection to {address}")),
         }
     }

@@ -75,14 +75,18 @@ pub fn reply(f: &Function, answer: Result<RedisValue, Trouble>) -> Reply {
 
 /// Waits until `replicas` have confirmed the last write of this connection. The primary has that
 /// write by now, so too few of them leave it open whether it stays.
-pub async fn confirm(connection: &mut MultiplexedConnection, replicas: u32) -> Reply {
+pub async fn confirm(
+    connection: &mut MultiplexedConnection,
+    replicas: u32,
+    result: Value,
+) -> Reply {
     if replicas == 0 {
-        return Reply::Ok(Value::Nil);
+        return Reply::Ok(result);
     }
     let mut command = redis::cmd("WAIT");
     command.arg(replicas).arg(WAIT_LIMIT_MS);
     match command.query_async::<u32>(connection).await {
-        Ok(confirmed) if confirmed >= replicas => Reply::Ok(Value::Nil),
+        Ok(confirmed) if confirmed >= replicas => Reply::Ok(result),
         Ok(confirmed) => Reply::Info(format!(
             "WAIT: only {confirmed} of {replicas} replicas acknowledged the write"
         )),

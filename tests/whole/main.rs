@@ -12,6 +12,7 @@ mod bugs;
 mod built_in_recipes;
 mod bundle;
 mod caches;
+mod changes;
 mod check;
 mod check_host;
 mod check_isolation;

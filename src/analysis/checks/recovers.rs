@@ -78,7 +78,7 @@ fn of_cluster(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
             });
             def.finding(
                 Validity::Invalid { witness },
-                comparison.losses(),
+                comparison.losses.join("; "),
                 comparison.missing.len(),
             )
         }

@@ -48,12 +48,15 @@ impl<'d> Excuses<'d> {
     pub fn rule(&self, result: &CheckResult) -> Ruling {
         let (data, is_violated) = (self.data, result.validity.is_invalid());
         let has_cap = data.is_classified() && data.verdict.kind != Kind::Inconclusive;
+        let is_advisory = data.plan.decisions.advisory_available && !data.plan.asks_about_cap();
         let excuse = match result.role() {
             Role::Server(_) | Role::Command => return Err(self.reason(result)),
             _ if data.purpose == Purpose::Measure && is_violated => Some(INFORMATIONAL.into()),
             Role::Convergence => return self.of_replicas(result),
             // CP systems are meant to be unavailable on one side.
-            Role::Availability if is_violated || has_cap => Some(INFORMATIONAL.into()),
+            Role::Availability if is_violated || has_cap || is_advisory => {
+                Some(INFORMATIONAL.into())
+            }
             Role::Availability => self.weak.clone(),
             Role::Durability if durable::is_advisory(&data.plan, result) => {
                 Some(INFORMATIONAL.into())

@@ -145,3 +145,16 @@ fn an_anomaly_names_the_configured_level_and_attributes_no_promise() {
     let said = format!("{}: {}", data.subject(), Outcome::of(&data).headline);
     assert_eq!(said, "etcd 3.4.23 (isolation=read-committed): not serializable: 3 times");
 }
+
+#[test]
+fn a_verdict_is_required_only_if_the_workload_asks_for_it() {
+    let mut data = expecting(synthetic::consistent(), Kind::Inconclusive, &[]);
+    let available = data.findings.iter_mut().find(|it| it.role() == Role::Availability).unwrap();
+    available.validity = Validity::Unknown { reason: "too few operations".into() };
+    assert_eq!(status(&data), Unknown);
+    data.plan.decisions.advisory_available = true;
+    assert_eq!(status(&data), Pass);
+    assert_eq!(status(&expecting(data.clone(), Kind::Inconclusive, &[Kind::CP])), Unknown);
+    data.unverified = vec!["it may have been bypassed".into()];
+    assert_eq!(status(&data), Unknown);
+}

@@ -36,10 +36,10 @@ pub(super) async fn run_as_root(
     input: &[u8],
 ) -> Result<Output, AccessError> {
     let by_sudo = !geteuid().is_root();
-    let no_rights = |reason: String, mend: &str| AccessError::NoRights {
+    let no_rights = |reason: String, fix: &str| AccessError::NoRights {
         machine: machine.to_string(),
         reason,
-        mend: mend.to_string(),
+        mend: fix.to_string(),
     };
     let words = as_root(command);
     let program = system_program(&words[0]);

@@ -133,18 +133,24 @@ impl Preflight<'_> {
         units.map_err(|reasons| format!("\n{}", KeeperError::Unattended(reasons.join("\n"))))
     }
 
-    /// Other workloads must not depend on the table of the registers.
+    /// Other workloads must not depend on the table of the registers. Redis has no tables.
     fn uses_registers(&self) -> bool {
         let RunSpec { workload, target, .. } = self.plan;
         let data_type = workload.data_type;
         workload.clients > 0
             && target.operations.contains(&Function::Read)
-            && (data_type.is_of_registers() || !target.types.has(data_type))
+            && (data_type.is_of_registers()
+                || !target.types.has(data_type)
+                || target.has_driver("redis-sentinel")
+                || target.has_driver("redis-replication"))
     }
 
     async fn has_leader(&self) -> Result<(), String> {
         let nodes = self.plan.target.nodes.database_names();
-        if !self.plan.workload.faults().any(|fault| fault.has_roles(&nodes)) {
+        // Kafka's leaders are those of its topics, which the run has yet to create.
+        if self.plan.target.has_driver("kafka")
+            || !self.plan.workload.faults().any(|fault| fault.has_roles(&nodes))
+        {
             return Ok(());
         }
         let mut check = retried(async || leads(self.driver, self.cluster).await).await;

@@ -10,7 +10,6 @@ use clap::Args;
 
 use super::run::{self, RunSettings};
 use super::{again, consent, fault, runtime, unwritable};
-use crate::backend::attach::discovery;
 use crate::campaign::child_runs::{Outcome, RunError};
 use crate::cli::CommandOptions;
 use crate::plan::plan_file;
@@ -44,8 +43,7 @@ fn outcome(ChildRunArgs { results, command }: &ChildRunArgs) -> Outcome {
         again::find_nodes_again(&mut plan).map_err(RunError::new)?;
         let runtime = runtime().map_err(|_| RunError::new("cannot start the async runtime"))?;
         consent::check(&plan, &runtime).map_err(RunError::new)?;
-        runtime.block_on(discovery::survey(&mut plan.target)).map_err(RunError::new)?;
-        plan_file::fit_to_roles(&mut plan).map_err(RunError::new)?;
+        consent::fit_to_cluster(&mut plan, &runtime).map_err(RunError::new)?;
     }
     let resources = run::prepare(&mut plan, None).map_err(RunError::new)?;
     let folder = RunFolder::for_run(results, &plan)

@@ -91,8 +91,17 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
 }
 
 fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
-    runtime.block_on(discovery::survey(&mut plan.target)).map_err(refuse)?;
-    plan_file::fit_to_roles(plan).map_err(refuse)
+    let planned = plan.all_changes();
+    fit_to_cluster(plan, runtime).map_err(refuse)?;
+    outlook::say_changes(plan.all_changes().iter().filter(|it| !planned.contains(it)));
+    Ok(())
+}
+
+/// Surveys an existing cluster, and fits the plan to its roles and to the login's permissions.
+pub(super) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), String> {
+    runtime.block_on(discovery::survey(&mut plan.target))?;
+    runtime.block_on(drivers::emulation::fit_to_login(plan));
+    plan_file::fit_to_roles(plan)
 }
 
 /// Prints what the survey has found, and rejects partitions that could block nothing.
@@ -254,7 +263,7 @@ fn announcement(
         Faults::PlannedOrInjected => Some(format!("the command may inject, on any node: {kinds}")),
         Faults::Drawn => Some(format!("chosen at random for any node: {kinds}")),
     };
-    let has_no_partition = !workload.phases.iter().any(PhaseSpec::has_partition);
+    let has_no_partition = !workload.has_partitions();
     let data = faults.is_hunt().then(|| "never reset: each run gets what earlier runs left".into());
     let cluster = [
         ("engine", socket.map(|socket| socket.display().to_string())),

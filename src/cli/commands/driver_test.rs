@@ -97,7 +97,9 @@ async fn checks(
 ) -> Result<Vec<Check>, String> {
     let driver = match inside {
         Some(_) => drivers::driver(target)?,
-        None => drivers::driver_for_existing(target).await?,
+        None => {
+            drivers::driver_for_existing(&drivers::emulation::for_driver_test(target).await).await?
+        }
     };
     let mut cluster = drivers::cluster(target);
     cluster.nodes.retain(|node| target.nodes.serving().contains(&node.name));

@@ -181,12 +181,16 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
                 asked.workload
             )));
         }
-        HuntInput::Scheduled(plan) => {
-            plan.adaptation().iter().for_each(|line| say(format!("splitbrain: note: {line}")));
-        }
+        HuntInput::Scheduled(_) => {}
         // Faults whose programs are missing are skipped.
         HuntInput::Open(_) => target.forget_members(),
     }
+    let mut changes = input.plan().all_changes();
+    // A hunt that draws its schedules chooses the faults and operations itself.
+    changes.retain(|it| {
+        it.kind != crate::spec::ChangeKind::Adaptation || matches!(input, HuntInput::Scheduled(_))
+    });
+    super::outlook::say_changes(&changes);
     let is_own_recipe = target.folder.is_some()
         && target.driver.is_some()
         && !target.is_attached()

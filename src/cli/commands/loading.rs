@@ -30,6 +30,7 @@ use crate::spec::{
 use crate::support::engine;
 use crate::support::exit::Exit;
 use crate::support::screen::Screen;
+use crate::support::screen::concealed;
 use crate::workload::REGISTRY;
 
 /// What is to be run.
@@ -140,7 +141,7 @@ pub fn registry() -> Registry<'static> {
 /// Loads with the [`registry`], and prints the errors.
 pub fn with_registry<T>(load: impl FnOnce(&Registry) -> Result<T, Mistakes>) -> Result<T, Exit> {
     load(&registry()).map_err(|mistakes| {
-        eprint!("{}", mistakes.render(Screen::stderr()));
+        eprint!("{}", concealed(mistakes.render(Screen::stderr())));
         Exit::BadArguments
     })
 }

@@ -8,18 +8,29 @@ use crate::drivers::password;
 use crate::faults::partition::{Cut, CutError, union};
 use crate::faults::{FaultSpec, Roles, Timing};
 use crate::plan::{limit_warnings, partition_length};
-use crate::spec::expect::{self, LatencyWindow, Limit};
+use crate::spec::expect::{self, LatencyWindow, Limit, Quantity};
 use crate::spec::{
-    Check, FAILOVER_ADVICE, FAILOVER_WAIT, Member, Partition, PhaseSpec, RunSpec, TargetSpec,
-    cap_phases, fail_fast,
+    Change, Check, FAILOVER_ADVICE, FAILOVER_WAIT, Member, Partition, PhaseSpec, RunSpec,
+    TargetSpec, cap_phases, fail_fast,
 };
-use crate::support::{duration, netns};
+use crate::support::screen::say;
+use crate::support::{duration, netns, text};
 
-/// Why a partition that leaves a path between all nodes gives no CAP verdict.
-pub const NO_SIDES: &str = "it does not split the cluster into separate sides";
+/// Why a partition that leaves a path between all data nodes gives no CAP verdict.
+pub fn why_no_sides(target: &TargetSpec) -> String {
+    match &target.topology().data_nodes()[..] {
+        [only] => format!("only {only} has the role `data`"),
+        _ => "it does not split the cluster into separate sides".into(),
+    }
+}
 
-/// One line for each thing to know before the run: how the workload was adapted, the risks for an
-/// attached cluster, and what prevents a verdict.
+pub fn say_changes<'a>(changes: impl IntoIterator<Item = &'a Change>) {
+    changes
+        .into_iter()
+        .for_each(|it| say(format!("splitbrain: changed: {}", text::plain(&it.message))));
+}
+
+/// One line for each thing to know before the run: the risks for an existing cluster, and what prevents a verdict.
 pub fn outlook(plan: &RunSpec) -> Vec<String> {
     let views = plan.views();
     let mut each = Vec::from_iter(views.iter().map(of_workload));
@@ -31,9 +42,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
 }
 
 fn of_workload(plan: &RunSpec) -> Vec<String> {
-    let mut lines: Vec<String> =
-        plan.adaptation().into_iter().map(|line| format!("note: {line}")).collect();
-    lines.extend(fail_fast::note(plan).map(|note| format!("note: {note}")));
+    let mut lines = Vec::from_iter(fail_fast::note(plan).map(|note| format!("note: {note}")));
     lines.extend(target_warnings(&plan.target));
     let phases = &plan.workload.phases;
     let partitions: Vec<&PhaseSpec> = phases.iter().filter(|it| it.has_partition()).collect();
@@ -57,9 +66,15 @@ fn of_workload(plan: &RunSpec) -> Vec<String> {
                 .into(),
         );
     }
-    lines.extend(partition_length::warning(plan).map(|warning| format!("warning: {warning}")));
+    let is_asked = plan.asks_about_cap();
+    let needs_availability = is_asked || plan.workload.limits(Quantity::Available);
+    lines.extend(
+        partition_length::warning(plan)
+            .filter(|_| needs_availability)
+            .map(|warning| format!("warning: {warning}")),
+    );
     lines.extend(limit_warnings(plan));
-    lines.extend(failover_note(plan));
+    lines.extend(failover_note(plan).filter(|_| is_asked));
     lines.extend(BTreeSet::from_iter(phases.iter().filter_map(early_heal_note)));
     if phases.iter().any(PhaseSpec::is_fault) {
         lines.extend(expect::limits(&plan.workload.expect).filter_map(window_note));
@@ -71,7 +86,11 @@ fn of_workload(plan: &RunSpec) -> Vec<String> {
         });
     }
     let judged: Vec<&PhaseSpec> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
-    if !judged.is_empty() && !plan.workload.is_of_promise() && !plan.workload.checks.is_empty() {
+    if is_asked
+        && !judged.is_empty()
+        && !plan.workload.is_of_promise()
+        && !plan.workload.checks.is_empty()
+    {
         let reasons = why_no_verdict(plan, &judged).into_iter();
         lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
         lines.extend(verdict_warning(plan, &judged));
@@ -118,10 +137,11 @@ fn verdict_warning(plan: &RunSpec, judged: &[&PhaseSpec]) -> Option<String> {
     // A single node gets its verdict without sides.
     let needs_sides = plan.target.nodes.database().len() > 1;
     (needs_sides && judged.iter().all(|phase| without_sides(plan, phase).is_some())).then(|| {
-        format!(
-            "warning: the run cannot pass: it expects `{kind}`, but no partition splits the cluster into \
-             separate sides. Use `partition: {{ isolate: one }}`, or remove the verdict"
-        )
+        let (why, fix) = match plan.target.topology().data_nodes().len() {
+            1 => (why_no_sides(&plan.target), "Give more nodes that role"),
+            _ => ("no partition splits the cluster into separate sides".into(), "Use `partition: { isolate: one }`"),
+        };
+        format!("warning: the run cannot pass: it expects `{kind}`, but {why}. {fix}, or remove the verdict")
     })
 }
 
@@ -159,8 +179,9 @@ pub fn pod_advice(target: &TargetSpec) -> Option<&'static str> {
 /// Each reason continues the sentence "no CP or AP verdict is possible".
 fn why_no_verdict(plan: &RunSpec, partitions: &[&PhaseSpec]) -> Vec<String> {
     let joined = partitions.iter().filter_map(|phase| without_sides(plan, phase));
-    let mut reasons: Vec<String> =
-        joined.map(|Cut { name, .. }| format!(" for `{name}`: {NO_SIDES}")).collect();
+    let mut reasons: Vec<String> = joined
+        .map(|Cut { name, .. }| format!(" for `{name}`: {}", why_no_sides(&plan.target)))
+        .collect();
     let checks = &plan.workload.checks;
     if !checks.contains(&Check::Linearizable) {
         reasons.push(": the workload does not check `linearizable`".into());

@@ -65,6 +65,10 @@ pub(crate) fn execute(
     }
 }
 
+fn asks_about_cap(plan: &RunSpec) -> bool {
+    plan.views().iter().any(RunSpec::asks_about_cap)
+}
+
 /// For kills that `run` would reject.
 fn supervision_warning(plan: &RunSpec) -> Option<String> {
     let runtime = plan.target.is_attached().then(super::runtime)?.ok()?;
@@ -76,7 +80,8 @@ pub(crate) fn partitions(plan: &RunSpec, phase: &PhaseSpec, with_rules: bool) ->
     let partitions = phase.faults().iter().filter(|fault| fault.shape().is_some());
     let rules = partitions.map(|fault| describe(plan, fault, with_rules));
     let note = outlook::without_sides(plan, phase)
-        .map(|_| format!("no CP or AP verdict: {}\n", outlook::NO_SIDES));
+        .filter(|_| asks_about_cap(plan))
+        .map(|_| format!("no CP or AP verdict: {}\n", outlook::why_no_sides(&plan.target)));
     note.into_iter().chain(rules).collect()
 }
 
@@ -111,7 +116,7 @@ fn describe(plan: &RunSpec, partition: &FaultSpec, with_rules: bool) -> String {
         text += &format!("sides: {}\n", sides.join(" | "));
     }
     let mut text = topology.labelled(&text);
-    if !partition.is_cap_partition(&nodes) && plan.workload.clients > 0 {
+    if !partition.is_cap_partition(&nodes) && asks_about_cap(plan) {
         text.insert_str(0, "no CP or AP verdict: it blocks only ports or clients\n");
     }
     if !with_rules {

@@ -94,6 +94,7 @@ pub(super) fn play(
 ) -> Result<Conclusion, Exit> {
     let resources = prepare(&mut plan, console.as_ref()).map_err(refuse)?;
     let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
+    super::outlook::say_changes(&plan.all_changes());
     for told in if is_interactive { target_warnings(&plan.target) } else { outlook(&plan) } {
         screen::say(format!("splitbrain: {told}"));
     }

@@ -2,6 +2,7 @@
 
 mod adapt;
 mod alternatives;
+mod changes;
 mod extension;
 mod files;
 mod input;
@@ -9,6 +10,7 @@ mod join;
 pub mod kinds;
 mod member_settings;
 mod node_count;
+mod other_target;
 pub mod planner;
 mod read;
 mod resolve;

@@ -17,7 +17,7 @@ use crate::plan::workload::data::DataFields;
 use crate::plan::workload::members::Selected;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::command::UserCommand;
-use crate::spec::{RatePolicy, RunRequest, RunSpec, WorkloadSpec};
+use crate::spec::{Check, RatePolicy, RunRequest, RunSpec, WorkloadSpec};
 
 /// All its requests must name the same target.
 pub(crate) struct Planner {
@@ -111,7 +111,13 @@ pub(super) fn draft(workload: &WorkloadSpec, name: &str, seed: u64) -> Read<Draf
     let (data, unclear) = (DataFields::of(workload.data), Unclear::default());
     let mut draft = Draft { workload, data, unclear, ..Draft::new(name, seed) };
     // Planning adapts these if a file omits them.
-    for field in [Subject::Operations, Subject::Keys, Subject::Timeout, Subject::Checks] {
+    for field in [
+        Subject::Operations,
+        Subject::Keys,
+        Subject::Timeout,
+        Subject::Checks,
+        Subject::Check(Check::Available),
+    ] {
         draft.put(field, &(0..0));
     }
     Read { reader: Reader::new(&Source::new("generated workload", name)), value: draft }

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use super::changes::Original;
 use super::input::{self, Opened, Read};
 use super::join::Origin;
 use super::kinds::Kind;
 use super::node_count::Assignment;
+use super::other_target::NamedTarget;
 use super::planner::{self, Cache};
 use super::{Context, Purpose, member_settings, node_count, search_space, top_level};
 use crate::document::Node;
@@ -15,14 +17,14 @@ use crate::faults::restart::Settings;
 use crate::plan::arguments::Arguments;
 use crate::plan::registry::Registry;
 use crate::plan::rules::{Cluster, Subject};
-use crate::plan::target::config;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::target::versions::rebase;
 use crate::plan::workload::adapt::decisions::{Feature, features};
 use crate::plan::workload::members::{self, Selected};
+use crate::plan::workload::own_target::Choice;
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in};
+use crate::spec::{Change, Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in};
 
 /// The two files, as far as they could be read.
 pub struct Inputs {
@@ -33,6 +35,10 @@ pub struct Inputs {
     pub written: Option<BTreeSet<Subject>>,
     /// Of a workload with `adapt`, before it is changed.
     pub features: Option<Vec<Feature>>,
+    /// `None` for a built-in workload, which the user did not write.
+    pub original: Option<Original>,
+    /// Of the target and its settings.
+    pub changes: Vec<Change>,
     /// Syntax errors. All other mistakes are with the readers.
     pub mistakes: Vec<Mistake>,
     /// The workload's own `set`.
@@ -137,7 +143,9 @@ pub fn files<'a>(
 
     let mut request = request.clone();
     let own = workload.as_ref().map(|read| read.value.own_targets.beside(&line, &arguments));
-    let mut own = own.unwrap_or_default();
+    let Choice { named: mut own, config, is_replaced, overridden } = own.unwrap_or_default();
+    let original = workload.as_ref().filter(|_| !is_built_in).map(|it| Original::of(&it.value));
+    let mut changes = if is_built_in { Vec::new() } else { overridden };
     let target = match (&own.target, &workload) {
         (Some((written, bytes)), Some(Read { reader, .. })) if !names_target => {
             request.target = own_target(written, &request.workload, is_built_in, registry);
@@ -155,16 +163,20 @@ pub fn files<'a>(
         return Err(Mistakes::new(read.reader.into_mistakes()));
     }
     if let Some(recipe) = recipe.as_ref().filter(|_| names_target) {
-        // The cluster that the command line names was started with settings of its own.
-        own.omit_settings(&recipe.value.1.decided_at_start);
+        let members = selected.as_ref().map(|it| it.all.clone()).unwrap_or_default();
+        let (recipe, of_line) = (&recipe.value.1, &arguments.named.set);
+        let target = NamedTarget { recipe, is_other: is_replaced, of_line, members: &members };
+        changes.extend(target.filter(&mut own.set));
+        // A workload's own settings take precedence over the shared ones.
+        let target = NamedTarget { of_line: &[], ..target };
+        changes.extend(selected.iter_mut().flat_map(|it| target.filter(&mut it.set)));
     }
     if let Some((workload, recipe)) = workload.as_mut().zip(recipe.as_mut()) {
         let (name, recipe) = &mut recipe.value;
         let draft = &workload.value;
-        let is_for_target = arguments.control.is_none() || !draft.own_targets.control_is_other();
-        let field = draft.entry(config::FIELD.0).filter(|_| is_for_target);
+
         workload.value.workload.config = recipe.add_config(
-            (&workload.reader, field, &draft.workload.config),
+            (&workload.reader, &config, &draft.workload.config),
             (&line, &arguments.config),
         );
         // Settings change the number of nodes, but not their names.
@@ -190,7 +202,17 @@ pub fn files<'a>(
     let features = workload.as_ref().and_then(|read| features(&read.value));
     Ok((
         context,
-        Inputs { workload, recipe, written, features, mistakes, own_settings: own.set, member },
+        Inputs {
+            workload,
+            recipe,
+            written,
+            features,
+            original,
+            changes,
+            mistakes,
+            own_settings: own.set,
+            member,
+        },
     ))
 }
 

@@ -5,20 +5,21 @@ use super::{Context, Loaded};
 use crate::document::mistakes::Mistakes;
 use crate::plan::rules::admin;
 use crate::plan::workload::adapt::allow_for_backoff;
-use crate::plan::workload::adapt::decisions;
+use crate::plan::workload::adapt::{decisions, partition_length};
 use crate::plan::workload::{draw, read_built_in};
 use crate::spec::command::UserCommand;
-use crate::spec::{Adaptation, Decisions, RunSpec};
+use crate::spec::{Adaptation, Check, Decisions, RunSpec};
 
 pub fn resolve(
     Context { line, mut request, seed, .. }: Context,
-    Inputs { workload, recipe, written, features, member, mut mistakes, .. }: Inputs,
+    Inputs { workload, recipe, written, features, original, changes, member, mut mistakes, .. }: Inputs,
     Configured { cluster, target, origin, .. }: Configured,
     command: Option<UserCommand>,
 ) -> Result<Loaded, Mistakes> {
     let rotates = workload.as_ref().is_some_and(|read| read.value.unrotated.is_some());
     let may_await_recovery =
         workload.as_ref().is_some_and(|read| read.value.entry("await-recovery").is_none());
+    let lists_available = workload.as_ref().is_some_and(|read| read.value.lists(Check::Available));
     let is_finding = workload.as_ref().is_some_and(|read| read.value.is_finding());
     let workload = workload.map(|read| read.finish(&mut mistakes).workload);
     let recipe = recipe.map(|read| read.finish(&mut mistakes).1);
@@ -63,5 +64,10 @@ pub fn resolve(
     if rotates && !plan.decisions.adaptations.contains(&Adaptation::NoLeader) {
         plan.decisions.adaptations.push(Adaptation::NoLeader);
     }
+    plan.decisions.advisory_available =
+        plan.workload.checks.contains(&Check::Available) && !lists_available;
+    plan.decisions.short_partition = partition_length::shortfall(&plan);
+    plan.decisions.changes =
+        changes.into_iter().chain(original.iter().flat_map(|it| it.compare(&plan))).collect();
     Ok(Loaded { plan, cluster, recipe, written, origin })
 }

@@ -66,7 +66,7 @@ pub fn problems(
             "add a phase such as `- { kill: leader, for: 8s }`, or limit `outage`",
         ),
         Needs::Cut => (
-            unclear.phases || workload.phases.iter().any(PhaseSpec::has_partition),
+            unclear.phases || workload.has_partitions(),
             "the workload has no partition",
             "add a phase such as `- { partition: { isolate: one }, for: 8s }`, or use \
              `uptime` or `untouched`, which suit any fault",
@@ -143,7 +143,7 @@ fn selects_nothing(
     let hits_all = |fault: &FaultSpec| {
         fault.target == FaultTarget::Nodes(Choice::All) && fault.timing.rolling.is_zero()
     };
-    let has_partition = workload.phases.iter().any(PhaseSpec::has_partition);
+    let has_partition = workload.has_partitions();
     let is_recovery = matches!(limit.figure.quantity, Quantity::ReadsBack | Quantity::WritesBack);
     let stops = Vec::from_iter(workload.faults().filter(|fault| fault.stops_servers()));
     if limit.figure.quantity == Quantity::Failover
@@ -227,7 +227,7 @@ fn without_cuts(kind: Kind, workload: &WorkloadSpec) -> Vec<(String, String)> {
              other faults, `link: { regions }` is a fault",
             format!("move `regions` to `network:`, or use {LIMIT}"),
         ),
-        (true, false) if has_delay && workload.phases.iter().any(PhaseSpec::has_partition) => (
+        (true, false) if has_delay && workload.has_partitions() => (
             "no partition of this workload qualifies for a CAP verdict: a `link` delay is a fault",
             "move the delays to `network: { delay: 40ms }`, or to its `regions` and `distances`, \
              and give the partition a phase of its own"

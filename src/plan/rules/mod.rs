@@ -387,14 +387,14 @@ fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
                 "add `- settle: 10s` as the last phase",
             ),
             Check::Available if !unclear.phases => needs(
-                workload.phases.iter().any(PhaseSpec::has_partition),
+                workload.has_partitions(),
                 "requires a partition",
                 "add `- { partition: { isolate: one }, for: 8s }`, or remove the check",
             ),
             _ => {}
         }
         if check == Check::Available
-            && workload.phases.iter().any(PhaseSpec::has_partition)
+            && workload.has_partitions()
             && cap_phases(&workload.phases).is_empty()
             && !unclear.phases
         {

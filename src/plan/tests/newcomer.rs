@@ -1,5 +1,6 @@
 //! What people write who begin: one cause is one mistake, and what has an obvious meaning is taken.
 
+mod changes;
 mod examples;
 mod limits;
 mod spellings;
@@ -13,19 +14,18 @@ use crate::spec::RunRequest;
 
 /// Plans with the real targets and drivers. A `target` of several lines is the text of a file.
 fn plan(workload: &str, target: &str, set: &[&str]) -> Result<super::RunSpec, Mistakes> {
+    let set = set.iter().map(ToString::to_string).collect();
+    plan_with(workload, target, RunRequest { set, seed: Some(1), ..RunRequest::default() })
+}
+
+fn plan_with(workload: &str, target: &str, flags: RunRequest) -> Result<super::RunSpec, Mistakes> {
     let directory = tempfile::tempdir().unwrap();
     let file = |name: &str, text: &str| {
         std::fs::write(directory.path().join(name), text).unwrap();
         directory.path().join(name).display().to_string()
     };
     let target = if target.contains('\n') { file("t.yaml", target) } else { target.into() };
-    let request = RunRequest {
-        workload: file("w.yaml", workload),
-        target: target.into(),
-        set: set.iter().map(ToString::to_string).collect(),
-        seed: Some(1),
-        ..RunRequest::default()
-    };
+    let request = RunRequest { workload: file("w.yaml", workload), target: target.into(), ..flags };
     with_registry(|registry| Ok(load_spec(&request, registry))).unwrap()
 }
 

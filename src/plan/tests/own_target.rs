@@ -48,8 +48,7 @@ fn the_command_line_wins_over_the_control_and_that_over_the_rest() {
     runs(asked(OWN, "", &[], true), "store", "serializable", "quorum");
     runs(asked(OWN, "", &["mode=single"], true), "store", "serializable", "single");
     runs(asked(OWN, "store", &["read=linearizable"], false), "store", "linearizable", "single");
-    // Settings of another target say nothing of this one.
-    runs(asked(OWN, "other", &[], false), "other", "linearizable", "quorum");
+    runs(asked(OWN, "other", &[], false), "other", "serializable", "single");
     let control = OWN.replace("set: { mode: quorum }", "target: other, set: { mode: single }");
     runs(asked(&control, "", &[], true), "other", "linearizable", "single");
     runs(asked("set: { mode: single }\n", "store", &[], false), "store", "linearizable", "single");

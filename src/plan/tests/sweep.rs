@@ -39,6 +39,11 @@ fn planned_like_its_copy(workload: &str, case: Case) -> Option<RunSpec> {
     let unnamed = |mut plan: RunSpec| {
         plan.request.workload.clear();
         plan.workload.name.clear();
+        // Only a file has changed fields, and can be edited to lengthen a partition.
+        let members = plan.workload.members.iter_mut().map(|it| &mut it.decisions);
+        for it in members.chain([&mut plan.decisions]) {
+            (it.changes, it.short_partition) = Default::default();
+        }
         plan
     };
     let (original, copy) = (planned(workload, case), planned(copy.to_str().unwrap(), case));

@@ -43,7 +43,7 @@ use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::replication;
 use crate::plan::yaml::shape::{Shape, names};
 use crate::plan::yaml::values;
-use crate::spec::{PhaseSpec, RatePolicy, WorkloadSpec, built_in};
+use crate::spec::{Check, PhaseSpec, RatePolicy, WorkloadSpec, built_in};
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
 use adapt::mode::{self, Mode};
 use data::DataFields;
@@ -215,8 +215,13 @@ impl Draft {
         self.entries.iter().find(|entry| entry.key == key)
     }
 
+    /// Whether the file names the check, which is then no default.
+    pub fn lists(&self, check: Check) -> bool {
+        self.places.contains_key(&Subject::Check(check))
+    }
+
     pub fn has_transactions(&self) -> bool {
-        self.workload.data_type.functions().any(|f| f.as_str() == "txn")
+        self.workload.has_transactions()
     }
 
     pub fn put(&mut self, subject: Subject, bytes: &Range<usize>) {

@@ -4,15 +4,17 @@ use std::ops::Range;
 
 use crate::document::Entry;
 use crate::plan::arguments::{Arguments, Named};
+use crate::plan::target::config;
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::TargetRef;
+use crate::spec::{Change, ChangeKind, TargetRef};
 
 pub const CONTROL: Schema = Schema {
     what: "`control`",
     fields: &[
         ("target", "postgres", Shape::Text),
         ("set", "{ isolation: serializable }", Shape::Named(&Shape::Text)),
+        config::FIELD,
     ],
 };
 
@@ -20,25 +22,35 @@ pub const CONTROL: Schema = Schema {
 pub type Written = (String, Range<usize>);
 
 /// What a workload says of its target.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default)]
 pub struct OwnTargets {
     usual: Named,
     control: Option<Named>,
+    config: Option<Entry>,
+    control_config: Option<Entry>,
+}
+
+/// What applies of [`OwnTargets`] beside the command line.
+#[derive(Default)]
+pub struct Choice {
+    pub named: Named,
+    /// The fields `config`. Later ones take precedence.
+    pub config: Vec<Entry>,
+    /// Whether `--target` names another target.
+    pub is_replaced: bool,
+    /// What a flag or the control overrides.
+    pub overridden: Vec<Change>,
 }
 
 impl OwnTargets {
     pub fn has_target(&self) -> bool {
         self.usual.target.is_some()
     }
-
-    /// Whether the control runs another target, to which the workload's `config` does not apply.
-    pub fn control_is_other(&self) -> bool {
-        self.control.as_ref().is_some_and(|control| self.usual.is_of_another_than(control))
-    }
 }
 
 /// Reads `target`, `set` and `control`; mistakes are with the reader.
 pub fn read(reader: &Reader, fields: &Fields) -> OwnTargets {
+    let mut control_config = None;
     let control = fields.get("control").and_then(|entry| {
         let fields = reader.fields(&entry.value, &entry.key_bytes, &CONTROL)?;
         if fields.all().is_empty() {
@@ -50,9 +62,11 @@ pub fn read(reader: &Reader, fields: &Fields) -> OwnTargets {
                 passes: `control: { set: { NAME: VALUE } }`",
             );
         }
+        control_config = fields.get(config::FIELD.0).cloned();
         Some(one(reader, &fields))
     });
-    OwnTargets { usual: one(reader, fields), control }
+    let config = fields.get(config::FIELD.0).cloned();
+    OwnTargets { usual: one(reader, fields), control, config, control_config }
 }
 
 fn one(reader: &Reader, fields: &Fields) -> Named {
@@ -78,8 +92,9 @@ pub fn settings(reader: &Reader, field: Option<&Entry>) -> Vec<Written> {
 impl OwnTargets {
     /// What counts of them beside the command line, which wins over the control, as that wins over the
     /// rest.
-    pub fn beside(&self, line: &Reader, arguments: &Arguments) -> Named {
-        let mut own = self.usual.clone();
+    pub fn beside(&self, line: &Reader, arguments: &Arguments) -> Choice {
+        let (mut own, mut config, mut overridden) =
+            (self.usual.clone(), Vec::from_iter(self.config.clone()), Vec::new());
         let asked = &arguments.named;
         match (&arguments.control, &self.control) {
             (Some(bytes), None) => {
@@ -88,7 +103,15 @@ impl OwnTargets {
                 line.refuse(bytes, "the workload has no `control`", accepted);
             }
             (Some(bytes), Some(control)) => {
-                own.set = own.left_by(control);
+                if own.is_of_another_than(control) {
+                    let why = "the control has another target";
+                    overridden.extend(own.set.drain(..).map(|(set, _)| not_applied(&set, why)));
+                    overridden.extend(config.pop().map(|_| {
+                        ChangeKind::Config.with(format!("`config` is not applied: {why}"))
+                    }));
+                }
+                overridden.extend(own.yield_to(control, "the control"));
+                config.extend(self.control_config.clone());
                 own.set.extend(control.set.clone());
                 own.target = control.target.clone().or(own.target);
                 let overrides_version = (control.target.iter().zip(&asked.target))
@@ -106,29 +129,44 @@ impl OwnTargets {
                             `splitbrain list targets`)";
             line.refuse(&arguments.workload, format!("no target given for `{workload}`"), accepted);
         }
-        own.set = own.left_by(asked);
-        own
+        overridden.extend(own.yield_to(asked, "the command line"));
+        Choice { is_replaced: own.is_of_another_than(asked), named: own, config, overridden }
     }
 }
 
 impl Named {
-    pub fn omit_settings(&mut self, names: &[String]) {
-        self.set.retain(|(set, _)| !names.iter().any(|omitted| omitted == name(set)));
-    }
-
     /// A flag such as `--attach` supplies other nodes, but the target and its settings stay the same.
     fn is_of_another_than(&self, other: &Named) -> bool {
         let both = self.target.as_ref().zip(other.target.as_ref());
         both.is_some_and(|((one, _), (other, _))| one.base != other.base)
     }
 
-    /// The settings that count where `winner` says something, too: none if that is of another target.
-    fn left_by(&self, winner: &Named) -> Vec<Written> {
-        let is_set = |set: &str| winner.set.iter().any(|(other, _)| name(other) == name(set));
-        let is_other = self.is_of_another_than(winner);
-        let left = self.set.iter().filter(|(set, _)| !is_other && !is_set(set));
-        left.cloned().collect()
+    /// Removes the settings that `winner` has too. Returns where the two differ.
+    fn yield_to(&mut self, winner: &Named, who: &str) -> Vec<Change> {
+        let mut changes = Vec::new();
+        if let Some(((old, _), (new, _))) = self.target.as_ref().zip(winner.target.as_ref())
+            && (&old.base, &old.versions) != (&new.base, &new.versions)
+        {
+            changes.push(
+                ChangeKind::Field.with(format!("`target: {old}` is replaced by that of {who}")),
+            );
+        }
+        self.set.retain(|(set, _)| {
+            let other = winner.set.iter().map(|it| &it.0).find(|other| name(other) == name(set));
+            changes.extend(
+                other
+                    .filter(|it| *it != set)
+                    .map(|it| not_applied(set, &format!("{who} has `{it}`"))),
+            );
+            other.is_none()
+        });
+        changes
     }
+}
+
+/// The change for this `NAME=VALUE`.
+pub(crate) fn not_applied(set: &str, why: &str) -> Change {
+    ChangeKind::Setting.with(format!("`{set}` is not applied: {why}"))
 }
 
 /// The name in `NAME=VALUE`.

@@ -78,12 +78,12 @@ fn a_failed_run_mentions_a_missing_verdict_only_on_request_and_below_its_steps()
     data.verdict.expected = Some(splitbrain_checkers::verdict::Kind::CP);
     let summary = terminal(&data, Screen::PLAIN);
     let (header, rest) = summary.split_once("\n\n").unwrap();
-    assert!(!header.contains("CAP") && rest.contains("CAP not determined: too few"), "{summary}");
+    assert!(!header.contains("CAP") && rest.contains("CAP not measured: too few"), "{summary}");
     data.verdict.expected = None;
     data.findings.retain(|it| it.role() != crate::analysis::Role::Availability);
-    assert!(!terminal(&data, Screen::PLAIN).contains("not determined"));
+    assert!(!terminal(&data, Screen::PLAIN).contains("not measured"));
     data.outcome.status = Status::Unknown;
-    assert!(terminal(&data, Screen::PLAIN).contains("not determined: too few"));
+    assert!(terminal(&data, Screen::PLAIN).contains("not measured: too few"));
 }
 
 #[test]

@@ -23,6 +23,7 @@ pub(crate) fn terminal(workloads: &Workloads, screen: Screen) -> String {
     let outcome = workloads.outcome();
     let headline = format!("{}: {}", worst.scope.target_and_version(), outcome.headline);
     let header = single::status_lines(outcome.status, 0, &headline, screen);
+    let header = [header, single::changes(&workloads.changes(), screen)].concat();
     let mut overviews = Vec::from_iter(workloads.data().map(Overview::of));
     let mut notes = Vec::from_iter(overviews.iter_mut().map(|it| mem::take(&mut it.notes)));
     let common = single::notes(&Member::take_common(&mut notes), screen);
@@ -30,7 +31,7 @@ pub(crate) fn terminal(workloads: &Workloads, screen: Screen) -> String {
     parts.extend(tables(workloads, screen));
     parts.extend((!common.is_empty()).then(|| text::ended(&common)));
     for ((data, overview), notes) in workloads.data().zip(overviews).zip(notes) {
-        let overview = Overview { notes, ..overview };
+        let overview = Overview { notes, changes: Vec::new(), ..overview };
         parts.push(match data.outcome.status {
             Status::Pass => single::checks_only(&overview, screen),
             _ => single::of_overview(data, &overview, Vec::new(), screen),

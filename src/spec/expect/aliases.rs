@@ -4,7 +4,7 @@
 use splitbrain_checkers::availability::Class;
 
 use super::{FIGURES, Figure, Quantity, SIGNS};
-use crate::spec::{PhaseSpec, WorkloadSpec};
+use crate::spec::WorkloadSpec;
 use crate::support::duration;
 use crate::support::names::canonical;
 
@@ -43,7 +43,7 @@ pub(crate) const ALIASES: [Alias; 3] = [
 
 /// The metric that a bound on availability limits.
 pub(crate) fn availability(workload: &WorkloadSpec) -> &'static str {
-    if workload.phases.iter().any(PhaseSpec::has_partition) { "available" } else { "uptime" }
+    if workload.has_partitions() { "available" } else { "uptime" }
 }
 
 /// The metric of this name or synonym.

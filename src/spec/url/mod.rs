@@ -78,6 +78,10 @@ impl ConnectionUrl {
         Ok(first)
     }
 
+    pub fn encoded_user(&self) -> Option<String> {
+        Some(utf8_percent_encode(self.user.as_ref()?, RESERVED).to_string())
+    }
+
     /// The variable that has the password.
     pub fn password_variable(&self) -> &'static str {
         self.protocol.password_variable(self.user.is_some())
@@ -171,11 +175,11 @@ fn decode(text: &str) -> Option<String> {
 
 impl fmt::Display for ConnectionUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ConnectionUrl { protocol, user, hosts, database, auth_source, tls } = self;
+        let ConnectionUrl { protocol, user: _, hosts, database, auth_source, tls } = self;
         write!(f, "{}://", protocol.scheme())?;
-        if let Some(user) = user {
+        if let Some(user) = self.encoded_user() {
             let colon = if protocol.allows_lone_password() { ":" } else { "" };
-            write!(f, "{}{colon}@", utf8_percent_encode(user, RESERVED))?;
+            write!(f, "{user}{colon}@")?;
         }
         f.write_str(&hosts.join(","))?;
         database.iter().try_for_each(|it| write!(f, "/{}", utf8_percent_encode(it, RESERVED)))?;

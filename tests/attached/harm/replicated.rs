@@ -164,6 +164,68 @@ fn redis_clients_do_not_follow_a_replica_into_another_cluster() {
 
 #[test]
 #[ignore = "long: make test-all"]
+fn redis_clients_leave_a_demoted_primary_and_do_not_follow_it_into_another_cluster() {
+    need("redis-server", "redis-server");
+    let cluster = QuickStart::new("redis-chain");
+    cluster.shell.succeed("redis-server --port 6390 --daemonize yes --dbfilename other.rdb");
+    let damage = "sleep 1; redis-cli config set replica-read-only no; redis-cli replicaof 127.0.0.1 6390; sleep 2; \
+                  redis-cli config resetstat; sleep 2; kill $run";
+    cluster.run_with_damage(&["healthy: 1m"], "redis://localhost", "invoke", damage);
+    for port in [6379, 6390] {
+        let commands = cluster.shell.succeed(&format!("redis-cli -p {port} info commandstats"));
+        assert!(!commands.contains("_set:"), "{port}: {commands}");
+    }
+}
+
+#[test]
+fn a_redis_counter_is_native_unless_the_login_lacks_its_command() {
+    need("redis-server", "redis-server");
+    let shell = &QuickStart::new("redis-chain").shell;
+    for (denied, is_native) in [("-incrby", false), ("-incrby -multi", false), ("-multi", true)] {
+        shell.succeed(&format!(
+            "for port in 6379 6380 6381; do redis-cli -p $port acl setuser app on '>p' '~*' '&*' +@all {denied}; done"
+        ));
+        let run = shell.run(
+            "{ type: counter, phases: [healthy: 2s] }",
+            "--yes --attach redis://app:p@localhost",
+        );
+        assert!(
+            run.exit == 0 && (run.verdict["changes"][0]["kind"] != "emulation") == is_native,
+            "{}",
+            run.story()
+        );
+        let commands = shell.succeed("redis-cli info commandstats");
+        assert_eq!(
+            commands.contains("_incrby:") && !commands.contains("_incrby:calls=0"),
+            is_native
+        );
+    }
+    for flags in ["", "--attach", "--rate x --attach"] {
+        let command = format!(
+            "! REDISCLI_AUTH=p splitbrain run counter --yes {flags} redis://hush@localhost 2>&1"
+        );
+        assert!(!shell.succeed(&command).contains("hush"), "{command}");
+    }
+}
+
+#[cfg(feature = "postgres")]
+#[test]
+#[ignore = "long: make test-all"]
+fn both_primaries_are_cleaned_after_a_promotion() {
+    need("/usr/lib/postgresql", "postgresql");
+    let cluster = QuickStart::new("postgres");
+    let damage = "sleep 1; psql -h 127.0.0.1 -p 5433 -U postgres -c 'SELECT pg_promote()'; sleep 1; kill $run";
+    let run = cluster.run_with_damage(&["healthy: 1m"], "postgres://localhost", "invoke", damage);
+    let is_clean = || !succeed(&mut cluster.script("copies")).contains("splitbrain");
+    assert!(
+        summary(&run).contains("primaries at once") && holds_within(REPLICATION, is_clean),
+        "{}",
+        run.story()
+    );
+}
+
+#[test]
+#[ignore = "long: make test-all"]
 fn etcd_is_unharmed() {
     need("etcdctl", "etcd-client");
     QuickStart::new("etcd").assert_unharmed_by("127.0.0.1:2379");

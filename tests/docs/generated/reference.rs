@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::program::Program;
 use super::{fenced, header, row};
 
-const TYPES: [&str; 6] = ["register", "set", "queue", "log", "watch", "bank"];
+const TYPES: [&str; 8] = ["register", "set", "counter", "queue", "lock", "log", "watch", "bank"];
 /// A column's title, and its fault.
 const FAULTS: [(&str, &str); 4] = [
     ("kill", "kill: one"),
@@ -58,14 +58,16 @@ pub fn support() -> String {
             std::fs::write(program.directory().join("workload.yaml"), workload).unwrap();
             let output = program.output(&["plan", "workload.yaml", "--target", name]);
             assert!(matches!(output.status.code(), Some(0 | 254)), "{name}: {output:?}");
-            output.status.success()
+            let is_emulated = String::from_utf8_lossy(&output.stdout).contains("is emulated");
+            output.status.success().then_some(if is_emulated { "emulated" } else { "native" })
         };
         let types = TYPES.map(|it| accepts(it, "healthy: 3s"));
         // `maelstrom` accepts nothing without a program.
-        let Some(first) = types.iter().position(|it| *it) else { continue };
-        let faults = FAULTS.map(|(_, it)| accepts(TYPES[first], &format!("{it}, for: 5s")));
+        let Some(first) = types.iter().position(Option::is_some) else { continue };
+        let faults =
+            FAULTS.map(|(_, it)| accepts(TYPES[first], &format!("{it}, for: 5s")).and(Some("yes")));
         let link = format!("[{name}](#{})", name.replace('.', ""));
-        let marks = types.iter().chain(&faults).map(|it| if *it { "yes" } else { "-" });
+        let marks = types.iter().chain(&faults).map(|it| it.unwrap_or("-"));
         text += &row(&Vec::from_iter([link.as_str()].into_iter().chain(marks)));
     }
     text

@@ -53,6 +53,13 @@ impl<'a> Inquiry<'a> {
     }
 }
 
+/// Whether the target's first node reports its members.
+pub(crate) async fn responds(target: &TargetSpec) -> bool {
+    let cluster = drivers::cluster(target);
+    let Some(node) = cluster.nodes.first() else { return false };
+    matches!(ask_with(drivers::driver(target), &cluster, node).await, Some(Ok(_)))
+}
+
 /// As [`Inquiry::ask`], with this driver.
 pub async fn ask_with(
     driver: Result<Arc<dyn Driver>, String>,

@@ -19,5 +19,6 @@ mod survey;
 
 pub(crate) use explore::{Discovered, Obstacle, Place, discover};
 pub(crate) use health::health;
+pub(crate) use inquiry::responds;
 pub(crate) use listener::listener;
 pub(crate) use survey::survey;

@@ -12,7 +12,6 @@ use crate::backend::attach::{processes, sockets};
 use crate::spec::{Neighbour, OpenLink, TargetSpec};
 use crate::support::moves::Moves;
 use crate::support::netns;
-use crate::support::proxies::is_proxy;
 
 /// The connections of this host, and the nodes at their ends.
 pub struct Connections {
@@ -56,11 +55,8 @@ impl Connections {
                 add(&ip.to_string(), self.node_of(connection.process));
             }
         }
-        let neighbour = |(name, nodes): (String, _)| Neighbour {
-            is_proxy: is_proxy(&name),
-            name,
-            nodes: Vec::from_iter(nodes),
-        };
+        let neighbour =
+            |(name, nodes): (String, _)| Neighbour { name, nodes: Vec::from_iter(nodes) };
         // A server that is not a node is a missing member, or belongs to another cluster.
         for (_, end) in &self.nodes {
             if let NodeEnd::Processes(own) = end {
@@ -146,7 +142,9 @@ mod tests {
             ["n1 and n2 are connected by a Unix socket", "n3 reaches n1 through `haproxy`"]
         );
         let neighbours = connections.neighbours();
-        let neighbours = neighbours.iter().map(|it| (&*it.name, it.is_proxy, it.nodes.len()));
+        let neighbours = neighbours
+            .iter()
+            .map(|it| (&*it.name, crate::support::proxies::is_proxy(&it.name), it.nodes.len()));
         assert_eq!(Vec::from_iter(neighbours), [("haproxy", true, 2), ("psql", false, 1)]);
     }
 }

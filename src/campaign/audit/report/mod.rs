@@ -95,7 +95,7 @@ fn cells(card: &Scorecard, score: &Score) -> Vec<(String, Option<State>)> {
 /// `CP: linearizable; the minority side was unavailable`.
 fn verdict(card: &Scorecard) -> String {
     let name = match card.outcome.cap {
-        None => "not determined",
+        None => "not measured",
         Some(Kind::Neither) => "neither CP nor AP",
         Some(cap) => cap.as_str(),
     };

@@ -16,11 +16,11 @@ use crate::spec::url::{ConnectionUrl, Protocol, TlsMode, variable};
 use crate::spec::{TargetRef, TargetSource, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::netns;
-use crate::support::screen::say;
+use crate::support::screen::{self, say};
 
 /// The result of a discovery.
 pub struct Explored {
-    /// With its driver, and servers in the place of proxies.
+    /// With its driver, and servers instead of proxies.
     pub target: TargetRef,
     pub listed: TargetSpec,
     /// Empty if the driver cannot ask.
@@ -38,6 +38,7 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
         let discovered = runtime()?.block_on(discovery::discover(&listed));
         match (discovered, url) {
             (Ok(members), url) => {
+                screen::conceal_user(None);
                 if url.is_some_and(|it| it.tls.mode != stated_tls) {
                     require_no_tls(&target, &listed, &members)?;
                 }
@@ -98,7 +99,7 @@ fn require_no_tls(
         let mut probe = target.clone();
         set_addresses(&mut probe, &[address]);
         change_url(&mut probe, |url| url.tls.mode = Some(TlsMode::Prefer));
-        if runtime()?.block_on(discovery::discover(&loading::target(&probe, &[])?)).is_ok() {
+        if runtime()?.block_on(discovery::responds(&loading::target(&probe, &[])?)) {
             return Err(refuse(format!(
                 "{} offers TLS, but another server does not. Enable it on all, or add `sslmode=disable` to the URL",
                 endpoint(address)

@@ -34,11 +34,11 @@ workload:
   assume: "AP, mixed or neither: excuses what that verdict implies, without requiring it."
   diverges: "`true`, or the faults after which replicas stay different by design. It overrides the target's."
   target: >-
-    The target to use without `--target`: a built-in name or a relative path. With a different `--target`, `set` is
-    ignored and `--control` is rejected.
+    The target to use without `--target`: a built-in name or a relative path. A different `--target` gets the settings
+    that it has, and cannot be combined with `--control`.
   set: Settings of the target, as with `--set`.
   config: "The server's own options by the vendor's names, or the path of its configuration file. A key that names a node or a service holds the options of that."
-  control: The target or settings with which the workload should pass, for `--control`.
+  control: The target, settings or server options with which the workload should pass, for `--control`.
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
   invariants: "For `type: sql`: queries by name, which must never return a row."
@@ -96,6 +96,7 @@ convergent eventual:
 control:
   target: "The target of the control, if not that of the workload. It gets only the control's settings."
   set: The settings with which the workload should pass.
+  config: "The server's options with which the workload should pass. They take precedence over those of its own `config`."
 
 transactions:
   weight: "Relative frequency of the transaction. 0 disables it. Default: 1."

@@ -4,7 +4,7 @@ use super::page::Page;
 use crate::spec::expect::Expectation;
 use crate::spec::{Clients, Routing, RunSpec, WorkloadSpec};
 use crate::support::duration::format as time;
-use crate::workload::HOLD;
+use crate::workload::{HOLD, Transaction};
 
 pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     let RunSpec { workload, target, .. } = plan;
@@ -66,6 +66,15 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     }
     if let Some(preload) = data.preload {
         page.line("preload", &format!("{preload}, written before the run"));
+    }
+    if workload.has_transactions() {
+        let Transaction { length: (least, most), reads_percent, appends_alone } =
+            workload.transaction;
+        let alone = if appends_alone { "; each append alone" } else { "" };
+        page.line(
+            "transaction",
+            &format!("{least} to {most} steps, {reads_percent} % reads{alone}"),
+        );
     }
     if workload.hold != HOLD {
         page.line("hold", &format!("a lock is held for {}", time(workload.hold)));

@@ -29,6 +29,12 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
         page.wrapped("", 0, SHARDS);
     }
     page.gap();
+    let changes = plan.all_changes();
+    if !changes.is_empty() {
+        page.put("Changed from what was written:");
+        changes.iter().for_each(|it| page.wrapped("  - ", 4, &text::plain(&it.message)));
+        page.gap();
+    }
     for view in plan.views() {
         let subject =
             view.member.as_ref().map_or("It".into(), |name| format!("The workload `{name}`"));
@@ -99,6 +105,8 @@ fn conditions(plan: &RunSpec) -> Vec<String> {
     let verdicts = Vec::from_iter(expect::verdicts(&workload.expect).map(|kind| kind.as_str()));
     if !verdicts.is_empty() {
         all.push(format!("the CAP verdict is {}", verdicts.join(" or ")));
+    } else if plan.asks_about_cap() && workload.wants_cap_verdict() {
+        all.push("the partitions give a CAP verdict (`available`)".into());
     }
     let nodes = plan.target.nodes.all_names();
     let has_partition = workload.faults().any(|fault| fault.shape().is_some());

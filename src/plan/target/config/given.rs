@@ -59,13 +59,16 @@ impl Recipe {
     /// Adds a workload's options, those of its field `config` and each `--config`. Returns them all.
     pub(crate) fn add_config(
         &mut self,
-        (reader, field, stored): (&Reader, Option<&Entry>, &[ServerOption]),
+        (reader, fields, stored): (&Reader, &[Entry], &[ServerOption]),
         (line, flags): (&Reader, &[(String, Range<usize>)]),
     ) -> Vec<ServerOption> {
         self.config.origin += 1;
         let first = self.config.origin;
         stored.iter().for_each(|option| self.add_option(option.clone(), reader.place(&(0..0))));
-        field.into_iter().for_each(|entry| self.add_config_field(reader, entry));
+        for entry in fields {
+            self.config.origin += 1;
+            self.add_config_field(reader, entry);
+        }
         self.config.origin += 1;
         for (flag, bytes) in flags {
             if self.takes_config(line, bytes) {

@@ -30,9 +30,10 @@ const EXTERNAL: [&str; 14] = [
 ];
 
 /// A field, by the keys above it. `*` stands for a free name.
-struct Field<'a> {
-    path: Vec<&'a str>,
-    example: &'a Value,
+pub struct Field<'a> {
+    pub path: Vec<&'a str>,
+    pub example: &'a Value,
+    pub schema: &'a Value,
 }
 
 fn collect<'a>(schema: &'a Value, path: &[&'a str], fields: &mut Vec<Field<'a>>) {
@@ -46,7 +47,7 @@ fn collect<'a>(schema: &'a Value, path: &[&'a str], fields: &mut Vec<Field<'a>>)
             && !EXTERNAL.contains(&&**name)
         {
             collect(property, &path, fields);
-            fields.push(Field { path, example });
+            fields.push(Field { path, example, schema: property });
         }
     }
     schema["anyOf"].as_array().into_iter().flatten().for_each(|it| collect(it, path, fields));
@@ -56,7 +57,7 @@ fn collect<'a>(schema: &'a Value, path: &[&'a str], fields: &mut Vec<Field<'a>>)
 }
 
 /// The file with a value for the field, if it has the map around it. Of a list, the last item counts.
-fn put(file: &Value, path: &[&str], value: &Value) -> Option<Value> {
+pub fn put(file: &Value, path: &[&str], value: &Value) -> Option<Value> {
     fn map(value: &mut Value) -> Option<&mut serde_json::Map<String, Value>> {
         if value.is_array() {
             value.as_array_mut()?.last_mut()?.as_object_mut()
@@ -73,23 +74,37 @@ fn put(file: &Value, path: &[&str], value: &Value) -> Option<Value> {
     Some(file)
 }
 
-/// A file in which an example plans becomes a context for the fields inside that example.
-fn check(schema: &Value, contexts: &str, load: impl Fn(&Value) -> Option<Mistakes>) {
+/// Each field, with a file in which its example plans. That becomes a context for the fields inside the example.
+pub fn in_files<'a>(
+    schema: &'a Value,
+    contexts: &str,
+    load: impl Fn(&Value) -> Option<Mistakes>,
+) -> Vec<(Field<'a>, Value)> {
     let all: Value = serde_yaml::from_str(CONTEXTS).unwrap();
     let mut contexts = all[contexts].as_array().unwrap().clone();
     let mut fields = Vec::new();
     collect(schema, &[], &mut fields);
     fields.sort_by_key(|field| field.path.len());
     assert!(fields.len() > 20);
-    let mut failures = String::new();
-    for Field { path, example } in fields {
-        let mut files = contexts.iter().filter_map(|it| put(it, &path, example));
+    let place = |field: Field<'a>| {
+        let Field { path, example, .. } = &field;
+        let mut files = contexts.iter().filter_map(|it| put(it, path, example));
         let first = files.clone().next();
         let Some(file) = files.find(|it| load(it).is_none()) else {
-            let error = first.and_then(|it| Some(load(&it)?.iter().next()?.message.clone()));
-            failures += &format!("{path:?}: {example} does not plan: {error:?}\n");
-            continue;
+            panic!(
+                "{path:?}: {example} does not plan: {}",
+                first.and_then(|it| load(&it)).unwrap_or_default()
+            );
         };
+        contexts.extend((example.is_object() || example.is_array()).then(|| file.clone()));
+        (field, file)
+    };
+    fields.into_iter().map(place).collect()
+}
+
+fn check(schema: &Value, contexts: &str, load: impl Fn(&Value) -> Option<Mistakes>) {
+    let mut failures = String::new();
+    for (Field { path, example, .. }, file) in in_files(schema, contexts, &load) {
         let errors = load(&put(&file, &path, &json!([[[{}]]])).unwrap()).unwrap_or_default();
         let hints: Vec<&String> = errors.iter().map(|it| &it.accepted).collect();
         let is_example = |code: &str| {
@@ -103,12 +118,11 @@ fn check(schema: &Value, contexts: &str, load: impl Fn(&Value) -> Option<Mistake
         }) {
             failures += &format!("{path:?}: no example in {hints:?}\n");
         }
-        contexts.extend((example.is_object() || example.is_array()).then_some(file));
     }
     assert!(failures.is_empty(), "{failures}");
 }
 
-const TARGET: &str =
+pub const TARGET: &str =
     "extends: etcd\nnames: true\nsettings: { version: [1, 2.10.23] }\nflags: '{version}'";
 
 #[test]

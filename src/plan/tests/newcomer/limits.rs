@@ -355,8 +355,7 @@ fn every_question_of_the_examples_plans_without_warnings() {
             };
             let plan = with_registry(|registry| Ok(load_spec(&request, registry))).unwrap();
             let mut lines = outlook(&plan.unwrap_or_else(|errors| panic!("{errors}")));
-            // A question need not be about CAP, and a control may read at the leader.
-            lines.retain(|it| !it.contains("no CP or AP verdict"));
+            // A control may read at the leader.
             lines.retain(|it| !(control && it.contains("tests no replica")));
             assert_eq!(lines, [""; 0], "{name}");
         }

@@ -106,6 +106,11 @@ pub(crate) fn lengthen_by(workload: &mut WorkloadSpec, failover_allowance: Durat
 /// The warning for a plan that judges availability although a partition is too short for it, with the
 /// changes that would help. It is about the shortest partition.
 pub fn warning(plan: &RunSpec) -> Option<String> {
+    Some(format!("`available` will be unknown: {}", shortfall(plan)?))
+}
+
+/// The cause and the advice of the [`warning`].
+pub(crate) fn shortfall(plan: &RunSpec) -> Option<String> {
     let (workload, allowance) = (&responsive(&plan.workload), plan.target.failover_allowance);
     if !workload.judges_availability() {
         return None;
@@ -143,7 +148,7 @@ pub fn warning(plan: &RunSpec) -> Option<String> {
                 .collect()
         }
     };
-    Some(format!("`available` will be unknown: {why}. Use {}", ways.join(" or ")))
+    Some(format!("{why}. Use {}", ways.join(" or ")))
 }
 
 /// Rounded up to a second.

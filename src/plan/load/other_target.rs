@@ -1,0 +1,66 @@
+//! A workload's settings on a target that they were not written for. Each is applied if possible, and otherwise
+//! listed as a change.
+
+use std::slice;
+
+use super::node_count::Assignment;
+use crate::document::source::Source;
+use crate::plan::target::recipe::Recipe;
+use crate::plan::workload::own_target::{name, not_applied};
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{Change, Member};
+
+/// The target that the command line names.
+pub struct NamedTarget<'a> {
+    pub recipe: &'a Recipe,
+    /// Whether the workload names another. Otherwise an unknown setting is an error.
+    pub is_other: bool,
+    pub of_line: &'a [Assignment],
+    /// The names of the file's workloads.
+    pub members: &'a [String],
+}
+
+impl NamedTarget<'_> {
+    /// Removes the settings that cannot be applied.
+    pub fn filter(&self, settings: &mut Vec<Assignment>) -> Vec<Change> {
+        let mut changes = Vec::new();
+        // Removing one setting can leave another without the value that it requires.
+        while let Some((at, why)) =
+            (0..settings.len()).find_map(|at| Some((at, self.obstacle(&settings[at], settings)?)))
+        {
+            changes.push(not_applied(&settings.remove(at).0, &why));
+        }
+        changes
+    }
+
+    fn obstacle(&self, (set, _): &Assignment, all: &[Assignment]) -> Option<String> {
+        let set = self.members.iter().find_map(|it| Member::setting_for(it, set)).unwrap_or(set);
+        if self.recipe.decided_at_start.iter().any(|it| it == name(set)) {
+            return Some("an existing cluster keeps its own configuration".into());
+        }
+        if !self.is_other {
+            return None;
+        }
+        let (errors, own) = (Reader::new(&Source::new("set", "")), (set.to_string(), 0..0));
+        let unplaced =
+            |all: &[Assignment]| Vec::from_iter(all.iter().map(|it| (it.0.clone(), 0..0)));
+        let Some((own_name, _)) =
+            self.recipe.assigned([(&errors, slice::from_ref(&own))]).pop_first()
+        else {
+            return Some(match self.recipe.settings.get(name(set)) {
+                Some(values) => format!("this target has only {}", values.join(", ")),
+                None => "this target has no such setting".into(),
+            });
+        };
+        let (all, of_line) = (unplaced(all), unplaced(self.of_line));
+        if self.recipe.assigned([(&errors, &of_line[..])]).contains_key(&own_name) {
+            return Some("`--set` overrides it".into());
+        }
+        let chosen = self.recipe.choose([(&errors, &all[..]), (&errors, &of_line[..])]);
+        let conflicts = self.recipe.conflicts(&chosen);
+        let has_conflict = conflicts
+            .iter()
+            .any(|(cause, other, _)| cause.contains_key(&own_name) || **other == own_name);
+        has_conflict.then(|| "it conflicts with this target's version or other settings".into())
+    }
+}

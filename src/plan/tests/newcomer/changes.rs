@@ -1,0 +1,248 @@
+//! Nothing is substituted silently: another value of any field changes the printed plan, is rejected, or is
+//! listed as a change.
+
+use serde_json::{Map, Value, json};
+
+use super::examples::{Field, TARGET, in_files, put};
+use super::{plan, plan_with};
+use crate::cli::commands::outlook::outlook;
+use crate::cli::commands::plan::partitions;
+use crate::plan::load::kinds::Kind;
+use crate::plan::output::schema::schema;
+use crate::plan::summary::printed;
+use crate::plan::workload::{LABELS, members};
+use crate::spec::{ChangeKind, RunRequest, RunSpec};
+use crate::tier;
+
+/// Words for which the schema has no list of values.
+const SWAPS: [(&str, &str); 7] = [
+    ("serializable", "linearizable"),
+    ("linearizable", "serializable"),
+    ("etcd", "zookeeper"),
+    ("postgres", "zookeeper"),
+    ("CP", "AP"),
+    ("leader", "follower"),
+    ("one", "leader"),
+];
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Context {
+    Alone,
+    OtherTarget,
+    Extends,
+    Control,
+    ControlOnOtherTarget,
+    /// With the name of the second workload, which sorts before or after `m`.
+    Beside(&'static str),
+}
+
+impl Context {
+    const ALL: [Context; 7] = {
+        use Context::*;
+        [Alone, OtherTarget, Extends, Control, ControlOnOtherTarget, Beside("a"), Beside("z")]
+    };
+
+    /// `own` is the unchanged file's target. `None` if the file is rejected.
+    fn plan(self, mut file: Value, own: &str) -> Option<RunSpec> {
+        let (mut target, other) =
+            (String::new(), if own == "postgres" { "patroni" } else { "postgres" });
+        let control = matches!(self, Context::Control | Context::ControlOnOtherTarget);
+        match self {
+            Context::OtherTarget => target = other.into(),
+            Context::Extends => target = format!("extends: {own}\n"),
+            Context::Control if file["control"].is_null() => {
+                file["control"] = json!({ "set": { "n": 3 } })
+            }
+            Context::ControlOnOtherTarget if file["control"].is_null() => {
+                file["control"] = json!({ "target": other })
+            }
+            Context::Beside(name) if file["workloads"].is_null() => {
+                let fields = file.as_object()?.clone().into_iter();
+                let (own, shared): (Map<_, _>, Map<_, _>) =
+                    fields.partition(|it| members::allows(&it.0));
+                file = shared.into();
+                file["workloads"] = json!({ "m": own, name: { "type": "register" } });
+                file["workloads"].as_object_mut()?.sort_keys();
+            }
+            _ => {}
+        }
+        let seed = file["seed"].is_null().then_some(1);
+        plan_with(
+            &format!("{file:#}"),
+            &target,
+            RunRequest { control, seed, ..RunRequest::default() },
+        )
+        .ok()
+    }
+}
+
+/// The values that differ from this one in a single scalar.
+fn variants(value: &Value, schema: &Value) -> Vec<Value> {
+    let within = |pointer: String, item: &Value| {
+        Vec::from_iter(variants(item, &Value::Null).into_iter().map(|variant| {
+            let mut changed = value.clone();
+            *changed.pointer_mut(&pointer).unwrap() = variant;
+            changed
+        }))
+    };
+    match value {
+        Value::Null => Vec::new(),
+        Value::Bool(it) => vec![json!(!it)],
+        Value::Number(it) => vec![json!(it.as_i64().unwrap_or(0) + 2)],
+        Value::Array(all) => {
+            all.iter().enumerate().flat_map(|(at, it)| within(format!("/{at}"), it)).collect()
+        }
+        Value::Object(all) => {
+            all.iter().flat_map(|(key, it)| within(format!("/{key}"), it)).collect()
+        }
+        Value::String(text) => {
+            let listed = schema["enum"]
+                .as_array()
+                .and_then(|all| all.iter().find(|it| *it != value))
+                .cloned();
+            let swapped = SWAPS.iter().find(|it| it.0 == text).map(|it| json!(it.1));
+            let digit = text.chars().find(char::is_ascii_digit);
+            let counted =
+                digit.map(|it| json!(text.replacen(it, if it == '2' { "3" } else { "2" }, 1)));
+            vec![listed.or(swapped).or(counted).unwrap_or(json!(format!("{text}x")))]
+        }
+    }
+}
+
+fn shown(plan: &RunSpec) -> String {
+    let text = printed(plan, 1000, true, &|phase| partitions(plan, phase, false));
+    plan.target.folder.iter().fold(text, |text, it| text.replace(&*it.to_string_lossy(), ""))
+}
+
+/// `wrap` makes a workload of the part that has the fields.
+fn assert_visible(fields: &[(Field, Value)], contexts: &[Context], wrap: impl Fn(&Value) -> Value) {
+    let (mut silent, mut compared) = (Vec::new(), 0);
+    let cases = fields.iter().flat_map(|field| contexts.iter().map(move |it| (field, *it)));
+    for ((Field { path, example, schema }, part), context) in tier::sample(10, cases) {
+        if LABELS.contains(&path[0]) && path.len() == 1
+            || path[0] == "control" && context != Context::Control
+        {
+            continue;
+        }
+        let file = wrap(part);
+        let own = file["target"].as_str().unwrap();
+        let Some(before) = context.plan(file.clone(), own).as_ref().map(shown) else { continue };
+        for variant in variants(example, schema) {
+            let Some(after) = context.plan(wrap(&put(part, path, &variant).unwrap()), own) else {
+                continue;
+            };
+            let is_listed = after
+                .all_changes()
+                .iter()
+                .any(|it| it.message.starts_with(&format!("`{}`", path[0])));
+            compared += 1;
+            silent.extend(
+                (shown(&after) == before && !is_listed)
+                    .then(|| format!("{path:?}: {variant}, {context:?}")),
+            );
+        }
+    }
+    assert!(
+        silent.is_empty() && compared >= tier::size(10, fields.len()),
+        "{compared}\n{}",
+        silent.join("\n")
+    );
+}
+
+#[test]
+fn every_field_of_a_workload_is_applied_rejected_or_listed() {
+    let schema = schema(Kind::Workload, &[]);
+    let fields = in_files(&schema, "workloads", |file| plan(&format!("{file:#}"), "", &[]).err());
+    assert_visible(&fields, &Context::ALL, Value::clone);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn every_field_of_a_phase_is_applied_rejected_or_listed() {
+    let target = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+    std::fs::write(&target, TARGET).unwrap();
+    let wrap = |phase: &Value| {
+        let mut phases = vec![json!({ "healthy": "1s" }), phase.clone()];
+        phases.extend(phase["settle"].is_null().then(|| json!({ "settle": "5s" })));
+        json!({ "target": target.path(), "type": "register", "phases": phases })
+    };
+    let schema = schema(Kind::Workload, &[]);
+    let load = |phase: &Value| plan(&format!("{:#}", wrap(phase)), "", &[]).err();
+    let contexts = [
+        Context::Alone,
+        Context::OtherTarget,
+        Context::Control,
+        Context::Beside("a"),
+        Context::Beside("z"),
+    ];
+    assert_visible(&in_files(&schema["definitions"]["phase"], "phases", load), &contexts, wrap);
+}
+
+const CALM: &str = "type: register\nphases: [healthy: 3s]\n";
+
+fn listed(plan: &RunSpec, kind: ChangeKind) -> Vec<String> {
+    plan.all_changes().into_iter().filter(|it| it.kind == kind).map(|it| it.message).collect()
+}
+
+#[test]
+fn another_target_gets_the_settings_that_it_has() {
+    let single = format!("{CALM}set: {{ read: serializable, n: 5 }}");
+    let several = "phases: [healthy: 3s]\nset: { n: 5, b.read: serializable }\n\
+                   workloads: { a: { type: register, set: { read: serializable } }, b: { type: register } }";
+    for (workload, count) in [(&*single, 1), (several, 2)] {
+        for (target, read, unapplied) in
+            [("extends: etcd\n", "serializable", 0), ("redis-sentinel", "primary", count)]
+        {
+            let plan = plan(&format!("target: etcd\n{workload}"), target, &[]).unwrap();
+            assert_eq!(plan.target.nodes.database().len(), 5);
+            assert!(plan.views().iter().all(|it| it.target.settings["read"] == read), "{target}");
+            assert_eq!(listed(&plan, ChangeKind::Setting).len(), unapplied, "{target}");
+        }
+    }
+    assert!(plan(&single, "redis-sentinel", &[]).is_err(), "they were written for this target");
+}
+
+#[test]
+fn a_control_adds_to_the_workloads_config() {
+    let workload = format!(
+        "{CALM}target: redis-replication\nconfig: {{ hz: 5, maxclients: 900 }}\ncontrol: {{ config: {{ hz: 20 }} }}"
+    );
+    for (control, hz) in [(false, "hz=5"), (true, "hz=20")] {
+        let plan =
+            plan_with(&workload, "", RunRequest { control, ..RunRequest::default() }).unwrap();
+        let mut options = plan.target.config.options();
+        options.sort();
+        assert_eq!(options, [hz, "maxclients=900"]);
+    }
+}
+
+#[test]
+fn an_emulated_type_is_listed() {
+    for (target, count) in
+        [("etcd", 1), ("redis", 0), ("redis-sentinel", 0), ("redis-replication", 0)]
+    {
+        let plan = plan(&CALM.replace("register", "queue"), target, &[]).unwrap();
+        assert_eq!(listed(&plan, ChangeKind::Emulation).len(), count, "{target}");
+    }
+}
+
+#[test]
+fn only_a_workload_that_asks_about_cap_hears_of_it() {
+    let short = "type: register\nrate: 1/s\nphases: [healthy: 3s, { partition: { isolate: leader }, for: 2s }]\n";
+    for (line, asks) in [
+        ("", false),
+        ("check: linearizable", false),
+        ("check: available", true),
+        ("expect: CP", true),
+    ] {
+        let plan = plan(&format!("{short}{line}"), "etcd", &[]).unwrap();
+        assert_eq!((plan.asks_about_cap(), outlook(&plan).is_empty()), (asks, !asks), "{line}");
+    }
+    let plan = plan(
+        &format!("{short}expect: AP"),
+        "extends: etcd\nroles: { n2: [clients], n3: [clients] }",
+        &[],
+    )
+    .unwrap();
+    assert!(outlook(&plan).concat().contains("only n1 has the role `data`"));
+}

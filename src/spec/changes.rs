@@ -1,0 +1,81 @@
+//! Where a run differs from what the user wrote. `plan`, the summary, `summary.json` and the page show this list.
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::Function;
+
+use super::{Member, RunSpec};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Change {
+    pub kind: ChangeKind,
+    /// A sentence without its full stop.
+    pub message: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ChangeKind {
+    /// A setting of the workload is not applied.
+    Setting,
+    /// A field of the workload has another value, or no effect.
+    Field,
+    /// The target lacks an operation, keys or a leader.
+    Adaptation,
+    Emulation,
+    /// A server's option is not applied as written.
+    Config,
+    /// A fault had another effect or length.
+    Fault,
+}
+
+impl ChangeKind {
+    pub fn with(self, message: String) -> Change {
+        Change { kind: self, message }
+    }
+}
+
+impl Change {
+    /// Joins the lists of a run's views. A change that not all of them have names its workload.
+    pub fn join<'a>(lists: impl Iterator<Item = (&'a RunSpec, Vec<Change>)>) -> Vec<Change> {
+        let (views, mut each): (Vec<_>, Vec<_>) = lists.unzip();
+        let mut all = Member::take_common(&mut each);
+        for (view, own) in views.into_iter().zip(each) {
+            all.extend(own.into_iter().map(|it| it.kind.with(view.attributed(&it.message))));
+        }
+        all
+    }
+}
+
+impl RunSpec {
+    /// The changes of one workload that are known before the run.
+    pub fn changes(&self) -> Vec<Change> {
+        let mut all = self.decisions.changes.clone();
+        all.extend(self.adaptation().map(|it| ChangeKind::Adaptation.with(it)));
+        all.extend(self.emulation().map(|it| ChangeKind::Emulation.with(it)));
+        all
+    }
+
+    /// Those of all workloads.
+    pub fn all_changes(&self) -> Vec<Change> {
+        Change::join(self.views().iter().map(|view| (view, view.changes())))
+    }
+
+    fn emulation(&self) -> Option<String> {
+        let (data_type, target) = (self.workload.data_type, &self.target);
+        if self.workload.clients == 0 || data_type.on_cas.is_none() || target.types.has(data_type) {
+            return None;
+        }
+        let write =
+            if target.operations.contains(&Function::Cas) { "compare-and-set" } else { "write" };
+        let cause = self
+            .decisions
+            .denied_command
+            .as_ref()
+            .map(|it| format!(", because the login may lack {it}"));
+        Some(format!(
+            "`type: {}` is emulated with read and {write}{}",
+            data_type.name,
+            cause.unwrap_or_default()
+        ))
+    }
+}
