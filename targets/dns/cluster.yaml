@@ -3,7 +3,7 @@ driver: dns
 about: BIND zone with dynamic updates; one primary and two secondaries
 nodes: "{n}"
 private-tmp: true
-operations: [read, write, cas]
+operations: [read, write, cas, delete]
 failover: false
 failover-allowance: 0s
 repair-time: 10s

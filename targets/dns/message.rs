@@ -46,6 +46,7 @@ pub fn of(request: &Request, options: Options) -> Result<Message, String> {
             let (expected, new) = (record(&name, expected, 0)?, record(&name, new, options.ttl)?);
             Ok(update_message::compare_and_swap(expected.into(), new.into(), zone, false))
         }
+        f if *f == Function::DELETE => deletion(&request.key),
         Function::Other(name) => Err(format!("dns does not support `{name}`")),
     }
 }

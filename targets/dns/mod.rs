@@ -18,7 +18,7 @@ use splitbrain_checkers::history::{Function, Name};
 
 use self::message::Options;
 use crate::connecting::TimeToConnect;
-use crate::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, Node, Reply, Request};
 use crate::login::{self, Login};
 use crate::section::Mistake;
 use crate::tables::Footprint;
@@ -70,6 +70,10 @@ fn record_ttl(settings: &BTreeMap<String, String>) -> Result<u32, Mistake> {
 impl Driver for DnsDriver {
     fn footprint(&self) -> Footprint {
         Footprint::of_keys("TXT records")
+    }
+
+    fn operations(&self) -> Vec<Function> {
+        ALL_OPERATIONS.to_vec()
     }
 
     fn client_port(&self) -> Option<u16> {

@@ -3,7 +3,7 @@ driver: nats
 about: JetStream key-value bucket and streams; reads from any replica or from the leader
 nodes: "{n}"
 private-tmp: true
-operations: [read, write, cas]
+operations: [read, write, cas, delete]
 replica-reads: false            # any replica may serve a direct get
 failover-allowance: 12s         # the election timeout is 4 to 9 s
 max-value-size: 1MB  # max_payload

@@ -42,7 +42,7 @@ impl Client for LogClient {
                 }
             }
             ("send", message) => match value_text(message) {
-                Some(text) => match publish(&context, stream, key, text).await {
+                Some(text) => match publish(&context, stream, key, Some(text)).await {
                     Ok(number) => Reply::Ok(at(number, message.clone())),
                     Err(error) => of_a_write(&error),
                 },

@@ -25,7 +25,9 @@ use tokio::time::sleep;
 use self::log::LogClient;
 use self::streams::Stream;
 use crate::connecting::TimeToConnect;
-use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
+use crate::driver::{
+    ALL_OPERATIONS, Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState,
+};
 use crate::login::Login;
 use crate::members::Member;
 use crate::primary::best_answer;
@@ -40,11 +42,13 @@ const ROUNDS_MAX: usize = 10;
 /// How long a read waits before it asks whether there is still a stream: where there is none, nobody
 /// answers it.
 const PATIENCE: Duration = Duration::from_millis(200);
+/// The header of a delete marker.
+const KV_OPERATION: &str = "KV-Operation";
 
 /// Who answers a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Reads {
-    /// Any replica, the client's own node first. What the libraries do unless told otherwise.
+    /// A random replica. What the libraries do unless told otherwise.
     Direct,
     /// Whoever holds itself for the stream's leader.
     Leader,
@@ -113,6 +117,10 @@ impl NatsDriver {
 
 #[async_trait]
 impl Driver for NatsDriver {
+    fn operations(&self) -> Vec<Function> {
+        ALL_OPERATIONS.to_vec()
+    }
+
     fn client_port(&self) -> Option<u16> {
         Some(PORT)
     }
@@ -272,7 +280,7 @@ impl Client for NatsClient {
             Function::Read => read(&context, self.reads, stream, key).await,
             Function::ReplicaRead => read(&context, Reads::Direct, stream, key).await,
             Function::Write => match value_text(&request.value) {
-                Some(value) => match publish(&context, stream, key, value).await {
+                Some(value) => match publish(&context, stream, key, Some(value)).await {
                     Ok(_) => Reply::Ok(Value::Nil),
                     Err(error) => of_a_write(&error),
                 },
@@ -284,6 +292,10 @@ impl Client for NatsClient {
                     cas(&context, stream, key, &expected, &new, changed_nothing).await
                 }
                 None => unsendable("nats", &request.value),
+            },
+            f if *f == Function::DELETE => match publish(&context, stream, key, None).await {
+                Ok(_) => Reply::Ok(Value::Nil),
+                Err(error) => of_a_write(&error),
             },
             Function::Other(name) => Reply::Fail(format!("nats does not support `{name}`")),
         }
@@ -313,7 +325,7 @@ impl NatsClient {
     }
 }
 
-/// The last message of a subject; `None` if there is none.
+/// The last message of a subject; `None` if there is none, or if it is a delete marker.
 async fn latest(
     context: &Context,
     reads: Reads,
@@ -323,14 +335,15 @@ async fn latest(
     let subject = bucket.subject(key);
     let stream =
         context.get_stream_no_info(bucket.name).await.map_err(|error| error.to_string())?;
+    let unless_deleted = |it: StreamMessage| it.headers.get(KV_OPERATION).is_none().then_some(it);
     match reads {
         Reads::Direct => match stream.direct_get_last_for_subject(subject).await {
-            Ok(message) => Ok(Some(message)),
+            Ok(message) => Ok(unless_deleted(message)),
             Err(error) if error.kind() == DirectGetErrorKind::NotFound => Ok(None),
             Err(error) => Err(error.to_string()),
         },
         Reads::Leader => match stream.get_last_raw_message_by_subject(&subject).await {
-            Ok(message) => Ok(Some(message)),
+            Ok(message) => Ok(unless_deleted(message)),
             Err(error) if error.kind() == LastRawMessageErrorKind::NoMessageFound => Ok(None),
             Err(error) => Err(error.to_string()),
         },
@@ -363,15 +376,20 @@ async fn read(context: &Context, reads: Reads, bucket: Stream, key: &str) -> Rep
     }
 }
 
-/// Stores a value, and returns its sequence number. Another stream that captures the subject rejects it.
+/// Stores a value, or a delete marker for `None`, and returns its sequence number. Another stream that
+/// captures the subject rejects it.
 async fn publish(
     context: &Context,
     stream: Stream,
     key: &str,
-    value: String,
+    value: Option<String>,
 ) -> Result<u64, PublishError> {
     let mut headers = HeaderMap::new();
     headers.insert(NATS_EXPECTED_STREAM, stream.name);
+    if value.is_none() {
+        headers.insert(KV_OPERATION, "DEL");
+    }
+    let value = value.unwrap_or_default();
     let sent = context.publish_with_headers(stream.subject(key), headers, value.into()).await?;
     sent.await.map(|stored| stored.sequence)
 }

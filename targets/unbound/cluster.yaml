@@ -3,7 +3,7 @@ driver: dns
 about: caching DNS resolvers in front of an authoritative BIND server on n1
 nodes: "{n}"
 private-tmp: true
-operations: [read, write, cas]
+operations: [read, write, cas, delete]
 failover: false
 failover-allowance: 4s               # availability is rated once the default TTL is over
 repair-time: 20s

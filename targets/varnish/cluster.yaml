@@ -3,7 +3,7 @@ driver: http
 about: HTTP caches in front of an origin server on n1
 nodes: "{n}"
 private-tmp: true
-operations: [read, write]
+operations: [read, write, delete]
 failover: false
 failover-allowance: 4s               # availability is rated once the default TTL is over
 max-value-size: 1MB                  # each cache has 64 MiB
@@ -57,6 +57,7 @@ http:
   read: &read { method: GET, url: "http://{address}/keys/{key}", missing: 404 }
   replica-read: *read
   write: { method: PUT, url: "http://{address}/keys/{key}", body: "{value}" }
+  delete: { method: DELETE, url: "http://{address}/keys/{key}" }
   primary: { method: GET, url: "http://{address}/origin", pointer: /address }
 
 # The build appends server/origin.py. `splitbrain show varnish` prints the complete recipe.

@@ -2,7 +2,7 @@
 
 use crate::plan::say;
 use crate::scene::Scene;
-use crate::support::run_until_decided;
+use crate::support::{run, run_until_decided};
 
 const TARGET: &str = r#"
 driver: http
@@ -85,4 +85,34 @@ fn driver_test_warns_of_a_delete_that_suits_only_cleanup() {
     assert_driver_test("none", 0, "removes only its key");
     assert_driver_test("prefix", 0, "instead of a prefix");
     assert_driver_test("strict", 0, "a delete of a missing key returned");
+}
+
+/// With this setting, reads bypass the caches and replicas.
+fn assert_deletes_are_linearizable(target: &str, setting: &str) {
+    let scene = Scene::new();
+    let workload = scene.file(
+        "w.yaml",
+        "type: register\noperations: [read, write, delete]\nkeys: 2\nrate: 5/s\ntimeout: 5s\nphases: [healthy: 2s]",
+    );
+    let run = run(&scene.results(), &workload, target, &["--set", setting]);
+    assert_eq!(run.exit, 0, "{}", run.story());
+}
+
+#[test]
+fn varnish_deletes() {
+    assert_deletes_are_linearizable("varnish", "cache=false");
+}
+
+#[test]
+#[cfg(feature = "dns")]
+#[ignore = "long: make test-all"]
+fn unbound_deletes() {
+    assert_deletes_are_linearizable("unbound", "read=primary");
+}
+
+#[test]
+#[cfg(feature = "nats")]
+#[ignore = "long: make test-all"]
+fn nats_deletes() {
+    assert_deletes_are_linearizable("nats", "read=leader");
 }

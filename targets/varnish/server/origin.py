@@ -73,6 +73,10 @@ class Objects:
         with self.lock, self.database:
             self.database.execute("REPLACE INTO objects VALUES (?, ?)", (path, body))
 
+    def delete(self, path: str) -> None:
+        with self.lock, self.database:
+            self.database.execute("DELETE FROM objects WHERE path = ?", (path,))
+
 
 class Origin(ThreadingHTTPServer):
     request_queue_size = 1024
@@ -110,6 +114,13 @@ class Handler(BaseHTTPRequestHandler):
             self.respond(400)
             return
         self.server.objects.put(self.path, body)
+        self.purge_and_acknowledge()
+
+    def do_DELETE(self) -> None:
+        self.server.objects.delete(self.path)
+        self.purge_and_acknowledge()
+
+    def purge_and_acknowledge(self) -> None:
         for purger in self.server.purgers:
             purger.paths.put(self.path)
         self.respond(200)
