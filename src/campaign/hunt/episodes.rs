@@ -182,8 +182,8 @@ impl Episodes<'_> {
                     false => scale.steps(0.3, 0.7, random),
                 };
                 // A lease must expire while its holder still has the lock.
-                if workload.data_type.is_held() {
-                    plus = plus.max(workload.hold / 2);
+                for locks in self.space.workloads().filter(|it| it.data_type.is_held()) {
+                    plus = plus.max(locks.hold / 2);
                 }
                 if scene.hit_leader() && workload.clients > 0 {
                     fault.timing.until =
@@ -398,9 +398,10 @@ impl Episodes<'_> {
         Some(phases.split_off(1))
     }
 
-    /// Half of the episodes end in the `admin` operation that most bugs of the data type need.
+    /// Half of the episodes end in the `admin` operation that most bugs of a data type need.
     fn provoking_operation(&mut self) -> Option<PhaseSpec> {
-        let operation = self.space.plan.workload.data_type.features().provoking_admin_operation?;
+        let features = self.space.workloads().map(|it| it.data_type.features());
+        let operation = features.filter_map(|it| it.provoking_admin_operation).min()?;
         let applies = self.menu.has("admin") && self.space.admin_operations().contains(&operation);
         let fault = parse_fault(&format!("admin: {operation}"))
             .filter(|_| applies && self.random.random())?;

@@ -391,9 +391,5 @@ fn least_length(plan: &RunSpec, measured: &Measurements, is_long: bool) -> Durat
 
 /// With `durable` as the only check, only faults that end processes can lead to a finding.
 fn required_focus(space: &SearchSpace) -> Option<Focus> {
-    space
-        .each()
-        .iter()
-        .all(|it| it.plan.workload.checks == [Check::Durable])
-        .then_some(Focus::Durability)
+    space.workloads().all(|it| it.checks == [Check::Durable]).then_some(Focus::Durability)
 }

@@ -181,7 +181,15 @@ fn load_one(
             }
             let fault_flags = adapt::adapt(&context, &mut workload.value, &configured.cluster);
             let recipe = inputs.recipe.as_ref().map(|read| &read.value.1);
-            validate::validate(&context, workload, recipe, &mut configured, &fault_flags);
+            let is_member = inputs.member.is_some();
+            validate::validate(
+                &context,
+                workload,
+                recipe,
+                &mut configured,
+                &fault_flags,
+                is_member,
+            );
         }
         None => expectations::check(&context.line, &context.arguments.expect),
     }

@@ -84,6 +84,12 @@ impl HuntInput {
         if whole.plan.has_members() {
             whole.stress.retain(|name, _| spaces.iter().all(|it| it.stress.contains_key(name)));
             whole.excluded.extend(spaces.iter().flat_map(|it| it.excluded.clone()));
+            // The schedules must suit the slowest clients.
+            let target = &mut whole.plan.target;
+            for own in spaces.iter().map(|it| &it.plan.target) {
+                target.failover_allowance = target.failover_allowance.max(own.failover_allowance);
+                target.warm_up = target.warm_up.max(own.warm_up);
+            }
             whole.members = spaces;
         }
         HuntInput::Open(Box::new(whole))
@@ -216,6 +222,10 @@ impl SearchSpace {
         if self.members.is_empty() { std::slice::from_ref(self) } else { &self.members }
     }
 
+    pub fn workloads(&self) -> impl Iterator<Item = &WorkloadSpec> {
+        self.each().iter().map(|it| &it.plan.workload)
+    }
+
     fn problems(&self, workload: &WorkloadSpec) -> impl Iterator<Item = rules::Problem> {
         let each = workload.each().into_iter().zip(self.each());
         each.flat_map(|(it, space)| rules::problems(&it, Unclear::default(), &space.cluster))
@@ -267,8 +277,9 @@ impl SearchSpace {
 
     /// How long an episode of the audit waits for a failover. `None` if no client can show one.
     pub fn audit_limit(&self) -> Option<Duration> {
-        let may_fail_over = self.plan.target.traits.failover != Some(false)
-            && self.plan.target.nodes.database().len() > 1;
+        let may_fail_over =
+            self.each().iter().any(|it| it.plan.target.traits.failover != Some(false))
+                && self.plan.target.nodes.database().len() > 1;
         (may_fail_over && self.plan.workload.clients > 0)
             .then(|| adapt::audit::limit(self.failover_allowance()))
     }

@@ -4,6 +4,7 @@ use super::{Cluster, Problem, Subject, Unclear};
 use crate::faults::TriggerEvent;
 use crate::spec::WorkloadSpec;
 
+const NO_CLIENTS: &str = "`clients` must not be zero without a command";
 const ADD_COMMAND: &str = "add `-- COMMAND` to the command line";
 const ADD_DRIVER: &str = "use a `--target` with a driver";
 
@@ -13,6 +14,20 @@ pub(crate) fn blame_missing_type(problems: &mut [Problem], cluster: &Cluster) {
     for problem in problems.iter_mut().filter(|it| applies && it.subject == Subject::Clients) {
         problem.message = "missing field `type` in a workload".into();
         problem.accepted = format!("add `type: register` to run clients, or {ADD_COMMAND}");
+    }
+}
+
+/// Replaces the advice to add a command, which a file with `workloads` cannot have.
+pub(crate) fn advise_without_command(problems: &mut [Problem], cluster: &Cluster) {
+    for problem in problems {
+        match (&problem.subject, cluster.lacks_driver()) {
+            (Subject::Type | Subject::Clients, true) => problem.accepted = ADD_DRIVER.into(),
+            _ if problem.message == NO_CLIENTS => {
+                problem.message = "`clients` must not be zero".into();
+                problem.accepted = "use at least `1`, or remove this workload".into();
+            }
+            _ => {}
+        }
     }
 }
 
@@ -47,7 +62,7 @@ pub(crate) fn problems(
     }
     if !has_command {
         let accepted = "use at least `1`, or end the command line with `-- COMMAND`";
-        add(Subject::Clients, "`clients` must not be zero without a command", accepted);
+        add(Subject::Clients, NO_CLIENTS, accepted);
         return problems;
     }
     for &check in &workload.checks {

@@ -187,3 +187,27 @@ fn a_hunt_plans_its_schedules_for_every_workload() {
     assert_eq!(reads(&plan), ["linearizable", "serializable"]);
     assert!(plan.views().iter().all(|it| it.workload.faults().count() == 1));
 }
+
+#[test]
+fn the_order_of_workloads_changes_no_view() {
+    let [head, cart, local] = Vec::from_iter(WORKLOADS.lines())[..] else { panic!("two entries") };
+    let views = |first, second| {
+        let plan = good(&[head, first, second, PHASES].join("\n"), TARGET, &[], None);
+        plan.views().into_iter().map(|it| (it.workload, it.target.client_profile(), it.decisions))
+    };
+    assert_eq!(Vec::from_iter(views(cart, local)), Vec::from_iter(views(local, cart).rev()));
+}
+
+#[test]
+fn only_a_single_workload_is_advised_to_add_a_command() {
+    let advises = |text: &str| errors(text, TARGET, &[]).concat().contains("COMMAND");
+    assert!(!advises(&with(&file(), "keys: 3", "clients: 0")));
+    assert!(advises(&format!("type: register\nclients: 0\n{PHASES}")));
+}
+
+#[test]
+fn too_many_workloads_are_rejected_without_planning_each() {
+    let invalid = String::from_iter((0..2_000).map(|it| format!("  w{it}: {{ type: none }}\n")));
+    let found = errors(&[WORKLOADS, &invalid, PHASES].concat(), TARGET, &[]);
+    assert!(found.len() == 1 && found[0].contains("but has 2002"), "{}", found[0]);
+}

@@ -58,7 +58,7 @@ pub struct Selected {
     pub bytes: Range<usize>,
     /// `NAME=VALUE` of its own settings, with their positions.
     pub set: Vec<(String, Range<usize>)>,
-    /// The names of all entries.
+    /// The names of all entries, or only the first if there are too many.
     pub all: Vec<String>,
 }
 
@@ -118,7 +118,9 @@ pub fn select(reader: &Reader, root: &Node, index: usize) -> Option<(Selected, N
             );
         }
     }
-    let all = all.iter().map(|it| it.key.clone()).collect();
+    // The file is read again for each name, which would take quadratic time.
+    let planned = if all.len() > *COUNT.end() { &all[..1] } else { all };
+    let all = planned.iter().map(|it| it.key.clone()).collect();
     let selected = Selected { name: entry.key.clone(), bytes: entry.key_bytes.clone(), set, all };
     Some((selected, Node { bytes: root.bytes.clone(), kind: Kind::Map(entries) }))
 }

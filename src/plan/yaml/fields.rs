@@ -177,8 +177,9 @@ impl Reader {
             self.refuse(&node.bytes, message, accepted);
             return None;
         };
-        for (position, entry) in entries.iter().enumerate() {
-            if entries[..position].iter().any(|earlier| earlier.key == entry.key) {
+        let mut keys = std::collections::HashSet::new();
+        for entry in entries {
+            if !keys.insert(&entry.key) {
                 self.refuse(
                     &entry.key_bytes,
                     format!("duplicate key `{}` in {what}", entry.key),

@@ -472,3 +472,26 @@ fn every_fault_that_is_not_drawn_is_skipped_with_its_reason() {
     assert_eq!((&*all["kill"], &*all["power-cut"]), ("it forgets", "no FUSE"));
     assert!(!skipped("").contains_key("kill"));
 }
+
+#[test]
+fn the_order_of_workloads_changes_no_fault() {
+    let target = file(
+        "extends: etcd\nwhen: [{ setting: { read: serializable }, failover-allowance: 30s, warm-up: 9s }]",
+    );
+    let schedules = |first: &str, second: &str| {
+        let workload = file(&format!("workloads: {{ {first}, {second} }}"));
+        let space = space(path(&workload), path(&target), &[]);
+        let mut explorer = Explorer::new(&space, &|_| None, &|_| None, &[]);
+        Vec::from_iter((0..4).map(|seed| explorer.example(seed).unwrap().workload.phases))
+    };
+    let plain = "a: { type: register }";
+    let usual = schedules(plain, "b: { type: register }");
+    for other in [
+        "b: { type: watch }",
+        "b: { type: lock, hold: 20s }",
+        "b: { type: register, set: { read: serializable } }",
+    ] {
+        let drawn = schedules(plain, other);
+        assert!(drawn == schedules(other, plain) && drawn != usual, "{other}");
+    }
+}
