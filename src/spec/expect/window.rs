@@ -47,7 +47,17 @@ impl fmt::Display for LatencyWindow {
 
 impl Figure {
     pub(crate) fn is_latency(&self) -> bool {
-        matches!(self.quantity, Quantity::P50 | Quantity::P95 | Quantity::P99)
+        self.least_samples().is_some()
+    }
+
+    /// The operations that a latency percentile requires. With fewer, it would be the maximum.
+    pub(crate) fn least_samples(&self) -> Option<u32> {
+        match self.quantity {
+            Quantity::P50 => Some(2),
+            Quantity::P95 => Some(20),
+            Quantity::P99 => Some(100),
+            _ => None,
+        }
     }
 }
 

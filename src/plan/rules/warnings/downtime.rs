@@ -16,7 +16,7 @@ const STARTUP: Duration = Duration::from_secs(3);
 
 impl Case<'_> {
     /// Whether the limit certainly covers a node with clients that the fault hits.
-    fn covers(&self, hit: &Hit) -> bool {
+    pub(super) fn covers(&self, hit: &Hit) -> bool {
         let (nodes, part) = (&self.plan.target.nodes, &self.limit.part);
         let (all, serving) = (nodes.all_names(), nodes.serving());
         let names = |word: &Name, node: &Name| match (Group::of(word, &all), &hit.leader) {

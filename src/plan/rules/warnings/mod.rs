@@ -4,6 +4,7 @@ mod consistency;
 mod downtime;
 mod hits;
 mod leader;
+mod samples;
 
 use crate::spec::RunSpec;
 use crate::spec::expect::{self, Limit, Quantity};
@@ -46,6 +47,7 @@ impl Case<'_> {
             .or_else(|| self.is_overruled())
             .or_else(|| self.cannot_time_a_loss())
             .or_else(|| self.spares_the_leader())
+            .or_else(|| self.lacks_samples())
     }
 
     fn note(&self) -> Option<String> {

@@ -385,3 +385,29 @@ fn a_level_beyond_the_promise_of_the_target_gets_the_lines_to_write() {
         assert!(warning(&snapshots, "mariadb").contains("promises `snapshot-isolation`"));
     }
 }
+
+#[test]
+fn plan_warns_of_a_percentile_with_too_few_operations() {
+    let mostly_reads = "rate: 20/s\noperations: { read: 9, write: 1 }";
+    for (load, limit, warning) in [
+        ("rate: 5/s", "p99", "100 reads per node before the first fault, and gets about 25."),
+        ("rate: 5/s", "p50", ""),
+        ("rate: 20/s", "p99", "may not be decided"),
+        ("rate: 30/s", "p99", ""),
+        ("clients: 1", "p99", ""),
+        (mostly_reads, "p99", "100 writes"),
+        (mostly_reads, "p99(reads)", ""),
+        ("rate: 4/s", "p99(whole-run)", "about 80."),
+        ("rate: 4/s", "p99(followers,whole-run)", ""),
+        ("rate: 4/s", "p99(during-faults)", "about 80."),
+        ("rate: 4/s", "p99(after-recovery)", "cannot be decided"),
+        ("rate: 4/s", "p95(after-recovery)", ""),
+    ] {
+        let plan = planned(KILL, &format!("{load}\nexpect: ['{limit}<250ms']"), "etcd");
+        let found = limit_warnings(&plan).concat();
+        assert!(
+            found.contains(warning) && found.is_empty() == warning.is_empty(),
+            "{load} {limit}: {found}"
+        );
+    }
+}
