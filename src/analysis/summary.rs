@@ -12,6 +12,7 @@ use splitbrain_checkers::verdict::{Exercise, Kind, Verdict};
 
 use super::course::{Course, course};
 use super::outcome::{Outcome, Reason, Status, asks_for_cap, reasons_if};
+use super::overlaps::Overlaps;
 use super::{Isolation, LimitView, Messages, Role, RunData, Scope, SevereLines};
 use crate::analysis::messages::verdict_reason;
 use crate::spec::{Assumed, Behaviour};
@@ -64,6 +65,9 @@ pub struct Summary {
     /// Of a Maelstrom program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub messages: Option<Messages>,
+    /// Of `type: sql`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transactions: Option<Overlaps>,
     /// `None` unless replicas were compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<super::replicas::Answers>,
@@ -176,6 +180,7 @@ pub fn summary(data: &RunData, verdict: &Verdict, report: &Path) -> Summary {
         limits: data.limits.clone(),
         severe_log_lines: data.diagnosis.severe.clone(),
         messages: data.diagnosis.messages,
+        transactions: Overlaps::of(&data.history),
         replicas: data.replicas.as_ref().map(|it| it.answers.clone()),
         warnings: super::warnings(data),
         course: course(data),

@@ -3,9 +3,10 @@
 
 use splitbrain_checkers::finding::Validity;
 
+use super::overlaps::Overlaps;
 use super::replicas::{Cause, Replicas};
 use super::restart_loops::restart_loops;
-use super::{RunData, Status, baseline, durable, outside_files};
+use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
 use crate::config::unconfirmed_warning;
 use crate::support::text;
 
@@ -15,9 +16,12 @@ pub fn warnings(data: &RunData) -> Vec<String> {
     let unchecked = data.unchecked_loss.as_ref().map(|loss| {
         format!("the final reads show {loss}. Add `durable` to `check` to fail such a run.")
     });
-    let doubts = || [baseline::lasting_errors(data), undecided_loss(data)];
+    let serial = || Overlaps::of(&data.history)?.warning();
+    let doubts = || [baseline::lasting_errors(data), undecided_loss(data), serial()];
     let doubts = (data.outcome.status == Status::Pass).then(doubts).into_iter().flatten();
-    let warnings = [baseline::of(data).warning(), unchecked].into_iter().chain(doubts);
+    let warnings = [rejected_writes::example(data), baseline::of(data).warning(), unchecked]
+        .into_iter()
+        .chain(doubts);
     let files = outside_files::warnings(&data.outside_files, &data.plan.target);
     let isolation = data.plan.isolation_warning().filter(|_| data.outcome.status == Status::Fail);
     warnings

@@ -35,6 +35,7 @@ use crate::store::{Ending, FACTS_VERSION, PLAN};
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
 use crate::workload::final_reads::comparison::Compared;
+use episodes::Shortcut;
 use status::Status;
 use workload::WorkloadState;
 
@@ -188,6 +189,9 @@ impl<'a> Timeline<'a> {
                         let is_last = first_cut == Some(number + 1);
                         let more = if is_last { WELL_WITHIN } else { Duration::ZERO };
                         self.baseline(*length, more).await?;
+                        if is_last && let Some(why) = self.controller.write_failure() {
+                            return self.cut_short(Shortcut::NoWrites(why)).await;
+                        }
                     } else if let Some(cut) = self.end_episode(*length).await? {
                         return self.cut_short(cut).await;
                     }

@@ -17,6 +17,7 @@ mod ids;
 mod keys;
 mod lists;
 mod lock;
+pub(crate) mod lockstep;
 mod log;
 mod names;
 mod native;

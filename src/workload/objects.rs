@@ -28,6 +28,9 @@ pub(crate) trait RequestSource: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// A write with this key, if there is one.
     fn write_to(&self, key: &str, random: &mut dyn RngCore) -> Option<Request>;
 
+    /// A write that is likely to conflict with this one. `None` for a read.
+    fn partner(&self, request: &Request, random: &mut dyn RngCore) -> Option<Request>;
+
     /// A request that only the server can make fail, not the workload.
     fn probe(&self, class: Class, random: &mut dyn RngCore) -> Request;
 

@@ -286,3 +286,54 @@ phases: [{ healthy: 2s }]
     let run = run_text(&Scene::new(), workload, "postgres");
     assert_eq!(run.exit, 0, "{}", run.story());
 }
+
+/// Check-then-insert after the statement `first`, with so many names that none collide by chance.
+fn assert_sign_ups(target: &str, isolation: &str, first: &str, exit: i32) {
+    let workload = json!({
+        "type": "sql",
+        "setup": "CREATE TABLE users (id bigint PRIMARY KEY, name int); \
+                  CREATE TABLE mutex (n int); INSERT INTO mutex VALUES (0)",
+        "transactions": { "sign-up": {
+            "parameters": { "name": "1..1000000000", "id": "unique" },
+            "statements": [
+                first,
+                { "sql": "SELECT count(*) FROM users WHERE name = :name", "into": "taken" },
+                { "if": "taken = 0", "sql": "INSERT INTO users VALUES (:id, :name)" },
+            ],
+        } },
+        "invariants": { "once": "SELECT name FROM users GROUP BY name HAVING count(*) > 1" },
+        "clients": 2, "rate": "10/s", "timeout": "10s",
+        "phases": [{ "healthy": "2s" }],
+    });
+    let scene = Scene::new();
+    let workload = scene.file("w.yaml", &workload.to_string());
+    let run =
+        run(&scene.results(), &workload, target, &["--set", &format!("isolation={isolation}")]);
+    assert_eq!(run.exit, exit, "{}", run.story());
+    let summary: serde_json::Value = text(&run.folder.join("summary.json")).parse().unwrap();
+    assert!(summary["transactions"]["with_equal_parameter"].as_u64() > Some(0), "{summary}");
+}
+
+fn assert_correct_sign_ups_pass(target: &str) {
+    assert_sign_ups(target, "serializable", "SELECT 1", 0);
+    assert_sign_ups(target, "read-committed", "SELECT n FROM mutex FOR UPDATE", 0);
+}
+
+#[test]
+fn postgres_collisions_expose_check_then_insert() {
+    assert_sign_ups("postgres", "read-committed", "SELECT 1", 1);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn postgres_collisions_spare_correct_transactions() {
+    assert_correct_sign_ups_pass("postgres");
+}
+
+#[cfg(feature = "mysql")]
+#[test]
+#[ignore = "long: make test-all"]
+fn mariadb_collisions_expose_only_check_then_insert() {
+    assert_sign_ups("mariadb", "read-committed", "SELECT 1", 1);
+    assert_correct_sign_ups_pass("mariadb");
+}

@@ -13,6 +13,7 @@ use super::{
     CheckDef, CheckResult, Context, Evidence, Label, Listing, ModelKind, Rank, Role, final_state,
     linearizable,
 };
+use crate::analysis::overlaps::Overlaps;
 use crate::analysis::{Recorded, check, invented};
 use crate::spec::{Check, RunSpec};
 
@@ -97,5 +98,11 @@ pub(super) fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<Check
 
 /// The counterexample of an SQL invariant lists the transactions that led up to the violation.
 fn run_invariants(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
-    Some(CheckResult { starts_with_context: true, ..run(def, context)? })
+    let mut result = CheckResult { starts_with_context: true, ..run(def, context)? };
+    if result.validity.is_valid()
+        && let Some(overlaps) = Overlaps::of(&context.recorded.reading.history)
+    {
+        result.summary += &format!("; {overlaps}");
+    }
+    Some(result)
 }

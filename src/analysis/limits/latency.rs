@@ -78,6 +78,7 @@ fn recovery_time(run: &RunData, fault: usize, node: &Name, class: Class) -> Dura
     }
 }
 
+#[derive(Clone, Copy)]
 struct Sample {
     due: Time,
     /// For a timeout, how long the client waited.
@@ -96,6 +97,13 @@ impl Sample {
         let sample = Sample { due, latency: end.since(due), timed_out };
         (operation.answered() || timed_out).then_some(sample)
     }
+}
+
+/// Two transactions that were made to collide count with the latency of the faster, whose locks the other
+/// may have waited for.
+fn discount_collisions(samples: &mut [Sample]) {
+    samples.sort_unstable_by_key(|it| (it.due, it.timed_out, it.latency));
+    samples.chunk_by_mut(|a, b| a.due == b.due).for_each(|pair| pair.fill(pair[0]));
 }
 
 /// A timeout ranks as slower than every response.
@@ -118,6 +126,9 @@ fn within(
         let count = text::thousands(samples.len() as u64);
         return Err(format!("{node} answered {count} {class} {window}: too few operations"));
     }
+    if run.plan.workload.sql.is_some() {
+        discount_collisions(&mut samples);
+    }
     let fastest = samples.iter().filter(|it| !it.timed_out).map(|it| it.latency).min();
     for Sample { due, latency, .. } in &mut samples {
         *latency = delays.discount(*due, *latency).max(fastest.unwrap_or_default());
@@ -129,4 +140,20 @@ fn within(
     let open =
         (rank + timeouts > all).then(|| format!("{timeouts} of {all} {class} at {node} timed out"));
     Ok(Measured { amount: time.into(), place: format!("{class} at {node} {window}"), open })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_slower_transaction_of_a_pair_is_discounted() {
+        let mut samples = [(1, 8), (2, 9), (1, 4)].map(|(due, latency)| Sample {
+            due: Time(due),
+            latency: Duration::from_secs(latency),
+            timed_out: false,
+        });
+        discount_collisions(&mut samples);
+        assert_eq!(samples.map(|it| it.latency.as_secs()), [4, 4, 9]);
+    }
 }

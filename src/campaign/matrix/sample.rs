@@ -46,6 +46,7 @@ pub fn run(kind: Kind) -> Summary {
         incomplete: None,
         limits: Vec::new(),
         messages: None,
+        transactions: None,
         replicas: None,
         warnings: Vec::new(),
         severe_log_lines: Default::default(),

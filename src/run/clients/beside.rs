@@ -20,6 +20,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
 use super::background::Background;
+use super::collisions::Collisions;
 use super::long_waits::LongWaits;
 use super::process::{LogicalProcess, Task};
 use super::suspension::{Pausing, Suspension};
@@ -78,6 +79,7 @@ pub(super) struct Beside {
     /// Whether the connection limit allows fewer operations in flight than the workload may need.
     is_capped: bool,
     pub long_waits: LongWaits,
+    pub collisions: RefCell<Collisions>,
     /// How many more successes the node needs after a failure until it no longer counts as returning.
     pub returning: Cell<u32>,
 
@@ -106,6 +108,7 @@ impl Beside {
         });
         let long_waits = LongWaits::new(workload.load.long_timeout, limit);
         Rc::new(Beside {
+            collisions: Collisions::new(shared.seed.wrapping_add(node.index as u64)).into(),
             shared,
             node,
             duties: told.duties,
@@ -217,6 +220,8 @@ impl Beside {
 
         let objects = self.shared.objects(now != Mode::WarmUp);
         let mut due = self.shared.clock.now() + generator.start(rate);
+        // A partner replaces the next operation of its kind, which keeps the rate and the mix.
+        let mut sent_early = None;
         while mode.has_changed().is_ok_and(|is_sent| !is_sent) {
             if open_loop {
                 tokio::select! {
@@ -236,11 +241,21 @@ impl Beside {
                 return self.give_back(process);
             }
             let request = generator.next_at(objects, self.returning.get() > 0);
-            let task = Task { request, due: None, mode: now };
+            let task = Task { request, due: open_loop.then_some(due), mode: now };
             if open_loop {
-                let task = Task { due: Some(due), ..task };
-                tokio::task::spawn_local(self.clone().operate(process, task));
                 due = due + generator.next_pause();
+            }
+            if sent_early.take_if(|f| *f == task.request.f).is_some() {
+                self.give_back(process);
+            } else if let Some(partner) = self.partner(&task.request) {
+                sent_early = Some(task.request.f.clone());
+                let pair = self.clone().collide((process, task), partner);
+                match open_loop {
+                    true => drop(tokio::task::spawn_local(pair)),
+                    false => pair.await,
+                }
+            } else if open_loop {
+                tokio::task::spawn_local(self.clone().operate(process, task));
             } else if self.clone().operate(process, task).await != Kind::Ok {
                 tokio::time::sleep(PAUSE_AFTER_FAILURE).await;
             } else {

@@ -7,6 +7,7 @@
 //! - `probe`: readiness checks before the workload
 //! - `shared_keys`: whether the store ignores keys
 //! - `process`: one logical process, from its invocation to its completion
+//! - `collisions`: transactions that start in pairs
 //! - `long_waits`: the requests that have the long timeout
 //! - `background`: the data type's background processes
 //! - `routing`: sessions that move between nodes
@@ -15,6 +16,7 @@
 
 mod background;
 mod beside;
+mod collisions;
 mod compat;
 mod context;
 mod duties;

@@ -8,7 +8,7 @@ use splitbrain_checkers::history::{Operation, Time};
 use super::{Cell, cell};
 
 /// A pass needs this many responses.
-const ENOUGH: usize = 20;
+pub const ENOUGH: usize = 20;
 
 /// Whether there are enough responses to judge, and for each class a node that has served most of it.
 pub fn has_served(operations: &[Operation]) -> bool {

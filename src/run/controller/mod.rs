@@ -94,6 +94,10 @@ impl<'a> Controller<'a> {
         self.workloads.iter().all(WorkloadControl::is_well)
     }
 
+    pub fn write_failure(&self) -> Option<String> {
+        self.workloads.iter().find_map(WorkloadControl::write_failure)
+    }
+
     pub fn has_served(&self) -> bool {
         self.workloads.iter().all(WorkloadControl::has_served)
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Standard, bound};
-use splitbrain_checkers::history::{History, Time, Value};
+use splitbrain_checkers::history::{History, Operation, Outcome, Time, Value};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Missing, Outlook};
 use tokio::time::Instant;
@@ -12,6 +12,7 @@ use super::load::Load;
 use super::rate::RateControl;
 use super::refutation::Refutation;
 use super::{SEARCH_INTERVAL, health, invoked_since};
+use crate::analysis::rejected_writes;
 use crate::plan::partition_length;
 use crate::run::clients::{ClientGroup, NodeClients};
 use crate::run::session::Session;
@@ -33,6 +34,8 @@ pub(super) struct WorkloadControl<'a> {
     session: &'a Session,
     /// The recent operations, including those in flight.
     log: History,
+    /// Whether a write has succeeded, including those that have left the log.
+    has_written: bool,
     /// `None` if the rate is fixed.
     control: Option<RateControl>,
     /// The rate of all clients, and the last update.
@@ -83,6 +86,7 @@ impl<'a> WorkloadControl<'a> {
             group,
             session,
             log,
+            has_written: false,
             control,
             applied,
             search_ends,
@@ -152,6 +156,9 @@ impl<'a> WorkloadControl<'a> {
     pub fn update(&mut self) -> Result<(), HarnessFault> {
         let (session, now, operations) = (self.session, self.now(), &mut self.log.operations);
         self.group.shared.tally.seen.collect(operations);
+        self.has_written = self.has_written
+            || rejected_writes::writes(&self.plan.workload, operations)
+                .any(|it| it.outcome == Outcome::Ok);
         let is_needed = self.stage == Stage::Faults { may_be_extended: true };
         if !is_needed && operations.first().is_some_and(|it| it.invoke + 2 * RETAINED < now) {
             operations.retain(|it| it.invoke + RETAINED >= now);
@@ -200,6 +207,20 @@ impl<'a> WorkloadControl<'a> {
     pub fn is_well(&self) -> bool {
         self.control.as_ref().is_none_or(RateControl::is_found)
             && health::is_well(&self.log.operations, self.now() - self.latency_bound())
+            && self.rejected_writes().is_none()
+    }
+
+    /// A run with a command has a result even if its clients cannot write.
+    fn rejected_writes(&self) -> Option<(usize, &Operation)> {
+        let applies = !self.has_written && self.plan.command.is_none();
+        applies.then(|| rejected_writes::find(&self.plan.workload, &self.log.operations))?
+    }
+
+    /// Why no fault should be injected, if every write so far has failed.
+    pub fn write_failure(&self) -> Option<String> {
+        let (_, write) = self.rejected_writes().filter(|(count, _)| *count >= health::ENOUGH)?;
+        let error = self.group.shared.recorder.mask_error(write.error.as_deref()?);
+        Some(self.plan.attributed(&format!("every `{}` failed before any fault: {error}", write.f)))
     }
 
     /// As [`health::has_served`]. Unlike [`is_well`](Self::is_well), it does not wait for the latency bound.

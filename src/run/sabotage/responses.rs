@@ -78,3 +78,13 @@ async fn unreadable_writes_do_not_make_their_values_invented() {
         assert_eq!(outcome.status, Status::Unknown, "{name}: {outcome:?}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_store_that_rejects_every_write_gets_no_fault() {
+    for name in ["register", "set", "queue", "list-append"] {
+        let data_type = DataType::find(name).unwrap();
+        let data = run(&plan(data_type, Fault::Kill, ""), data_type, Sabotage::RejectsWrites).await;
+        assert_eq!((data.outcome.status, data.faults.len()), (Status::Unknown, 0), "{name}");
+        assert!(crate::analysis::warnings(&data)[0].contains("For example"), "{name}");
+    }
+}

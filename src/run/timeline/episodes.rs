@@ -21,6 +21,8 @@ const SUSPECT_AFTER: Duration = Duration::from_secs(3);
 
 /// Why the rest of the schedule is left out.
 pub(super) enum Shortcut {
+    /// Every write failed before the first fault, as the message says.
+    NoWrites(String),
     /// The message says what did not recover.
     Outage(String),
     /// With the comparison of each workload.
@@ -128,6 +130,7 @@ impl Timeline<'_> {
     pub(super) async fn cut_short(&mut self, shortcut: Shortcut) -> Result<Ending, HarnessFault> {
         self.finish_command().await?;
         let message = match shortcut {
+            Shortcut::NoWrites(message) => self.end().await.map(|()| message)?,
             Shortcut::Outage(message) => {
                 self.end().await?;
                 self.verify_recovery().await?;

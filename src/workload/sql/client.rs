@@ -14,6 +14,7 @@ use super::probe;
 use super::program::{Effect, Program, Step, Transaction};
 use super::schema::session;
 use super::statement::{SqlMistake, Statement};
+use crate::workload::lockstep;
 
 /// The rows of a violated invariant that are recorded.
 const RECORDED_ROWS: usize = 10;
@@ -184,6 +185,7 @@ pub(super) async fn run<'p>(
         if step.effect == Effect::RollsBack {
             return Ok(None);
         }
+        lockstep::step().await;
         let TypedRows { count, mut first, .. } =
             query(session, step, &variables).await.map_err(failure)?;
         changed += if step.effect == Effect::Writes { count } else { 0 };
@@ -195,6 +197,7 @@ pub(super) async fn run<'p>(
             variables.insert(name, value);
         }
     }
+    lockstep::step().await;
     Ok(Some(invariants::committed((is_counted || changed > 0).then_some(changed), results)))
 }
 

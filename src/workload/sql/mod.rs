@@ -139,6 +139,7 @@ impl WorkloadType for Sql {
         vec![
             ("setup", SETUP.into()),
             ("transactions", transactions.collect::<Vec<_>>().join(", ")),
+            ("collisions", "some transactions start in pairs, with equal parameters".into()),
             ("invariants", invariants.join(", ")),
         ]
     }

@@ -16,6 +16,7 @@ use crate::workload::RequestSource;
 
 /// The first `unique` value, above the identifiers that `setup` is likely to insert.
 const FIRST_UNIQUE: i64 = 1_000_000;
+const CHECKED: &str = "the plan has an invariant and a transaction with a positive weight";
 
 pub struct Requests {
     program: Arc<Program>,
@@ -35,28 +36,38 @@ impl Requests {
 
     /// `[[name value] ...]`.
     pub(super) fn parameters(&self, transaction: &Transaction, random: &mut dyn RngCore) -> Value {
-        Value::list(transaction.parameters.iter().map(|Parameter { name, generator, .. }| {
-            let value = match generator {
-                Generator::Range(least, most) => Value::Int(random.random_range(*least..=*most)),
-                Generator::OneOf(values) => values.choose(random).cloned().unwrap_or_default(),
-                Generator::Unique => Value::Int(self.next_unique.fetch_add(1, Ordering::Relaxed)),
-                Generator::Uuid => uuid(random.random()).as_str().into(),
-            };
-            Value::pair(name.as_str().into(), value)
-        }))
+        Value::list(transaction.parameters.iter().map(|it| self.draw(it, random)))
+    }
+
+    fn draw(
+        &self,
+        Parameter { name, generator, .. }: &Parameter,
+        random: &mut dyn RngCore,
+    ) -> Value {
+        let value = match generator {
+            Generator::Range(least, most) => Value::Int(random.random_range(*least..=*most)),
+            Generator::OneOf(values) => values.choose(random).cloned().unwrap_or_default(),
+            Generator::Unique => Value::Int(self.next_unique.fetch_add(1, Ordering::Relaxed)),
+            Generator::Uuid => uuid(random.random()).as_str().into(),
+        };
+        Value::pair(name.as_str().into(), value)
+    }
+
+    fn choose(&self, random: &mut dyn RngCore) -> &Transaction {
+        self.program.transactions.choose_weighted(random, |it| u64::from(it.weight)).expect(CHECKED)
     }
 }
 
 impl RequestSource for Requests {
     /// A transaction or an invariant, as `f` says.
     fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request {
-        const CHECKED: &str = "the plan has an invariant and a transaction with a positive weight";
-        let Program { transactions, invariants, .. } = &*self.program;
+        let invariants = &self.program.invariants;
         if f.as_str() == INVARIANT || self.is_read_only {
-            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).0, Value::Nil);
+            // A final check goes to a writable server, so it opens the connections of transactions.
+            let input = if f.as_str() == INVARIANT { Value::Nil } else { FINAL.into() };
+            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).0, input);
         }
-        let weight = |transaction: &Transaction| u64::from(transaction.weight);
-        let transaction = transactions.choose_weighted(random, weight).expect(CHECKED);
+        let transaction = self.choose(random);
         request(TRANSACTION, &transaction.name, self.parameters(transaction, random))
     }
 
@@ -64,6 +75,28 @@ impl RequestSource for Requests {
     fn write_to(&self, name: &str, random: &mut dyn RngCore) -> Option<Request> {
         let transaction = self.program.transactions.iter().find(|it| it.name == name)?;
         Some(request(TRANSACTION, name, self.parameters(transaction, random)))
+    }
+
+    /// Mostly the same transaction. It gets the values of the parameters that both declare alike, except
+    /// for unique ones.
+    fn partner(&self, of: &Request, random: &mut dyn RngCore) -> Option<Request> {
+        let (TRANSACTION, Value::List(values)) = (of.f.as_str(), &of.value) else { return None };
+        let first = self.program.transactions.iter().find(|it| it.name == *of.key)?;
+        let second = if random.random() { first } else { self.choose(random) };
+        let mut shared = Vec::from_iter(first.parameters.iter().zip(values.iter()));
+        shared.retain(|(it, _)| {
+            second.parameters.contains(it)
+                && matches!(it.generator, Generator::Range(..) | Generator::OneOf(_))
+        });
+        // Write skew needs transactions that read the same rows and change different ones.
+        if !shared.is_empty() && random.random_ratio(1, if shared.len() > 1 { 2 } else { 4 }) {
+            shared.swap_remove(random.random_range(0..shared.len()));
+        }
+        let values = second.parameters.iter().map(|parameter| {
+            let equal = shared.iter().find(|(it, _)| *it == parameter);
+            equal.map_or_else(|| self.draw(parameter, random), |(_, value)| (*value).clone())
+        });
+        Some(request(TRANSACTION, &second.name, Value::list(values)))
     }
 
     /// The final check of each invariant.

@@ -370,3 +370,35 @@ fn the_error_of_a_statement_is_recognised_in_its_reply() {
         assert_eq!(text.starts_with(splitbrain_checkers::invariants::SQL_ERROR), is_of_statement);
     }
 }
+
+#[test]
+fn a_partner_mostly_has_equal_parameters_but_never_equal_unique_ones() {
+    let mut script = shop();
+    for (name, generator) in [
+        ("seat", Generator::Range(0, i64::MAX)),
+        ("id", Generator::Unique),
+        ("token", Generator::Uuid),
+    ] {
+        script.transactions[0].parameters.push(Parameter {
+            name: name.into(),
+            generator,
+            is_text: false,
+        });
+    }
+    script
+        .transactions
+        .push(Transaction { name: "refund".into(), ..script.transactions[0].clone() });
+    let requests = Scene::new(&script, Vec::new()).requests();
+    let random = &mut ChaCha8Rng::seed_from_u64(1);
+    let first = requests.write_to("sell", random).unwrap();
+    let partners = Vec::from_iter((0..100).map(|_| requests.partner(&first, random).unwrap()));
+    let value = |request: &Request, at: usize| match &request.value {
+        Value::List(values) => values[at].clone(),
+        other => panic!("{other}"),
+    };
+    let equal =
+        [1, 2, 3].map(|at| partners.iter().filter(|it| value(it, at) == value(&first, at)).count());
+    assert!(matches!(equal, [60..90, 0, 0]), "{equal:?}");
+    assert!(partners.iter().any(|it| &*it.key == "refund" && value(it, 1) == value(&first, 1)));
+    assert_eq!(requests.partner(&requests.final_reads()[0], random), None);
+}

@@ -193,11 +193,16 @@ impl Scene {
     /// An operation that ends at once.
     pub fn operation(&self, node: &str, f: &str, end: Kind) {
         let (process, node, key) = (Process::Client(0), Some(node.into()), Some("k1".into()));
-        let entry = Entry { process, node, key, kind: end, ..Entry::nemesis(f, Value::Int(1)) };
+        let error = (end == Kind::Fail).then(|| "422".into());
+        let entry =
+            Entry { process, node, key, error, kind: end, ..Entry::nemesis(f, Value::Int(1)) };
         let context = &self.session.shared;
         let seen = &context.tally.seen;
         seen.completed(seen.invoked(&entry, self.now()), &entry, self.now());
-        context.recorder.record(Entry { kind: Kind::Invoke, ..entry.clone() }).unwrap();
+        context
+            .recorder
+            .record(Entry { kind: Kind::Invoke, error: None, ..entry.clone() })
+            .unwrap();
         context.recorder.record(entry).unwrap();
     }
 

@@ -49,6 +49,8 @@ async fn the_first_fault_waits_up_to_ten_seconds_for_a_healthy_cluster() {
     for (failing, expected) in [(0, 2.0..2.1), (4, 5.0..6.5), (60, 12.0..12.1)] {
         let scene = Scene::new("{ healthy: 2s }, { kill: n1, for: 1s }");
         let script = async {
+            // Without any successful write, the run would end instead.
+            scene.at(0.001).await.operation("n1", "write", Kind::Ok);
             operations(&scene, 0..failing, Kind::Fail).await;
             operations(&scene, failing..60, Kind::Ok).await;
         };
@@ -178,5 +180,27 @@ async fn the_success_rate_is_not_judged_before_the_requests_in_flight_have_ended
         scene.play_with(futures::future::join_all((0..1000).map(slow_read))).await;
         let recovery = scene.session.folder.recovery().unwrap();
         assert_eq!(recovery.map(|it| it.degraded.len()), is_degraded.then_some(1));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_first_fault_requires_one_successful_write_at_any_node() {
+    // The seconds in which n1 accepts writes. n2 never does.
+    for (writable, is_injected) in [(0..0, false), (0..60, true), (48..60, true), (0..1, true)] {
+        let scene = Scene::new("{ healthy: 40s }, { kill: n3, for: 1s }");
+        let writes = async {
+            for second in 0..60 {
+                scene.at(f64::from(second) + 0.5).await;
+                scene.operation(
+                    "n1",
+                    "write",
+                    if writable.contains(&second) { Kind::Ok } else { Kind::Fail },
+                );
+                scene.operation("n2", "write", Kind::Fail);
+            }
+        };
+        let ending = scene.try_play(writes).await.unwrap();
+        assert_eq!(ending == Ending::Complete, is_injected, "{writable:?}");
+        assert_eq!(scene.backend.calls().concat().contains("kill"), is_injected);
     }
 }

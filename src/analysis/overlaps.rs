@@ -1,0 +1,106 @@
+//! Counts the writing SQL transactions that overlapped others. Only those can show a race.
+
+use std::collections::{HashMap, HashSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::{History, Operation, Outcome, Value};
+use splitbrain_checkers::invariants::TRANSACTION;
+
+use crate::support::text;
+
+/// `transactions` in `summary.json`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Overlaps {
+    /// The commits that changed a row. All commits if none has a row count, as with stored procedures.
+    pub writing: usize,
+    /// Those of them that ran at the same time as another transaction that committed or was rolled back.
+    pub overlapping: usize,
+    /// Those that also had the value of a parameter in common with it.
+    pub with_equal_parameter: usize,
+}
+
+impl Overlaps {
+    /// `None` if no SQL transaction wrote.
+    pub(super) fn of(history: &History) -> Option<Overlaps> {
+        let transactions = history.operations.iter().filter(|it| it.f.as_str() == TRANSACTION);
+        let all = Vec::from_iter(transactions.filter(|it| it.answered()));
+        let mut writing = Vec::from_iter(all.iter().filter(|it| it.outcome == Outcome::Ok));
+        if writing.iter().any(|it| changed_rows(it).is_some()) {
+            writing.retain(|it| changed_rows(it) > Some(0));
+        }
+        let mut by_parameter: HashMap<&Value, Vec<&Operation>> = HashMap::new();
+        for transaction in &all {
+            if let Value::List(parameters) = &transaction.input {
+                parameters
+                    .iter()
+                    .for_each(|it| by_parameter.entry(it).or_default().push(transaction));
+            }
+        }
+        let count = |of: HashSet<u64>| writing.iter().filter(|it| of.contains(&it.index)).count();
+        (!writing.is_empty()).then(|| Overlaps {
+            writing: writing.len(),
+            overlapping: count(overlapping(&all).collect()),
+            with_equal_parameter: count(
+                by_parameter.values().flat_map(|it| overlapping(it)).collect(),
+            ),
+        })
+    }
+
+    pub(super) fn warning(self) -> Option<String> {
+        (self.overlapping == 0).then(|| {
+            "no writing transaction overlapped another, so no race was tested. Add clients, or a `delay` \
+             before the statement that writes."
+                .into()
+        })
+    }
+}
+
+impl fmt::Display for Overlaps {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [writing, overlapping, equal] =
+            [self.writing, self.overlapping, self.with_equal_parameter]
+                .map(|it| text::thousands(it as u64));
+        write!(
+            f,
+            "{overlapping} of the {writing} that wrote overlapped another, {equal} with an equal parameter"
+        )
+    }
+}
+
+fn changed_rows(commit: &Operation) -> Option<i64> {
+    if let (Value::Int(rows), _) = commit.output.as_pair()? { Some(*rows) } else { None }
+}
+
+/// The indexes of the operations that overlap another. They must be in the order of their invocation.
+fn overlapping(operations: &[&Operation]) -> impl Iterator<Item = u64> {
+    let mut latest_end = None;
+    operations.iter().enumerate().filter_map(move |(at, it)| {
+        let overlaps = Some(it.invoke) < latest_end
+            || operations.get(at + 1).is_some_and(|next| Some(next.invoke) < it.complete);
+        latest_end = latest_end.max(it.complete);
+        overlaps.then_some(it.index)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::notation;
+
+    use super::*;
+
+    #[test]
+    fn only_transactions_that_wrote_are_counted() {
+        let mut history = notation::history(
+            "0 transaction@book [[seat 1]] -> [1 []]  0..10
+             0 transaction@book [[seat 2]] -> [1 []] 20..60
+             1 transaction@book [[seat 2]] -> [0 []] 25..30
+             1 transaction@book [[seat 1]] -> [1 []] 40..50",
+        );
+        let all = Overlaps::of(&history).unwrap();
+        assert_eq!(all, Overlaps { writing: 3, overlapping: 2, with_equal_parameter: 1 });
+        history.operations.truncate(2);
+        assert!(all.warning().is_none() && Overlaps::of(&history).unwrap().warning().is_some());
+    }
+}
