@@ -76,6 +76,8 @@ pub struct RunData {
     pub(crate) outside_files: crate::sandbox::outside::OutsideRecord,
     /// The names of the options that the servers may have ignored.
     pub(crate) unconfirmed_options: Vec<String>,
+    /// The lines of configuration files for which the servers report other values.
+    pub(crate) adjusted_options: Vec<crate::config::Adjusted>,
     /// `283 of 711 acknowledged writes lost`, if the final reads show that and no check counts it.
     pub unchecked_loss: Option<String>,
     pub purpose: Purpose,

@@ -72,7 +72,7 @@ use crate::faults::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
-use crate::store::{PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
+use crate::store::{ADJUSTED_OPTIONS, PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
 use crate::support::screen::say;
 use crate::workload::final_reads::settle_start;
 use check::Promises;
@@ -123,6 +123,7 @@ pub(crate) struct Recorded {
     pub topology: cap::Topology,
     pub outside_files: crate::sandbox::outside::OutsideRecord,
     pub unconfirmed_options: Vec<String>,
+    pub adjusted_options: Vec<crate::config::Adjusted>,
     pub purpose: Purpose,
 }
 
@@ -217,6 +218,9 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         links: links(&folder.links()).context("links.jsonl")?,
         topology,
         outside_files: outside_files::read(folder)?,
+        adjusted_options: folder
+            .read_json_or_default(ADJUSTED_OPTIONS)
+            .context(ADJUSTED_OPTIONS)?,
         unconfirmed_options: folder
             .read_json_or_default(UNCONFIRMED_OPTIONS)
             .context(UNCONFIRMED_OPTIONS)?,

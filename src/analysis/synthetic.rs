@@ -108,6 +108,7 @@ pub(crate) fn in_context<T>(
         process_facts: Vec::new(),
         outside_files: Default::default(),
         unconfirmed_options: Vec::new(),
+        adjusted_options: Vec::new(),
         plan: plan(&["n1".into()]),
         record: serde_json::from_value(record).unwrap(),
         reading: Reading { history, problems, format, clock },
@@ -272,6 +273,7 @@ impl Invented {
         decided(RunData {
             outside_files: Default::default(),
             unconfirmed_options: Vec::new(),
+            adjusted_options: Vec::new(),
             unverified: Vec::new(),
             unchecked_loss: None,
             measurements: Default::default(),

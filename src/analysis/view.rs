@@ -48,6 +48,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         unverified: judged.unverified,
         outside_files: recorded.outside_files,
         unconfirmed_options: recorded.unconfirmed_options,
+        adjusted_options: recorded.adjusted_options,
         unchecked_loss: judged.unchecked_loss,
         purpose: recorded.purpose,
         outcome: Outcome::default(),

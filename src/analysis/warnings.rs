@@ -26,6 +26,7 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .chain(restart_loops(data))
         .chain(files)
         .chain(unconfirmed_warning(&data.unconfirmed_options).map(|it| it + "."))
+        .chain(data.adjusted_options.iter().map(|it| format!("{it}.")))
         .chain(data.plan.survey_warnings())
         .chain(data.plan.replica_warnings())
         .chain(of_replicas(data))

@@ -21,7 +21,7 @@ use crate::sandbox::{Inside, Network, NodeEntry, Prober, SandboxLinks, try_links
 use crate::spec::{NodeSpec, RunSpec};
 use crate::store::node_logs::{LogFile, Timestamper};
 use crate::store::processes::Event;
-use crate::store::{RunFolder, UNCONFIRMED_OPTIONS};
+use crate::store::{ADJUSTED_OPTIONS, RunFolder, UNCONFIRMED_OPTIONS};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 
@@ -64,8 +64,12 @@ impl<'a> Sandboxed<'a> {
         let cluster =
             RunningCluster::start(target, expanded, needs, &network, &folder.nodes(), reporting)
                 .await?;
-        if !cluster.unconfirmed_options.is_empty() {
-            let written = folder.write_json(UNCONFIRMED_OPTIONS, &cluster.unconfirmed_options);
+        if !cluster.notes.adjusted.is_empty() {
+            let written = folder.write_json(ADJUSTED_OPTIONS, &cluster.notes.adjusted);
+            written.map_err(HarnessFault::unwritten)?;
+        }
+        if !cluster.notes.unconfirmed.is_empty() {
+            let written = folder.write_json(UNCONFIRMED_OPTIONS, &cluster.notes.unconfirmed);
             written.map_err(HarnessFault::unwritten)?;
         }
         let monitor = Arc::clone(&reporting.monitor);

@@ -10,7 +10,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::{Value, json};
 use splitbrain_checkers::history::Name;
 
 use crate::support::secrets::{Grade, Secrets, is_secret_name, named};
@@ -18,6 +18,29 @@ use crate::support::text::list;
 
 /// The setting whose value `vendor` restores the `timers` of every service.
 pub(crate) const TIMERS: (&str, &str) = ("timers", "vendor");
+
+/// The most options in a file, and in a run.
+pub(crate) const MOST_OPTIONS: usize = 5000;
+
+/// What a workload or a flag gives to a server.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum ServerInput {
+    Option(ServerOption),
+    File(ServerFile),
+}
+
+/// A server's own file, without its comments and reserved options.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ServerFile {
+    /// `None`: every node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<Name>,
+    pub service: String,
+    pub name: String,
+    pub text: String,
+}
 
 /// An option that the user gives to a server.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -81,6 +104,8 @@ pub(crate) enum Omission {
     Dropped,
     /// This `NAME=VALUE` of `set` controls the same option.
     Setting(String),
+    /// It names servers of production. The run has this value, with nodes in their place.
+    Renamed(String),
 }
 
 /// An option for which the recipe does not keep the vendor's default.
@@ -104,6 +129,38 @@ pub(crate) struct Step {
     /// The names and values that it must report.
     pub expected: Vec<(String, String)>,
     pub unknown: Unknown,
+    /// The options from files, for which another value is no error.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lines: Vec<Line>,
+}
+
+impl Step {
+    /// The names of the options to verify.
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        self.expected.iter().map(|(name, _)| name).chain(self.lines.iter().map(|it| &it.name))
+    }
+}
+
+/// An option from a file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Line {
+    /// Such as `my.cnf:12: [mariadb-11.4] sync_binlog`.
+    pub label: String,
+    pub name: String,
+    pub value: String,
+    /// Whether the server starts even if it does not know the option.
+    pub is_optional: bool,
+}
+
+/// A line of a file for which a server reports another value. Secrets are masked.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Adjusted {
+    /// As in [`Line`].
+    pub label: String,
+    pub written: String,
+    pub in_effect: String,
+    pub nodes: Vec<Name>,
 }
 
 /// Where a running server reports its options.
@@ -113,6 +170,8 @@ pub(crate) enum ReadBack {
     Command(String),
     /// The lines of its log that follow this text.
     Log(String),
+    /// Only those that it ignores: as `NAME=VALUE`, in the lines of its log that have this text.
+    Ignored(String),
 }
 
 /// What happens to an option that the server does not know.
@@ -180,9 +239,18 @@ impl fmt::Display for Omitted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.reason {
             Omission::Replaced => write!(f, "{} is replaced by the recipe's", self.label),
+            Omission::Renamed(value) => write!(f, "{} is replaced by `{value}`", self.label),
             Omission::Dropped => write!(f, "{} is dropped", self.label),
             Omission::Setting(set) => write!(f, "{} is replaced by the setting {set}", self.label),
         }
+    }
+}
+
+impl fmt::Display for Adjusted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Adjusted { label, written, in_effect, nodes } = self;
+        let nodes = list(&Vec::from_iter(nodes.iter().map(ToString::to_string)));
+        write!(f, "{label} is `{written}` in the file, but `{in_effect}` on {nodes}")
     }
 }
 
@@ -208,22 +276,19 @@ pub(crate) fn strip_loose(name: &str) -> Option<&str> {
     prefix.eq_ignore_ascii_case("loose").then_some(rest)
 }
 
-/// The value of a field `config` that gives these options, in YAML's flow style.
-pub(crate) fn as_field(options: &[ServerOption]) -> String {
-    let mut field = Value::Object(Map::new());
-    for ServerOption { node, service, name, value } in options {
-        let scope = node.iter().fold(&mut field, |all, node| &mut all[&**node]);
-        scope[service][name] = value.clone();
-    }
-    field.to_string()
-}
-
-/// The values of `--config` that give these options.
-pub(crate) fn as_flags(options: &[ServerOption]) -> Vec<String> {
-    let flag = |ServerOption { node, service, name, value }: &ServerOption| {
-        let node = node.as_ref().map(|node| format!("{node}:")).unwrap_or_default();
-        let value = value.as_str().map_or_else(|| value.to_string(), String::from);
-        format!("{node}{service}:{name}={value}")
+/// The field `config` that gives these inputs, in their order.
+pub(crate) fn as_field(inputs: &[ServerInput]) -> String {
+    let item = |input: &ServerInput| {
+        let (node, service, value) = match input {
+            ServerInput::Option(it) => {
+                (&it.node, &it.service, format!("{}\n", json!({ &it.name: it.value })))
+            }
+            ServerInput::File(it) => {
+                (&it.node, &it.service, format!("|\n{}", textwrap::indent(&it.text, "        ")))
+            }
+        };
+        let node = node.as_ref().map(|node| format!("{node}:\n      ")).unwrap_or_default();
+        format!("  - {node}{service}: {value}")
     };
-    options.iter().map(flag).collect()
+    format!("config:\n{}", String::from_iter(inputs.iter().map(item)))
 }

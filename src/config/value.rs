@@ -95,6 +95,12 @@ pub(crate) fn timer_length(text: &str) -> Option<f64> {
     Some(number.trim().parse::<f64>().ok()? * nanoseconds / 1e6)
 }
 
+/// A size in bytes. A number without a unit counts in `unit`, such as `8kB`.
+pub(crate) fn size(text: &str, unit: &str) -> Option<f64> {
+    let bytes = |text: &str| magnitudes(&unquoted(text).to_lowercase()).get(1).copied();
+    Some(bytes(text)? * if text.parse::<f64>().is_ok() { bytes(unit)? } else { 1.0 })
+}
+
 /// Every reading of a lowercase quantity. Vendors disagree on whether `m` is 10^6, 2^20 or a minute.
 fn magnitudes(text: &str) -> Vec<f64> {
     let digits = text.find(|c: char| c.is_ascii_alphabetic()).unwrap_or(text.len());

@@ -24,6 +24,9 @@ pub(crate) struct Stack {
     /// The `flags` of the first node, for `plan`. Its start command or its files contain them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub flags: Vec<String>,
+    /// The `stop-signal` of each node with a `start` command.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub stop_signals: BTreeMap<Name, String>,
     /// The Compose files that were read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub compose_files: Vec<PathBuf>,

@@ -52,7 +52,7 @@ pub(crate) struct WorkloadSpec {
     /// `await-recovery`: whether each fault phase waits until the cluster has recovered from the last.
     pub await_recovery: bool,
     /// The server's options from `config` and `--config`. Those of the target file are not among them.
-    pub config: Vec<crate::config::ServerOption>,
+    pub config: Vec<crate::config::ServerInput>,
     /// The `setup`, `transactions` and `invariants` of `type: sql`.
     pub sql: Option<Script>,
     /// The entries of `workloads`. If there are any, the fields about clients are a copy of the first one's:

@@ -53,6 +53,8 @@ run_files! {
     pub(crate) const OUTSIDE_FILES = "outside-files.json";
     /// The names of the options that the servers may have ignored.
     pub(crate) const UNCONFIRMED_OPTIONS = "unconfirmed-options.json";
+    /// The lines of configuration files for which the servers report other values.
+    pub(crate) const ADJUSTED_OPTIONS = "adjusted-options.json";
     /// The errors that the server found in a workload's SQL.
     pub(crate) const SQL_ERRORS = "sql-errors.json";
     /// Describes the kept data directories.

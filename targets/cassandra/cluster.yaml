@@ -178,6 +178,9 @@ options:
       "*_port_ssl", seed_provider, endpoint_snitch, auto_bootstrap, initial_token, "allocate_tokens_*",
       "*authenticator*", "*authorizer*", "role_manager*", "*encryption_options.*", crypto_provider,
       "*_logging_options.*", "*_class_name", start_native_transport, "jmx_server_options.*", "cassandra.*"]
+    # The names before 4.1. The server rejects a file that has both names of an option.
+    aliases: { "*_in_ms": "*", "*_in_kb": "*", "*_in_mb": "*" }
+    excludes: { commitlog_sync=batch: commitlog_sync_period, commitlog_sync=group: commitlog_sync_period }
     settings: { hinted_handoff_enabled: hints }
     sets: { cassandra.ring_delay_ms: 2000, cassandra.skip_wait_for_gossip_to_settle: 0,
       cassandra.consistent.rangemovement: false }

@@ -63,6 +63,10 @@ options:
     like: etcd
     settings: { election-timeout: election-timeout, snapshot-count: snapshot-count,
       snapshot-catchup-entries: catch-up-entries, compaction-batch-limit: compaction-batch }
+    variables: ETCD_
+    nanoseconds: ["grpc-keepalive-*", backend-batch-interval, "*-time", "*-duration", "*-notify-interval",
+      "*-sleep-interval", "*-ready-timeout"]
+    read-back: { ignored: unrecognized environment variable }
     assumes: { election-timeout: 1000 }
     vendor: { heartbeat-interval: 100 }
 errors: ["^panic: ", "^fatal error: "]

@@ -98,6 +98,10 @@ options:
       "*-transport-security.*", auth-token, logger, log-format, log-outputs, "*log-rotation*",
       "*distributed-tracing*"]
     settings: { election-timeout: election-timeout, snapshot-count: snapshot-count, pre-vote: pre-vote }
+    variables: ETCD_
+    nanoseconds: ["grpc-keepalive-*", backend-batch-interval, "*-time", "*-duration", "*-notify-interval",
+      "*-sleep-interval", "*-ready-timeout"]
+    read-back: { ignored: unrecognized environment variable }
     assumes: { election-timeout: 1000 }
     vendor: { heartbeat-interval: 100, pre-vote: false before 3.5 }
 errors: ["^panic: ", "^fatal error: "]

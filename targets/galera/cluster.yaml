@@ -97,6 +97,7 @@ options:
   mariadb:
     like: mariadb
     file: my.cnf
+    memory: { innodb-buffer-pool-size: 1B, key-buffer-size: 1B }
     overridden: { transaction-isolation: isolation, tx-isolation: isolation, isolation: isolation }
     settings: { wsrep-sync-wait: wsrep-sync-wait, innodb-flush-log-at-trx-commit: flush }
     vendor: { max-connections: 151, innodb-buffer-pool-size: 128M, innodb-log-file-size: 96M,

@@ -85,7 +85,7 @@ start: >
   exec java @{data}/jvm.options "$@" kafka.Kafka {data}/server.properties
 options:
   kafka:
-    syntax: properties
+    syntax: java
     file: common.properties
     # The driver creates each topic with its own number of replicas and partitions.
     reserved: [process.roles, node.id, broker.id, "broker.id.*", "*listeners", "listener.*", "*.listener.name",

@@ -75,16 +75,18 @@ files:
     slave-net-timeout = 2
     rpl-semi-sync-slave-enabled = ON
     rpl-semi-sync-master-timeout = 2000
-  # Replicas get the accounts and the table through replication.
+  # Replicas get the accounts and the table through replication. This runs at every start, and stops at its
+  # first error. Only the first start logs it.
   primary.sql: |
-    CREATE USER replica IDENTIFIED BY 'replica';
+    SET sql_log_bin = NOT EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema = 'splitbrain');
+    CREATE USER IF NOT EXISTS replica IDENTIFIED BY 'replica';
     GRANT REPLICATION SLAVE ON *.* TO replica;
-    CREATE USER splitbrain IDENTIFIED BY 'splitbrain';
+    CREATE USER IF NOT EXISTS splitbrain IDENTIFIED BY 'splitbrain';
     GRANT ALL ON splitbrain.* TO splitbrain;
     GRANT ALL ON `splitbrain\_%`.* TO splitbrain;
     GRANT REPLICATION MASTER ADMIN, REPLICA MONITOR ON *.* TO splitbrain;
-    CREATE DATABASE splitbrain;
-    CREATE TABLE splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
+    CREATE DATABASE IF NOT EXISTS splitbrain;
+    CREATE TABLE IF NOT EXISTS splitbrain.registers (name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL);
     SET GLOBAL rpl_semi_sync_master_timeout = IF('{replication}' = 'semi-sync-strict', 4294967295, @@rpl_semi_sync_master_timeout);
     SET GLOBAL rpl_semi_sync_master_enabled = ('{replication}' <> 'async' OR @@rpl_semi_sync_master_enabled);
   replica.sql: |
@@ -117,6 +119,7 @@ options:
       autocommit, completion-type, transaction-read-only, tx-read-only]
     repeatable: ["replicate-*-db", "replicate-*-table", "binlog-*-db", optimizer-switch,
       performance-schema-instrument]
+    memory: { innodb-buffer-pool-size: 1B, key-buffer-size: 1B }
     overridden: { transaction-isolation: isolation, tx-isolation: isolation, isolation: isolation }
     settings: { innodb-snapshot-isolation: snapshot-isolation }
     sets: { master-connect-retry: 1 }

@@ -93,6 +93,7 @@ options:
       secondaryDelaySecs: *member
       buildIndexes: *member
       arbiterOnly: use `--set arbiters=1`, which makes the last node an arbiter
+    memory: { storage.wiredTiger.engineConfig.cacheSizeGB: 1GB }
     sets: { storage.wiredTiger.engineConfig.cacheSizeGB: 0.25 }
     vendor: { storage.wiredTiger.engineConfig.cacheSizeGB: about half of the memory }
     read-back: >

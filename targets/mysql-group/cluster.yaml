@@ -129,7 +129,9 @@ options:
     reserved: [gtid-mode, enforce-gtid-consistency, "group-replication-group-*", group-replication-local-address,
       "group-replication-ip-*", group-replication-start-on-boot, group-replication-bootstrap-group,
       group-replication-recovery-get-public-key, group-replication-advertise-recovery-endpoints,
-      group-replication-force-members, group-replication-communication-stack]
+      group-replication-force-members, group-replication-communication-stack,
+      "[mariadb*]", "[galera*]", "[client-server*]"]
+    memory: { innodb-buffer-pool-size: 1B, key-buffer-size: 1B }
     overridden: { transaction-isolation: isolation, tx-isolation: isolation, isolation: isolation }
     settings: { group-replication-consistency: consistency }
     vendor: { max-connections: 151, innodb-buffer-pool-size: 128M, innodb-redo-log-capacity: 100M,

@@ -54,7 +54,7 @@ options:
   nats:
     syntax: blocks
     file: nats.conf
-    # The server would choose at random between an alias such as `jetstream.sync` and the recipe's name.
+    # The server would choose at random between an alias such as `max_file_store` and the recipe's name.
     reserved: [server_name, listen, host, net, port, "*_port", http, https, "*advertise", "*_file", "logfile*",
       syslog, remote_syslog, ports_file_dir, include, "*tls*", "*authorization.*", "accounts.*", system_account,
       no_auth_user, "gateway.*", "leafnodes.*", "leaf.*", "websocket.*", "mqtt.*", cluster.name, cluster.listen,
@@ -62,7 +62,8 @@ options:
       "jetstream.max_*_store", pidfile, store_dir, storedir, "operator*", "root*", "*resolver*", "trusted*", system,
       "no_sys*", default_sentinel, "ocsp*", "proxies.*", proxy_protocol, "ws.*", cluster.net, cluster.accounts,
       "cluster.permissions.*", "jetstream.store*", "jetstream.*abled", "jetstream.*able", "jetstream.*ek",
-      "jetstream.tpm.*", jetstream.sync]
+      "jetstream.tpm.*", "*.include"]
+    aliases: { jetstream.sync: jetstream.sync_interval }
     settings: { jetstream.sync_interval: sync-interval }
     vendor: { jetstream.max_mem: 75% of the memory, jetstream.max_file: 75% of the disk }
 errors: ["^panic: ", "^fatal error: "]

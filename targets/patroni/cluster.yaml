@@ -97,11 +97,15 @@ beside:
     --log-outputs stderr --logger zap
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
+stop-signal: SIGTERM             # only for Patroni, which stops PostgreSQL with a fast shutdown
 options:
   patroni:
     syntax: yaml
     file: patroni.yml
     under: bootstrap.dcs
+    outside: [scope, namespace, name, "bootstrap.*", "restapi.*", "log.*", "etcd*", "consul.*", "zookeeper.*",
+      "kubernetes.*", "raft.*", "watchdog.*", "tags.*", postgresql.listen, postgresql.data_dir,
+      "postgresql.authentication.*"]
     cluster-wide: true
     names: [ttl, loop_wait, retry_timeout, maximum_lag_on_failover, maximum_lag_on_syncnode, max_timelines_history,
       primary_start_timeout, primary_stop_timeout, master_start_timeout, master_stop_timeout, synchronous_mode,
@@ -125,13 +129,16 @@ options:
     under: bootstrap.dcs.postgresql.parameters
     cluster-wide: true
     overridden: { default_transaction_isolation: isolation, isolation: isolation }
+    standbys: [synchronous_standby_names]
+    memory: { shared_buffers: 8kB }
     vendor: { max_connections: 100, shared_buffers: 128MB, wal_log_hints: "on", synchronous_commit: "on", fsync: "on" }
     timers: { wal_sender_timeout: 60s, wal_receiver_timeout: 60s, wal_retrieve_retry_interval: 5s }
-    # The server rewrites the values of the masked options.
+    # The server rewrites the values of the masked options. Patroni converts `wal_keep_segments`.
     read-back: >
       psql --host {ip} --username postgres --no-align --tuples-only --field-separator = --command
       "SELECT name, unnest(CASE WHEN source = 'client' OR name ~ '^wal_(level|buffers|compression)$|^password_encryption$'
-      THEN ARRAY['***'] ELSE ARRAY[setting, current_setting(name)] END) FROM pg_settings"
+      THEN ARRAY['***'] ELSE ARRAY[setting, current_setting(name)] END) FROM pg_settings
+      UNION SELECT 'wal_keep_segments', (setting::int / 16)::text FROM pg_settings WHERE name = 'wal_keep_size'"
     unknown: unreported          # Patroni removes a parameter that it does not know
   tags:
     syntax: yaml

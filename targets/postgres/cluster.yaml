@@ -110,6 +110,7 @@ files:
     exec postgres -D database -c config_file={data}/postgresql.conf{flags}
 # The server refuses to run as root.
 start: exec unshare --user --map-user=postgres --map-group=postgres --ipc sh start.sh
+stop-signal: SIGINT              # a fast shutdown, as with pg_ctl; SIGTERM would wait for the clients
 options:
   postgres:
     syntax: postgres
@@ -123,6 +124,8 @@ options:
     # A standby also rejects every query of a session that defaults to `serializable`.
     overridden: { default_transaction_isolation: isolation, isolation: isolation }
     sets: { wal_keep_size: 128MB }
+    standbys: [synchronous_standby_names]
+    memory: { shared_buffers: 8kB }
     vendor: { max_connections: 100, shared_buffers: 128MB, wal_keep_size: 0, synchronous_commit: "on", fsync: "on" }
     timers: { wal_sender_timeout: 60s, wal_receiver_timeout: 60s, wal_retrieve_retry_interval: 5s, deadlock_timeout: 1s }
     # The server rewrites the values of the omitted options.

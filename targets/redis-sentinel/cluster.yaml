@@ -73,10 +73,12 @@ files:
     sentinel announce-ip {ip}
     protected-mode no
     dir {data}
-# Sentinel exits with the node's server.
-start: >
-  setpriv --pdeathsig KILL redis-server {data}/sentinel.conf --sentinel &
-  exec redis-server {data}/redis.conf
+beside:
+  # The port is taken if the `start` of a target with `extends` runs its own sentinel.
+  sentinel: >
+    redis-server {data}/sentinel.conf --sentinel; status=$?;
+    redis-cli -h {ip} -p 26379 ping > /dev/null 2>&1 && exec sleep infinity; exit $status
+start: exec redis-server {data}/redis.conf
 options:
   redis:
     like: redis
@@ -90,6 +92,7 @@ options:
     names: [down-after-milliseconds, failover-timeout, parallel-syncs, quorum, master-reboot-down-after-period]
     reserved: [monitor, myid, "known-*", "*-epoch", "auth-*", "sentinel-*", "*-script",
       deny-scripts-reconfig, "announce-*", resolve-hostnames, rename-command]
+    aliases: { primary-reboot-down-after-period: master-reboot-down-after-period }
     sets: { down-after-milliseconds: 2000, failover-timeout: 2000 }
     timers: { down-after-milliseconds: 30000, failover-timeout: 180000 }
     read-back: redis-cli -e -h {ip} -p 26379 sentinel master main | paste - -

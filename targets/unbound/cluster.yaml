@@ -95,7 +95,7 @@ options:
       "http*", "*-port", "stub-*", "forward-*", "auth-*"]
     settings: { serve-expired: serve-expired }
     vendor: { incoming-num-tcp: 10, module-config: validator iterator }
-    timers: { infra-host-ttl: 900 }
+    timers: { infra-host-ttl: 900, serve-expired-client-timeout: 1800 }
 errors:
   - "fatal error: "
   - "exiting (due to assertion failure)"

@@ -95,7 +95,7 @@ start: >
   org.apache.zookeeper.server.quorum.QuorumPeerMain {data}/zoo.cfg
 options:
   zookeeper:
-    syntax: properties
+    syntax: java
     file: zoo.cfg
     reserved: [dataDir, dataLogDir, "*Port", "*PortAddress", "server.*", "group.*", "weight.*", peerType,
       dynamicConfigFile, oraclePath, quorumListenOnAllIPs, "4lw.*", "admin.*", "metricsProvider.*", "ssl*",

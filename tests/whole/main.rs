@@ -22,6 +22,7 @@ mod clocks;
 mod command;
 mod command_faults;
 mod compose;
+mod config;
 mod container_network;
 mod cost;
 mod crash_points;

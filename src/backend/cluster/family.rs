@@ -67,6 +67,17 @@ pub fn with_daemons(groups: &[Pid], tags: &[Tag]) -> io::Result<BTreeMap<i32, ch
     Ok(descend(&all, groups, tags))
 }
 
+/// A process and, if it is a shell, the programs that it runs. A shell forwards no signals.
+pub fn through_shells(process: i32, family: &BTreeMap<i32, char>) -> Vec<i32> {
+    let stat =
+        |process: i32| fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
+    let own = stat(process);
+    let is_shell = ["(sh)", "(dash)", "(bash)", ".sh)"].iter().any(|name| own.contains(name));
+    let is_child = |other: &&i32| parse(&stat(**other)).is_some_and(|it| it.parent == process);
+    let children = family.keys().filter(|it| is_shell && is_child(it));
+    [process].into_iter().chain(children.flat_map(|it| through_shells(*it, family))).collect()
+}
+
 /// The threads of a process; none if it has ended.
 pub fn threads(process: i32) -> Vec<Pid> {
     let tasks = fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();

@@ -58,8 +58,7 @@ const PREPARE_NOTICE: Duration = Duration::from_secs(30);
 /// Every node of a run.
 pub struct RunningCluster {
     nodes: Vec<Arc<RunningNode>>,
-    /// The names of the user's options that the servers may have ignored.
-    pub(super) unconfirmed_options: Vec<String>,
+    pub(super) notes: read_back::Notes,
 }
 
 impl RunningCluster {
@@ -95,6 +94,11 @@ impl RunningCluster {
             let storage = storage.borrow_mut().take(&node.name);
             RunningNode::start(
                 configuration,
+                target
+                    .stack
+                    .stop_signals
+                    .get(&node.name)
+                    .and_then(|it| crate::image::signal_number(it)),
                 network,
                 nodes_folder,
                 storage,
@@ -104,7 +108,7 @@ impl RunningCluster {
         };
         let startup = Startup::new(target, &reporting.monitor);
         let nodes = startup.start_all(&start).await?;
-        let mut cluster = RunningCluster { nodes, unconfirmed_options: Vec::new() };
+        let mut cluster = RunningCluster { nodes, notes: read_back::Notes::default() };
         if let Some(command) = &target.prepare {
             if let Some(port) = target.listens {
                 for plan in target.nodes.database() {
@@ -116,7 +120,7 @@ impl RunningCluster {
                 .await?;
         }
         startup.all_ready().await?;
-        cluster.unconfirmed_options = read_back::verify(&target.config, &cluster.nodes).await?;
+        cluster.notes = read_back::verify(&target.config, &cluster.nodes).await?;
         Ok(cluster)
     }
 

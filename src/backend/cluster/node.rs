@@ -70,6 +70,7 @@ impl RunningNode {
     /// its directory under `nodes`. Its data is on its disk if it has one, and otherwise on tmpfs.
     pub fn start(
         configuration: Configuration,
+        stop_signal: Option<i32>,
         network: &Arc<Network>,
         nodes: &Path,
         NodeStorage { mut disk, container }: NodeStorage,
@@ -97,6 +98,7 @@ impl RunningNode {
                     data: home.data.clone(),
                     endings: home.results.join(file_name(process, "exit-status")),
                     restart: recipe.restart,
+                    stop_signal: stop_signal.filter(|_| process.is_none()),
                     network: Arc::clone(network),
                     silence: (home.container.is_some() && process.is_none())
                         .then(|| Arc::clone(&silence)),

@@ -54,6 +54,8 @@ pub struct Launch {
     /// Gets a line for each exit.
     pub endings: PathBuf,
     pub restart: bool,
+    /// The `stop-signal` of a `start` command.
+    pub stop_signal: Option<i32>,
     pub network: Arc<Network>,
     /// For the main process of a container, without which its node is silent.
     pub silence: Option<Arc<Silence>>,
@@ -152,6 +154,11 @@ impl RunningProcess {
 
     pub fn set_paused(&self, is_paused: bool) {
         self.watched.state().is_paused = is_paused;
+    }
+
+    /// See [`Launch::stop_signal`].
+    pub fn command_stop_signal(&self) -> Option<i32> {
+        self.watched.launch.stop_signal
     }
 
     /// If it is an image's entry point: the signal that stops it, and how long that may take.

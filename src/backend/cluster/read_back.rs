@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::node::RunningNode;
 use crate::config::syntax::tree;
 use crate::config::{
-    Config, ReadBack, Step, Unknown, key, strip_loose, unconfirmed_warning, value,
+    Adjusted, Config, Line, ReadBack, Step, Unknown, key, strip_loose, unconfirmed_warning, value,
 };
 use crate::support::error::HarnessFault;
 use crate::support::screen::say;
@@ -28,26 +28,43 @@ struct Comparison {
     errors: Vec<String>,
     /// The names of the options that may have been ignored.
     unconfirmed: Vec<String>,
+    /// The lines of files that have another value, each with that.
+    adjusted: Vec<(Line, String)>,
 }
 
-/// Returns the names of the options that no node confirms.
-pub async fn verify(
-    config: &Config,
-    nodes: &[Arc<RunningNode>],
-) -> Result<Vec<String>, HarnessFault> {
+/// What the read-back found, short of an error.
+#[derive(Default)]
+pub struct Notes {
+    /// The names of the options that no node confirms.
+    pub unconfirmed: Vec<String>,
+    pub adjusted: Vec<Adjusted>,
+}
+
+pub async fn verify(config: &Config, nodes: &[Arc<RunningNode>]) -> Result<Notes, HarnessFault> {
     // One node's command may set an option of all nodes, so all commands finish first.
     try_join_all(nodes.iter().map(|node| apply(config, node))).await?;
     let each = nodes.iter().map(async |node| {
-        let mut unconfirmed: Vec<String> = Vec::new();
+        let mut all = Vec::new();
         for step in steps_of(config, node) {
-            unconfirmed.extend(read_back(step, node).await.map_err(|it| fault(node, &it))?);
+            all.push((node, read_back(step, node).await.map_err(|it| fault(node, &it))?));
         }
-        Ok::<_, HarnessFault>(unconfirmed)
+        Ok::<_, HarnessFault>(all)
     });
-    let unconfirmed = try_join_all(each).await?.concat();
+    let (mut unconfirmed, mut adjusted) = (Vec::new(), Vec::<Adjusted>::new());
+    for (node, comparison) in try_join_all(each).await?.into_iter().flatten() {
+        unconfirmed.extend(comparison.unconfirmed);
+        for (Line { label, value, .. }, reported) in comparison.adjusted {
+            let [written, in_effect] = [value, reported].map(|it| node.secrets().mask_text(&it));
+            let nodes = vec![node.name().clone()];
+            match adjusted.iter_mut().find(|it| it.label == label && it.in_effect == in_effect) {
+                Some(same) => same.nodes.extend(nodes),
+                None => adjusted.push(Adjusted { label, written, in_effect, nodes }),
+            }
+        }
+    }
     // One node that confirms an option shows that the server knows it.
     let is_unconfirmed_everywhere = |name: &&String| {
-        let expected = config.steps.iter().flat_map(|step| &step.expected).map(|(name, _)| name);
+        let expected = config.steps.iter().flat_map(Step::names);
         expected.filter(|it| it == name).count()
             == unconfirmed.iter().filter(|it| it == name).count()
     };
@@ -56,7 +73,8 @@ pub async fn verify(
     if let Some(warning) = unconfirmed_warning(&unconfirmed) {
         say(format!("splitbrain: warning: {warning}"));
     }
-    Ok(unconfirmed)
+    adjusted.iter().for_each(|it| say(format!("splitbrain: note: {it}")));
+    Ok(Notes { unconfirmed, adjusted })
 }
 
 fn steps_of<'a>(config: &'a Config, node: &RunningNode) -> Vec<&'a Step> {
@@ -78,23 +96,29 @@ async fn apply(config: &Config, node: &RunningNode) -> Result<(), HarnessFault> 
     Ok(())
 }
 
-/// Returns the names of the unconfirmed options.
-async fn read_back(step: &Step, node: &RunningNode) -> Result<Vec<String>, String> {
+async fn read_back(step: &Step, node: &RunningNode) -> Result<Comparison, String> {
     let deadline = Instant::now() + SETTLES_WITHIN;
+    let log = || {
+        String::from_utf8_lossy(&std::fs::read(node.last_words().log).unwrap_or_default())
+            .into_owned()
+    };
+    let unconfirmed = |unconfirmed| Ok(Comparison { unconfirmed, ..Comparison::default() });
     loop {
-        let report = match step.read_back.as_ref().filter(|_| !step.expected.is_empty()) {
+        let report = match step.read_back.as_ref().filter(|_| step.names().next().is_some()) {
             Some(ReadBack::Command(command)) => output(command, node).await,
-            Some(ReadBack::Log(heading)) => {
-                let log = std::fs::read(node.last_words().log).unwrap_or_default();
-                match String::from_utf8_lossy(&log).split_once(heading.as_str()) {
-                    Some((_, options)) => Ok(options.to_string()),
-                    None => return Ok(step.expected.iter().map(|it| it.0.clone()).collect()),
-                }
+            Some(ReadBack::Log(heading)) => match log().split_once(heading.as_str()) {
+                Some((_, options)) => Ok(options.to_string()),
+                None => return unconfirmed(step.names().cloned().collect()),
+            },
+            Some(ReadBack::Ignored(text)) => {
+                let lines = key(&String::from_iter(log().lines().filter(|it| it.contains(text))));
+                let ignored = step.names().filter(|it| lines.contains(&format!("{}=", key(it))));
+                return unconfirmed(ignored.cloned().collect());
             }
-            None => return Ok(compare(step, "").unconfirmed),
+            None => return Ok(compare(step, "")),
         };
         let problem = match report.map(|report| compare(step, &report)) {
-            Ok(Comparison { errors, unconfirmed }) if errors.is_empty() => return Ok(unconfirmed),
+            Ok(comparison) if comparison.errors.is_empty() => return Ok(comparison),
             Ok(Comparison { errors, .. }) => format!(
                 "`config` had no effect: {}\nCorrect or remove each of these options",
                 errors.join("; ")
@@ -132,16 +156,21 @@ fn reported(report: &str) -> Vec<(String, String)> {
 
 fn compare(step: &Step, report: &str) -> Comparison {
     let (reported, mut comparison) = (reported(report), Comparison::default());
-    for (name, written) in &step.expected {
+    let singles = step.expected.iter().map(|(name, value)| (name, value, None));
+    for (name, written, line) in
+        singles.chain(step.lines.iter().map(|it| (&it.name, &it.value, Some(it))))
+    {
         let wanted = key(name);
         let values = Vec::from_iter(reported.iter().filter(|it| it.0 == wanted).map(|it| &*it.1));
         let is_masked = |it: &str| it.contains("***") || it == "[hidden]";
-        let unknown = if strip_loose(name).is_some() { Unknown::Ignored } else { step.unknown };
+        let is_optional = strip_loose(name).is_some() || line.is_some_and(|it| it.is_optional);
+        let unknown = if is_optional { Unknown::Ignored } else { step.unknown };
         match (values.last(), unknown) {
             _ if values.iter().any(|it| is_masked(it) || value::confirms(it, written)) => {}
-            (Some(value), _) => {
-                comparison.errors.push(format!("`{name}` is `{value}`, not `{written}`"));
-            }
+            (Some(value), _) => match line {
+                Some(line) => comparison.adjusted.push((line.clone(), value.to_string())),
+                None => comparison.errors.push(format!("`{name}` is `{value}`, not `{written}`")),
+            },
             (None, Unknown::Unreported) => {
                 comparison.errors.push(format!("the server has no option `{name}`"));
             }
@@ -159,8 +188,14 @@ mod tests {
     fn compared(unknown: Unknown, report: &str) -> Comparison {
         let expected = [("max-size", "1kb"), ("log.sync", "true")];
         let expected = expected.map(|(name, value)| (name.to_string(), value.to_string())).into();
-        let step =
-            Step { node: "n1".into(), commands: Vec::new(), read_back: None, expected, unknown };
+        let step = Step {
+            node: "n1".into(),
+            commands: Vec::new(),
+            read_back: None,
+            expected,
+            unknown,
+            lines: Vec::new(),
+        };
         compare(&step, report)
     }
 
@@ -187,6 +222,30 @@ mod tests {
     }
 
     #[test]
+    fn a_line_of_a_file_is_never_an_error() {
+        let line = |name: &str| Line {
+            label: name.into(),
+            name: name.into(),
+            value: "1000".into(),
+            is_optional: true,
+        };
+        let step = Step {
+            node: "n1".into(),
+            commands: Vec::new(),
+            read_back: None,
+            expected: Vec::new(),
+            unknown: Unknown::Unreported,
+            lines: ["same", "rounded", "obsolete"].map(line).into(),
+        };
+        let (unconfirmed, adjusted) =
+            (vec!["obsolete".into()], vec![(line("rounded"), "1024".into())]);
+        assert_eq!(
+            compare(&step, "same=1k\nrounded=1024\n"),
+            Comparison { errors: Vec::new(), unconfirmed, adjusted }
+        );
+    }
+
+    #[test]
     fn a_loose_option_needs_confirmation() {
         let expected = ["loose-known", "Loose_typo", "looseness"]
             .map(|it| (it.to_string(), "1".to_string()))
@@ -197,6 +256,7 @@ mod tests {
             read_back: None,
             expected,
             unknown: Unknown::Rejected,
+            lines: Vec::new(),
         };
         assert_eq!(compare(&step, "known\t1\n").unconfirmed, ["Loose_typo"]);
     }

@@ -17,7 +17,7 @@ use crate::support::netns;
 
 /// How long processes may take to react to a signal.
 const REACTS_WITHIN: Duration = Duration::from_secs(5);
-/// How long they may take to exit on SIGTERM before they are killed.
+/// How long they may take to exit on their stop signal before they are killed.
 const STOPS_WITHIN: Duration = Duration::from_secs(20);
 const POLL: Duration = Duration::from_millis(2);
 
@@ -46,7 +46,7 @@ impl Server for ProcessSet {
 
     async fn stop(&self) -> io::Result<bool> {
         self.0.iter().for_each(RunningProcess::keep_down);
-        let mut grace = Duration::ZERO;
+        let (mut grace, mut stopping) = (Duration::ZERO, Vec::new());
         for process in &self.0 {
             let leader = process.group().as_raw();
             let family = family::with_daemons(&[process.group()], &[process.tag()])?;
@@ -54,9 +54,15 @@ impl Server for ProcessSet {
             if let Some((signal, within)) =
                 process.stop_signal().filter(|_| family.contains_key(&leader))
             {
-                // SAFETY: a system call without pointers. `nix` has no real-time signals.
-                unsafe { nix::libc::kill(leader, signal) };
+                send_number(leader, signal);
                 grace = grace.max(within);
+            } else if let Some(signal) =
+                process.command_stop_signal().filter(|_| family.contains_key(&leader))
+            {
+                let servers = family::through_shells(leader, &family);
+                servers.iter().for_each(|server| send_number(*server, signal));
+                stopping.push((process, servers));
+                grace = grace.max(STOPS_WITHIN);
             } else {
                 family.keys().for_each(|process| send(*process, Signal::SIGTERM));
                 grace = grace.max(STOPS_WITHIN);
@@ -67,6 +73,13 @@ impl Server for ProcessSet {
             if Instant::now() >= deadline {
                 self.kill().await?;
                 return Ok(false);
+            }
+            // A server does not stop what its command has started in the background.
+            for (process, _) in
+                stopping.extract_if(.., |it| it.1.iter().copied().all(family::has_exited))
+            {
+                let rest = family::with_daemons(&[process.group()], &[process.tag()])?;
+                rest.keys().for_each(|process| send(*process, Signal::SIGTERM));
             }
             sleep(POLL).await;
         }
@@ -182,4 +195,9 @@ fn is_stopped(state: char) -> bool {
 fn send(process: i32, signal: Signal) {
     // An error means that it has exited.
     let _ = kill(Pid::from_raw(process), signal);
+}
+
+fn send_number(process: i32, signal: i32) {
+    // SAFETY: a system call without pointers. `nix` has no real-time signals.
+    unsafe { nix::libc::kill(process, signal) };
 }

@@ -1,89 +1,130 @@
-//! The syntaxes that have a flat list of options.
+//! The syntaxes in which a statement ends with its line.
 
 use std::ops::Range;
 
 use serde_json::Value;
 
-use super::{Item, Syntax, SyntaxError, arguments};
-use crate::config::value::{self, typed, unquoted};
+use super::{Statement, Syntax, SyntaxError, split_version};
+use crate::config::value::{typed, unquoted};
 
-/// The groups of an option file that the server reads.
-const SERVER_GROUPS: [&str; 5] = ["mysqld", "mariadbd", "mariadb", "server", "galera"];
-/// `&` is first, so that escaping does not escape twice.
-const ENTITIES: [(&str, &str); 3] = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;")];
+/// The groups of an option file that MySQL or MariaDB reads.
+const SERVER_GROUPS: [&str; 6] =
+    ["mysqld", "mariadbd", "mariadb", "server", "galera", "client-server"];
 
-pub fn parse(syntax: Syntax, text: &str) -> Result<Vec<Item>, SyntaxError> {
-    let (mut items, mut group) = (Vec::new(), None);
+pub fn parse(syntax: Syntax, text: &str) -> Result<Vec<Statement>, SyntaxError> {
+    let (mut all, mut section) = (Vec::new(), None);
     for (line, bytes) in logical_lines(syntax, text) {
-        let line = without_comment(syntax, &line).trim();
-        if line.is_empty() {
-            continue;
+        let error = |message: &str| SyntaxError { bytes: bytes.clone(), message: message.into() };
+        if line.contains('\r') {
+            return Err(error("this line ends with CR, but the server requires LF"));
         }
-        if let (Syntax::Mysql | Syntax::Ini, Some(name)) = (syntax, line.strip_prefix('[')) {
-            group = Some(name.trim_end_matches(']').trim().to_string());
-            continue;
+        let parts = parts(syntax, without_comment(syntax, &line).trim());
+        if syntax == Syntax::Flags && parts.len() > 1 && !line.starts_with('-') {
+            return Err(error("this line has a command in front of its flags"));
         }
-        if let (Syntax::Unbound, (clause, Some(""))) = (syntax, split(line, &[':'])) {
-            group = Some(clause.to_string());
-            continue;
+        for part in parts {
+            let heading = match syntax {
+                Syntax::Mysql | Syntax::Ini => group(part),
+                Syntax::Unbound => part.strip_suffix(':').filter(|it| !it.contains(':')),
+                _ => None,
+            };
+            if let Some(name) = heading {
+                section = Some(name.to_string());
+                continue;
+            }
+            let is_named =
+                |it: &Statement| !it.name.is_empty() && !it.name.contains(char::is_control);
+            let found = statement(syntax, part, section.as_deref()).filter(is_named);
+            let found = found.ok_or_else(|| error("this line is not an option"))?;
+            all.push(Statement { bytes: bytes.clone(), ..found });
         }
-        let options = options(syntax, line, group.as_deref());
-        let is_name = |name: &str| !name.is_empty() && !name.contains(char::is_control);
-        if options.is_empty() || !options.iter().all(|(name, _)| is_name(name)) {
-            return Err(SyntaxError { bytes, message: "this line is not an option".into() });
-        }
-        let item = |(name, value)| Item { name, value, bytes: bytes.clone() };
-        items.extend(options.into_iter().map(item));
     }
-    Ok(items)
+    Ok(all)
 }
 
-/// In Java's properties, a line that ends with a backslash continues.
+/// The name in a line such as `[mysqld]`.
+pub fn group(line: &str) -> Option<&str> {
+    Some(line.strip_prefix('[')?.split_once(']')?.0)
+}
+
+/// Whether a name in a file of flags is that of an environment variable.
+pub fn is_variable(name: &str) -> bool {
+    name.len() > 1 && name.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_')
+}
+
+/// In properties and flags, a line that ends with an unescaped backslash continues.
 fn logical_lines(syntax: Syntax, text: &str) -> Vec<(String, Range<usize>)> {
-    let mut lines: Vec<(String, Range<usize>)> = Vec::new();
-    let mut start = 0;
-    for line in text.split_inclusive('\n') {
-        let end = start + line.len();
-        let continues = |it: &str| it.ends_with('\\') && !it.starts_with(['#', '!']);
-        match lines.last_mut() {
-            Some((last, bytes)) if syntax == Syntax::Properties && continues(last) => {
-                last.pop();
-                last.push_str(line.trim());
-                bytes.end = end;
-            }
-            _ => lines.push((line.trim().into(), start..end)),
+    let can_continue = matches!(syntax, Syntax::Properties | Syntax::Java | Syntax::Flags);
+    let continues = |line: &str| {
+        let backslashes = line.chars().rev().take_while(|c| *c == '\\').count();
+        can_continue && backslashes % 2 == 1 && !line.starts_with(['#', '!'])
+    };
+    // These replacements keep the positions.
+    let text = text.replace("\r\n", " \n").replace('\r', if can_continue { "\n" } else { "\r" });
+    let (mut lines, mut line, mut bytes) = (Vec::new(), String::new(), 0..0);
+    for physical in text.split_inclusive('\n').chain([""]) {
+        line.push_str(physical.trim());
+        bytes.end += physical.len();
+        if continues(&line) {
+            line.pop();
+            line.extend((syntax == Syntax::Flags).then_some(' '));
+        } else {
+            lines.push((std::mem::take(&mut line), bytes.clone()));
+            bytes.start = bytes.end;
         }
-        start = end;
     }
     lines
 }
 
-fn without_comment(syntax: Syntax, line: &str) -> &str {
-    let starts: &[char] = match syntax {
-        Syntax::Mysql | Syntax::Ini => &['#', ';'],
-        Syntax::Properties => &['#', '!'],
-        _ => &['#'],
-    };
-    if line.starts_with(starts) {
-        return "";
-    }
-    let (mut quote, mut previous) = (None, ' ');
-    for (at, letter) in line.char_indices() {
-        let is_comment = match syntax {
-            Syntax::Redis | Syntax::Sentinel => false,
-            Syntax::Postgres | Syntax::Mysql => letter == '#',
-            Syntax::Ini => letter == ';' && previous.is_whitespace(),
-            _ => letter == '#' && previous.is_whitespace(),
-        };
+/// The positions outside quotes, each with whether a word starts there.
+fn unquoted_positions(line: &str) -> impl Iterator<Item = (usize, bool)> {
+    let (mut quote, mut is_escaped) = (None, false);
+    line.char_indices().filter_map(move |(at, letter)| {
         match quote {
-            Some(open) if letter == open && previous != '\\' => quote = None,
-            None if is_comment => return &line[..at],
+            _ if is_escaped => {}
+            Some(open) if letter == open => quote = None,
             None if "'\"".contains(letter) => quote = Some(letter),
             _ => {}
         }
-        previous = letter;
+        is_escaped = letter == '\\' && !is_escaped;
+        quote.is_none().then(|| (at, line[..at].ends_with(char::is_whitespace)))
+    })
+}
+
+/// Redis and Java have no comments after a value. There the `#` stays, so that the mistake does too.
+fn without_comment(syntax: Syntax, line: &str) -> &str {
+    let starts: &[char] = match syntax {
+        Syntax::Mysql | Syntax::Ini => &['#', ';'],
+        Syntax::Properties | Syntax::Java => &['#', '!'],
+        _ => &['#'],
+    };
+    let mark = if syntax == Syntax::Ini { ';' } else { '#' };
+    let needs_space = !matches!(syntax, Syntax::Postgres | Syntax::Mysql);
+    let comment = unquoted_positions(line)
+        .find(|(at, starts_word)| line[*at..].starts_with(mark) && (*starts_word || !needs_space));
+    match (comment, syntax) {
+        _ if line.starts_with(starts) => "",
+        (Some((at, _)), Syntax::Redis | Syntax::Sentinel | Syntax::Java) => &line[..=at],
+        (Some((at, _)), _) => &line[..at],
+        (None, _) => line,
     }
-    line
+}
+
+/// The statements of a line. Some syntaxes allow several.
+fn parts(syntax: Syntax, line: &str) -> Vec<&str> {
+    let starts_statement = |rest: &str| {
+        let word = rest.split(char::is_whitespace).next().unwrap_or_default();
+        let name = match syntax {
+            Syntax::Flags => word.strip_prefix("--").or(word.strip_prefix('-')),
+            Syntax::Erlang => word.strip_prefix(['-', '+']),
+            Syntax::Unbound => word.strip_suffix(':').filter(|it| !it.contains(':')),
+            _ => None,
+        };
+        name.is_some_and(|it| it.starts_with(char::is_alphabetic))
+    };
+    let starts = unquoted_positions(line).filter(|it| it.1 && starts_statement(&line[it.0..]));
+    let bounds = Vec::from_iter([0].into_iter().chain(starts.map(|it| it.0)).chain([line.len()]));
+    bounds.windows(2).map(|it| line[it[0]..it[1]].trim()).filter(|it| !it.is_empty()).collect()
 }
 
 /// Splits at the first space or separator. The value is `None` if the line has only a name.
@@ -95,183 +136,65 @@ fn split<'a>(line: &'a str, separators: &[char]) -> (&'a str, Option<&'a str>) {
     (&line[..at], Some(rest.strip_prefix(separators).unwrap_or(rest).trim_start()))
 }
 
-/// The options of a line: none if it is invalid.
-fn options(syntax: Syntax, line: &str, group: Option<&str>) -> Vec<(String, Value)> {
+fn statement(syntax: Syntax, text: &str, section: Option<&str>) -> Option<Statement> {
     let separators: &[char] = match syntax {
         Syntax::Redis | Syntax::Sentinel | Syntax::Erlang => &[],
-        Syntax::Properties => &['=', ':'],
+        Syntax::Properties | Syntax::Java => &['=', ':'],
         Syntax::Unbound => &[':'],
         _ => &['='],
     };
-    let (name, rest) = split(line, separators);
-    let one = |name: &str, text: Option<&str>| vec![(name.into(), text.map_or(Value::Null, typed))];
-    match (syntax, rest) {
-        (Syntax::Flags, _) => {
-            let is_variable = name.contains('_') && !name.contains(char::is_lowercase);
-            match name.split_once('_').filter(|_| is_variable) {
-                Some((_, flag)) => one(&flag.to_lowercase().replace('_', "-"), rest.map(unquoted)),
-                None => one(name.trim_start_matches('-'), rest.map(unquoted)),
-            }
+    let (name, rest) = split(text, separators);
+    let named = |name: &str, value: Option<&str>| Statement {
+        sections: Vec::from_iter(section.map(String::from)),
+        text: text.into(),
+        name: name.into(),
+        value: value.map_or(Value::Null, typed),
+        ..Statement::default()
+    };
+    let is_for_server = |section: &str| {
+        let program = split_version(section).map_or(section, |(program, _)| program);
+        SERVER_GROUPS.contains(&&*program.trim().to_lowercase())
+    };
+    Some(match (syntax, section) {
+        (Syntax::Mysql | Syntax::Unbound, Some(other)) if !is_for_server(other) => {
+            named(&format!("[{other}] {name}"), None)
         }
-        (Syntax::Mysql, _) => {
-            let is_read = |group: &&str| {
-                let series = group.rsplit_once('-').filter(|it| value::is_quantity(it.1));
-                SERVER_GROUPS.contains(&&*series.map_or(*group, |it| it.0).to_lowercase())
-            };
-            match group.filter(|group| !is_read(group)) {
-                Some(group) => one(&format!("[{group}] {name}"), None),
-                None => one(name, rest.map(unquoted)),
-            }
+        (Syntax::Mysql, _) => named(name, rest.map(unquoted)),
+        (Syntax::Flags, _) if name == "export" && is_variable(split(rest?, &['=']).0) => {
+            statement(syntax, rest?, None)?
         }
-        (Syntax::Erlang, _) => match (name.strip_prefix('-'), rest.map(|it| split(it, &[]))) {
-            (Some(application), Some((name, Some(text)))) => {
-                one(&format!("{application}.{name}"), Some(text))
+        (Syntax::Flags, _) => match (name.as_bytes(), rest) {
+            ([b'-', b'A'..=b'z', b'0'..=b'9' | b'/', ..], None) => {
+                named(&name[1..2], Some(&name[2..]))
             }
-            _ => one(name, rest),
+            _ => named(name.trim_start_matches('-'), rest.map(unquoted)),
         },
-        (_, None) => Vec::new(),
-        (Syntax::Sentinel, Some(rest)) if name.eq_ignore_ascii_case("sentinel") => {
-            match Vec::from_iter(rest.split_whitespace())[..] {
-                ["monitor", _, _, _, quorum] => {
-                    [one("monitor", None), one("quorum", Some(quorum))].concat()
-                }
-                [name, .., last] => one(name, Some(last)),
-                _ => Vec::new(),
+        (Syntax::Erlang, _) => match (name.strip_prefix('-'), rest.map(|it| split(it, &[]))) {
+            (Some(application), Some((name, value @ Some(_)))) => {
+                named(&format!("{application}.{name}"), value)
             }
+            _ => named(name, rest),
+        },
+        (Syntax::Sentinel, _) if name.eq_ignore_ascii_case("sentinel") => {
+            let (name, rest) = split(rest?, &[]);
+            let (group, value) = split(rest?, &[]);
+            let sections = Vec::from_iter(value.map(|_| unquoted(group).to_string()));
+            let value = typed(unquoted(value.unwrap_or(group)));
+            Statement { sections, ..syntax.statement(&name.to_lowercase(), &value) }
         }
         // The other directives of that file configure the process, not the failover.
-        (Syntax::Sentinel, _) => one(&format!("[server] {name}"), None),
-        (Syntax::Postgres, Some(rest)) => {
-            let inside = rest.strip_prefix('\'').and_then(|it| it.strip_suffix('\''));
-            let unescaped =
-                |it: &str| it.replace("\\'", "'").replace("''", "'").replace("\\\\", "\\");
-            one(name, Some(&inside.map_or(rest.into(), unescaped)))
-        }
-        (Syntax::Unbound, _) => match group.filter(|clause| *clause != "server") {
-            Some(clause) => one(&format!("[{clause}] {name}"), None),
-            None => one(name, rest),
-        },
-        (Syntax::Ini, _) => {
-            one(&group.map_or(name.into(), |group| format!("{group}.{name}")), rest)
-        }
-        _ => one(name, rest),
-    }
-}
-
-/// The `<property>` elements of a Hadoop configuration.
-pub fn parse_xml(text: &str) -> Vec<Item> {
-    let element = |text: &str, tag: &str| {
-        let (inside, _) =
-            text.split_once(&format!("<{tag}>"))?.1.split_once(&format!("</{tag}>"))?;
-        let unescape = |text: String, (plain, entity): &(&str, &str)| text.replace(entity, plain);
-        Some(ENTITIES.iter().rev().fold(inside.trim().to_string(), unescape))
-    };
-    let (mut items, mut start) = (Vec::new(), 0);
-    while let Some(offset) = text[start..].find('<') {
-        start += offset;
-        let rest = &text[start..];
-        let is_property = rest.starts_with("<property");
-        let close = match rest.starts_with("<!--") {
-            true => "-->",
-            false if is_property => "</property>",
-            false => ">",
-        };
-        let length = rest.find(close).map_or(rest.len(), |at| at + close.len());
-        if let Some(name) = element(&rest[..length], "name").filter(|_| is_property) {
-            let value = typed(&element(&rest[..length], "value").unwrap_or_default());
-            items.push(Item { name, value, bytes: start..start + length });
-        }
-        start += length;
-    }
-    items
-}
-
-/// The statements in BIND's `options`, and the other top-level statements as `[named] KEYWORD`.
-pub fn parse_bind(text: &str) -> Result<Vec<Item>, SyntaxError> {
-    let (mut items, mut statement, mut start, mut at) = (Vec::new(), String::new(), 0, 0);
-    let (mut depth, mut is_in_options, mut is_quoted) = (0, false, false);
-    while let Some(letter) = text[at..].chars().next() {
-        let rest = &text[at..];
-        let comments = [("#", "\n"), ("//", "\n"), ("/*", "*/")];
-        if let Some((_, close)) = comments.iter().find(|it| !is_quoted && rest.starts_with(it.0)) {
-            at += rest.find(close).map_or(rest.len(), |end| end + close.len());
-            statement.push(' ');
-            continue;
-        }
-        if statement.trim().is_empty() {
-            start = at;
-        }
-        at += letter.len_utf8();
-        match letter {
-            '{' if statement.trim() == "options" => (is_in_options, statement) = (true, "".into()),
-            '}' if depth == 0 && !is_quoted => is_in_options = false,
-            ';' if depth == 0 && !is_quoted => {
-                let words = Vec::from_iter(statement.split_whitespace());
-                if let [name, rest @ ..] = &words[..] {
-                    let name =
-                        if is_in_options { name.to_string() } else { format!("[named] {name}") };
-                    items.push(Item { name, value: typed(&rest.join(" ")), bytes: start..at });
-                }
-                statement.clear();
-            }
-            _ => {
-                is_quoted ^= letter == '"';
-                depth +=
-                    i32::from(!is_quoted) * (i32::from(letter == '{') - i32::from(letter == '}'));
-                statement.push(letter);
-            }
-        }
-    }
-    match statement.trim().is_empty() {
-        true => Ok(items),
-        false => Err(SyntaxError { bytes: start..at, message: "this statement has no `;`".into() }),
-    }
-}
-
-/// Where a file takes further options.
-pub fn end(syntax: Syntax, text: &str) -> usize {
-    match syntax {
-        Syntax::Xml => text.rfind("</configuration>"),
-        Syntax::Unbound => text.find("server:\n").map(|at| at + "server:\n".len()),
-        Syntax::Bind => text.find("options {\n").map(|at| at + "options {\n".len()),
-        _ => None,
-    }
-    .unwrap_or(text.len())
-}
-
-/// An option as a file has it, without the final line break.
-pub fn write(syntax: Syntax, name: &str, value: &Value) -> String {
-    let text = value::text(value);
-    // CouchDB has sections such as `ioq.bypass`.
-    let (group, inner) = name.rsplit_once('.').unwrap_or(("", name));
-    match (syntax, value) {
-        (Syntax::Flags, _) => arguments(name, value).join(" "),
-        (Syntax::Redis, Value::Bool(is_on)) => {
-            format!("{name} {}", if *is_on { "yes" } else { "no" })
-        }
-        (Syntax::Redis, Value::Array(items)) => {
-            format!("{name} {}", Vec::from_iter(items.iter().map(value::text)).join(" "))
-        }
-        (Syntax::Redis, _) if text.is_empty() => format!("{name} \"\""),
-        (Syntax::Redis, _) => format!("{name} {text}"),
-        (Syntax::Sentinel, _) => format!("sentinel {name} main {text}"),
+        (Syntax::Sentinel, _) => named(&format!("[server] {name}"), Some(rest?)),
+        (Syntax::Redis, _) if name.eq_ignore_ascii_case("sentinel") => return None,
         (Syntax::Postgres, _) => {
-            format!("{name} = '{}'", text.replace('\\', "\\\\").replace('\'', "''"))
+            let value =
+                unquoted(rest?).replace("\\'", "'").replace("''", "'").replace("\\\\", "\\");
+            named(name, Some(&value))
         }
-        (Syntax::Mysql, Value::Null) => name.into(),
-        (Syntax::Mysql, _) if text.contains(['#', ';', ' ']) => format!("{name} = \"{text}\""),
-        (Syntax::Ini, _) => format!("[{group}]\n{inner} = {text}"),
-        (Syntax::Erlang, _) => format!("-{group} {inner} {text}"),
-        (Syntax::Bind, _) => format!("{name} {text};"),
-        (Syntax::Unbound, Value::Bool(true)) => format!("{name}: yes"),
-        (Syntax::Unbound, Value::Bool(false)) => format!("{name}: no"),
-        (Syntax::Unbound, _) if text.is_empty() => format!("{name}: \"\""),
-        (Syntax::Unbound, _) => format!("{name}: {text}"),
-        (Syntax::Xml, _) => {
-            let escape = |text: String, (plain, entity): &(&str, &str)| text.replace(plain, entity);
-            let [name, text] = [name.to_string(), text].map(|it| ENTITIES.iter().fold(it, escape));
-            format!("<property><name>{name}</name><value>{text}</value></property>")
+        (Syntax::Ini, Some(section)) => named(&format!("{section}.{name}"), Some(rest?)),
+        // Recipes read these files with scripts, which rely on the separator.
+        (Syntax::Properties, _) => {
+            Statement { text: format!("{name} = {}", rest?), ..named(name, rest) }
         }
-        _ => format!("{name} = {text}"),
-    }
+        _ => named(name, Some(rest?)),
+    })
 }

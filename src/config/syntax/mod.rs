@@ -1,16 +1,24 @@
-//! Reads and edits the configuration files of servers.
+//! Splits the configuration files of servers into statements, and joins statements into files.
+//!
+//! A statement keeps its text and its section, so the server decides what it means. Its name and value only
+//! serve to find reserved options, to show it, and to compare it with what the server reports.
 
 mod blocks;
+mod elements;
 mod lines;
+mod single;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tree;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use serde_json::Value;
 
-use super::{key, value};
+use super::value;
+pub(crate) use lines::is_variable;
+pub(crate) use single::arguments;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Syntax {
@@ -19,6 +27,7 @@ pub(crate) enum Syntax {
     Sentinel,
     Postgres,
     Properties,
+    Java,
     Mysql,
     Ini,
     Erlang,
@@ -29,12 +38,13 @@ pub(crate) enum Syntax {
     Blocks,
 }
 
-pub(crate) const SYNTAXES: [(&str, Syntax); 13] = [
+pub(crate) const SYNTAXES: [(&str, Syntax); 14] = [
     ("flags", Syntax::Flags),
     ("redis", Syntax::Redis),
     ("sentinel", Syntax::Sentinel),
     ("postgres", Syntax::Postgres),
     ("properties", Syntax::Properties),
+    ("java", Syntax::Java),
     ("mysql", Syntax::Mysql),
     ("ini", Syntax::Ini),
     ("erlang", Syntax::Erlang),
@@ -45,13 +55,22 @@ pub(crate) const SYNTAXES: [(&str, Syntax); 13] = [
     ("blocks", Syntax::Blocks),
 ];
 
-/// An option, and where a text has it.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Item {
+/// The part of a file that sets one option.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Statement {
+    /// Its group, or the keys of the blocks around it.
+    pub sections: Vec<String>,
+    /// Without comments.
+    pub text: String,
+    /// Nested names are joined with dots. One for another program starts with its section: `[client] user`.
     pub name: String,
     /// Null for a switch without a value.
     pub value: Value,
     pub bytes: Range<usize>,
+    /// The first bytes of the statements that define its variables.
+    pub variables: BTreeSet<usize>,
+    /// Whether a later block has the same name as one around it.
+    pub is_shadowed: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -73,72 +92,102 @@ impl Syntax {
         matches!(self, Syntax::Yaml | Syntax::Blocks)
     }
 
-    /// The options of a file, in its order.
-    pub fn parse(self, text: &str) -> Result<Vec<Item>, SyntaxError> {
+    /// The syntax of this file. Servers such as etcd also read their flags from YAML.
+    pub fn of_file(self, text: &str) -> Syntax {
+        let has_keys = |all: Vec<Statement>| all.iter().all(|it| !it.name.contains([' ', '=']));
         match self {
+            Syntax::Flags if tree::parse_yaml(text).is_ok_and(has_keys) => Syntax::Yaml,
+            _ => self,
+        }
+    }
+
+    /// The statements of a file, in its order.
+    pub fn parse(self, text: &str) -> Result<Vec<Statement>, SyntaxError> {
+        match self.of_file(text) {
             Syntax::Yaml => tree::parse_yaml(text),
             Syntax::Blocks => blocks::parse(text),
-            Syntax::Xml => Ok(lines::parse_xml(text)),
-            Syntax::Bind => lines::parse_bind(text),
-            // Servers such as etcd also read their flags from a YAML file.
-            Syntax::Flags => match tree::parse_yaml(text) {
-                Ok(items) => Ok(items.into_iter().filter(|it| !it.value.is_null()).collect()),
-                Err(_) => lines::parse(self, text),
-            },
+            Syntax::Xml => elements::parse_xml(text),
+            Syntax::Bind => elements::parse_bind(text),
             _ => lines::parse(self, text),
         }
     }
 
     /// As [`parse`](Self::parse), for a file of a recipe. The positions are meaningless.
-    pub fn parse_recipe(self, text: &str) -> Result<Vec<Item>, SyntaxError> {
+    pub fn parse_recipe(self, text: &str) -> Result<Vec<Statement>, SyntaxError> {
         self.parse(&with_stand_ins(text))
     }
 
-    /// A file with only these options.
-    pub fn write(self, options: &[(String, Value)]) -> Result<String, SyntaxError> {
+    /// A file with only these statements.
+    pub fn join(self, statements: &[Statement]) -> String {
         let frame = match self {
+            Syntax::Yaml | Syntax::Blocks => {
+                return tree::join(self, &Vec::from_iter(statements), 0) + "\n";
+            }
             Syntax::Xml => "<configuration>\n</configuration>\n",
             Syntax::Bind => "options {\n};\n",
             Syntax::Unbound => "server:\n",
             _ => "",
         };
-        self.edit(frame, options)
+        self.insert(frame.into(), statements)
     }
 
-    /// A file of a recipe with these options in place of its own of the same names.
-    pub fn edit(self, text: &str, options: &[(String, Value)]) -> Result<String, SyntaxError> {
+    /// A file of a recipe with these statements, and without its own whose names they replace.
+    pub fn edit(
+        self,
+        text: &str,
+        added: &[Statement],
+        is_replaced: impl Fn(&str) -> bool,
+    ) -> Result<String, SyntaxError> {
         let mut text = with_stand_ins(text);
-        let items = self.parse(&text)?;
-        let is_replaced = |item: &Item| options.iter().any(|it| key(&it.0) == key(&item.name));
+        let own = self.parse(&text)?;
+        let is_kept = |it: &&Statement| !is_replaced(&it.name);
         if self.is_nested() {
-            let kept = items.into_iter().filter(|it| !is_replaced(it));
-            let root = tree::build(kept.map(|it| (it.name, it.value)).chain(options.to_vec()));
+            // The user's order decides, because a variable must precede its uses.
             text =
-                if self == Syntax::Yaml { tree::write_yaml(&root) } else { blocks::write(&root) };
+                self.join(&Vec::from_iter(added.iter().chain(own.iter().filter(is_kept)).cloned()));
         } else {
-            for item in items.iter().rev().filter(|it| is_replaced(it)) {
-                text.replace_range(item.bytes.clone(), "");
+            let lines = own.chunk_by(|one, other| one.bytes == other.bytes).rev();
+            for line in lines.filter(|line| line.iter().any(|it| !is_kept(&it))) {
+                let rest = line.iter().filter(is_kept).flat_map(|it| [&it.text, "\n"]);
+                text.replace_range(line[0].bytes.clone(), &String::from_iter(rest));
             }
-            if !text.is_empty() && !text.ends_with('\n') {
-                text.push('\n');
-            }
-            let added = options.iter().map(|(name, value)| lines::write(self, name, value) + "\n");
-            text.insert_str(lines::end(self, &text), &String::from_iter(added));
+            text = self.insert(text, added);
         }
         Ok(STAND_INS.iter().fold(text, |text, (name, stand_in)| text.replace(stand_in, name)))
     }
+
+    /// Adds statements to a flat file. One without a group belongs to the file's last.
+    fn insert(self, mut text: String, statements: &[Statement]) -> String {
+        if !text.is_empty() && !text.ends_with('\n') {
+            text.push('\n');
+        }
+        let last = text.lines().rev().find_map(|line| lines::group(line.trim()));
+        let (mut added, mut current) = (String::new(), last);
+        for statement in statements {
+            let group = statement.sections.first().map(String::as_str).or(last);
+            if matches!(self, Syntax::Mysql | Syntax::Ini) && group != current {
+                added.extend(group.map(|name| format!("[{name}]\n")));
+                current = group;
+            }
+            added.extend([&statement.text, "\n"]);
+        }
+        let after = |heading: &str| text.find(heading).map(|at| at + heading.len());
+        let at = match self {
+            Syntax::Xml => text.rfind("</configuration>"),
+            Syntax::Unbound => after("server:\n"),
+            Syntax::Bind => after("options {\n"),
+            _ => None,
+        };
+        text.insert_str(at.unwrap_or(text.len()), &added);
+        text
+    }
+}
+
+/// Splits a group of MySQL, such as `mariadb-10.11`, into the program and the version that reads it.
+pub(crate) fn split_version(group: &str) -> Option<(&str, &str)> {
+    group.rsplit_once('-').filter(|(_, version)| value::is_quantity(version))
 }
 
 fn with_stand_ins(text: &str) -> String {
     STAND_INS.iter().fold(text.to_string(), |text, (name, stand_in)| text.replace(name, stand_in))
-}
-
-/// The arguments that give an option to a server that takes flags.
-pub(crate) fn arguments(name: &str, value: &Value) -> Vec<String> {
-    match (name.len(), value) {
-        (1, Value::Null) => vec![format!("-{name}")],
-        (1, _) => vec![format!("-{name}"), value::text(value)],
-        (_, Value::Null) => vec![format!("--{name}")],
-        _ => vec![format!("--{name}={}", value::text(value))],
-    }
 }

@@ -3,13 +3,22 @@ use serde_json::json;
 use super::*;
 
 /// A file in each syntax, and its options.
-const FILES: [(Syntax, &str, &str); 15] = [
+const FILES: [(Syntax, &str, &str); 20] = [
     (
         Syntax::Flags,
         "# c\n-m 64\n--quiet\n--a=b c # d\nETCD_MAX_WALS=\"5\"\n",
-        "m=64|quiet=|a=b c|max-wals=5",
+        "m=64|quiet=|a=b c|ETCD_MAX_WALS=5",
     ),
-    (Syntax::Flags, "a: 1\nwal-dir:\ntls:\n  key: k\n", "a=1|tls.key=k"),
+    (
+        Syntax::Flags,
+        " --a x --b -1 \\\n --c='1 --d' -p80\nexport E_F=\"g: h\"",
+        "a=x|b=-1|c=1 --d|p=80|E_F=g: h",
+    ),
+    (Syntax::Java, "# c\ra=1\rb=x\\\\\rc=no # d\r", "a=1|b=x\\\\|c=no #"),
+    (Syntax::Unbound, "server: a: 1 b: fe80:: c: \"d e: f\"", "a=1|b=fe80::|c=\"d e: f\""),
+    (Syntax::Erlang, "-kernel a 1 -setcookie b", "kernel.a=1|-setcookie=b"),
+    (Syntax::Blocks, "h = ::\nV: 1#c\na { V: 2, b: $V }\nc: $V", "h=::|V=1|a.V=2|a.b=2|c=1"),
+    (Syntax::Flags, "a: 1\nwal-dir:\ntls:\n  key: k\n", "a=1|wal-dir=|tls.key=k"),
     (
         Syntax::Redis,
         "# c\r\n\r\n  save 60 1\r\nlogfile \"\"\r\nx a#b",
@@ -18,7 +27,7 @@ const FILES: [(Syntax, &str, &str); 15] = [
     (
         Syntax::Sentinel,
         "port 1\nsentinel monitor m h 1 2\nsentinel failover-timeout m 9\n",
-        "[server] port=|monitor=|quorum=2|failover-timeout=9",
+        "[server] port=1|monitor=h 1 2|failover-timeout=9",
     ),
     (Syntax::Postgres, "a = 'it''s # 1'\t# c\nb 5s#c\ninclude 'x'\n", "a=it's # 1|b=5s|include=x"),
     (Syntax::Properties, "! c\\\na=1,\\\n  2\nb : x # c\nc=\n", "a=1,2|b=x|c="),
@@ -64,16 +73,23 @@ fn options(syntax: Syntax, text: &str) -> String {
 fn files_are_read_as_their_servers_read_them() {
     for (syntax, text, expected) in FILES {
         assert_eq!(options(syntax, text), expected, "{syntax:?}");
+        if !expected.contains('[') {
+            let joined = syntax.of_file(text).join(&syntax.parse(text).unwrap());
+            assert_eq!(options(syntax, &joined), expected, "{joined}");
+        }
     }
 }
 
 #[test]
 fn an_edit_replaces_an_option_in_every_syntax() {
     for (_, syntax) in SYNTAXES {
-        let first = [("a.b".into(), json!(1)), ("a.c".into(), json!("{data}/x"))];
+        let first =
+            [syntax.statement("a.b", &json!(1)), syntax.statement("a.c", &json!("{data}/x"))];
         let first = if syntax == Syntax::Bind { &first[..1] } else { &first[..] };
-        let text = syntax.write(first).unwrap();
-        let text = syntax.edit(&text, &[("a.b".into(), json!("two"))]).unwrap();
+        let text = syntax.join(first);
+        let text = syntax
+            .edit(&text, &[syntax.statement("a.b", &json!("two"))], |it| it == "a.b")
+            .unwrap();
         let found = options(syntax, &text);
         assert!(found.contains("a.b=two") && !found.contains("a.b=1"), "{syntax:?}: {text}");
         assert_eq!(text.contains("{data}/x"), first.len() == 2, "{syntax:?}: {text}");
@@ -95,13 +111,13 @@ fn values_are_written_as_their_servers_need_them() {
         (Syntax::Blocks, json!("8MB"), "a = 8MB\n"),
         (Syntax::Blocks, json!("2m"), "a = \"2m\"\n"),
     ] {
-        assert_eq!(syntax.edit("", &[("a".into(), value)]).unwrap(), expected);
+        assert_eq!(syntax.edit("", &[syntax.statement("a", &value)], |_| false).unwrap(), expected);
     }
 }
 
 #[test]
 fn a_section_may_have_a_dot() {
-    let text = Syntax::Ini.write(&[("ioq.bypass.read".into(), json!(true))]).unwrap();
+    let text = Syntax::Ini.join(&[Syntax::Ini.statement("ioq.bypass.read", &json!(true))]);
     assert_eq!(text, "[ioq.bypass]\nread = true\n");
 }
 
@@ -110,6 +126,10 @@ fn invalid_files_are_rejected() {
     let deep = "a {".repeat(100_000);
     for (syntax, text) in [
         (Syntax::Redis, "appendonly"),
+        (Syntax::Redis, "hz 1\rport 2\r"),
+        (Syntax::Redis, "sentinel auth-pass a b"),
+        (Syntax::Flags, "ExecStart=/bin/etcd --name a"),
+        (Syntax::Xml, "<property name=\"a\" value=\"b\"/>"),
         (Syntax::Yaml, "a b"),
         (Syntax::Blocks, "a { b: [1"),
         (Syntax::Blocks, "a: \"b"),

@@ -11,7 +11,7 @@ use splitbrain_targets::members::Roles;
 use super::Target;
 use super::load::StoredLoad;
 use super::members::StoredMember;
-use crate::config::{Config, ServerOption};
+use crate::config::{Config, ServerInput};
 use crate::faults::BaselineNetwork;
 use crate::faults::format::is_default;
 use crate::spec::admin::Commands;
@@ -81,7 +81,7 @@ pub(super) struct Extras {
     pub config: Config,
     /// The workload's `config`.
     #[serde(skip_serializing_if = "is_default")]
-    pub options: Vec<ServerOption>,
+    pub options: Vec<ServerInput>,
     #[serde(skip_serializing_if = "is_default")]
     pub versions: Versions,
     #[serde(skip_serializing_if = "is_default")]

@@ -72,15 +72,15 @@ pub(crate) fn load_faults(
 ) -> Result<RunSpec, Mistakes> {
     let RunRequest { workload, target, set, .. } = running.request.clone();
     let (fault, seed, nodes) = (faults.to_vec(), Some(seed), running.target.nodes.all());
-    let mut request = RunRequest { workload, target, set, fault, seed, ..RunRequest::default() };
-    request.overrides.config = crate::config::as_flags(&running.workload.config);
-    let load = |registry: &Registry| load_for(&request, registry, Purpose::Faults(nodes.to_vec()));
+    let request = RunRequest { workload, target, set, fault, seed, ..RunRequest::default() };
+    let purpose = Purpose::Faults(nodes.to_vec(), running.workload.config.clone());
+    let load = |registry: &Registry| load_for(&request, registry, purpose);
     with_nodes(nodes, registry, load)
 }
 
 pub(crate) enum Purpose {
-    /// Only the faults of `--fault`, on these nodes.
-    Faults(Vec<NodeSpec>),
+    /// Only the faults of `--fault`, on these nodes with this configuration.
+    Faults(Vec<NodeSpec>, Vec<crate::config::ServerInput>),
     /// With its nodes, once it runs.
     Session(Option<Vec<NodeSpec>>),
     Run(Option<UserCommand>),
@@ -155,7 +155,7 @@ fn load_one(
     purpose: &Purpose,
 ) -> Result<Loaded, Mistakes> {
     let (command, is_session) = match purpose {
-        Purpose::Session(_) | Purpose::Faults(_) => (None, true),
+        Purpose::Session(_) | Purpose::Faults(..) => (None, true),
         Purpose::Run(command) | Purpose::Hunt(command) | Purpose::Generated(_, command) => {
             (command.clone(), false)
         }

@@ -74,7 +74,7 @@ pub fn files<'a>(
 ) -> Result<(Context<'a>, Inputs), Mistakes> {
     let (may_be_open, pinned) = match purpose {
         Purpose::Session(nodes) => (false, nodes.as_deref()),
-        Purpose::Faults(nodes) => (false, Some(&nodes[..])),
+        Purpose::Faults(nodes, _) => (false, Some(&nodes[..])),
         Purpose::Run(_) | Purpose::Generated(..) => (false, None),
         Purpose::Hunt(_) => (true, None),
     };
@@ -85,7 +85,7 @@ pub fn files<'a>(
     let name = built_in::base_name(&request.workload);
     let place = &arguments.workload;
     let workload = match purpose {
-        Purpose::Faults(_) => Some(Opened::fault_frame()),
+        Purpose::Faults(..) => Some(Opened::fault_frame()),
         Purpose::Generated(..) => None,
         _ => cache.workload(name, || {
             input::open(&line, name, place, Kind::Workload, registry, &mut mistakes)
@@ -163,10 +163,10 @@ pub fn files<'a>(
         let draft = &workload.value;
         let is_for_target = arguments.control.is_none() || !draft.own_targets.control_is_other();
         let field = draft.entry(config::FIELD.0).filter(|_| is_for_target);
-        workload.value.workload.config = recipe.add_config(
-            (&workload.reader, field, &draft.workload.config),
-            (&line, &arguments.config),
-        );
+        let stored =
+            if let Purpose::Faults(_, config) = purpose { config } else { &draft.workload.config };
+        workload.value.workload.config =
+            recipe.add_config((&workload.reader, field, stored), (&line, &arguments.config));
         // Settings change the number of nodes, but not their names.
         let nodes = recipe.cluster(name, &recipe.choose([])).nodes;
         workload.value.resolve_selectors(nodes.unwrap_or_default());

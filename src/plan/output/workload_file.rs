@@ -57,7 +57,7 @@ pub fn workload_yaml(
     let mut text: String = about.lines().map(|line| format!("# {line}\n")).collect();
     text += &format!("\n{}", target_fields(target, set));
     if !config.is_empty() {
-        text += &format!("config: {}\n", crate::config::as_field(config));
+        text += &crate::config::as_field(config);
     }
     let mut schedule = "\nphases:\n".to_string();
     // `leader` would select a service of that name.

@@ -24,7 +24,7 @@ pub const VOLUMES: Field =
 pub const TMPFS: Field = ("tmpfs", "[/tmp]", Shape::List(&Shape::Text));
 
 /// The fields that mean nothing without [`IMAGE`].
-const OVERRIDES: [Field; 7] = [ENTRYPOINT, COMMAND, WORKING_DIR, STOP_SIGNAL, INIT, VOLUMES, TMPFS];
+const OVERRIDES: [Field; 6] = [ENTRYPOINT, COMMAND, WORKING_DIR, INIT, VOLUMES, TMPFS];
 /// The suffixes by which a missing file is told from an image's name.
 const ARCHIVES: [&str; 4] = [".tar", ".tar.gz", ".tgz", ".tar.zst"];
 
@@ -35,7 +35,7 @@ pub struct Settings {
     command: Option<Vec<Template>>,
     user: Option<Template>,
     working_dir: Option<Template>,
-    stop_signal: Option<String>,
+    pub(super) stop_signal: Option<String>,
     init: Option<bool>,
     volumes: Option<Vec<Volume>>,
     tmpfs: Option<Vec<Template>>,

@@ -2,6 +2,7 @@
 
 mod files;
 mod rejected;
+mod statements;
 mod timers;
 mod topologies;
 

@@ -305,7 +305,7 @@ fn is_of_schedule(entry: &Entry) -> bool {
         ("phases" | "network" | "await-recovery" | "adapt" | "target" | "set" | "control", _) => {
             true
         }
-        ("nodes" | "seed" | "regions" | "name" | "description", _) => true,
+        ("config" | "nodes" | "seed" | "regions" | "name" | "description", _) => true,
         ("clients", _) => entry.value.to_json() == 0,
         ("check", Kind::List(checks)) => checks.is_empty(),
         _ => false,

@@ -277,6 +277,7 @@ impl Inputs {
             "failover": traits.failover,
             "applications": Some(applications).filter(|it| !it.is_empty()),
             "observe-failed-cas": traits.observe_failed_cas,
+            "stop-signal": Some(&target.stack.stop_signals).filter(|it| !it.is_empty()),
             "private-tmp": traits.private_tmp,
             "warm-up": duration::format(*warm_up),
         });

@@ -58,7 +58,13 @@ impl Severity {
         if has_panic(head, groups) && PANICS.iter().any(|it| head.find(it).is_some_and(is_own)) {
             return Some(Severity::Panic);
         }
-        level.unwrap_or_else(|| is_exception(head).then_some(Severity::Error))
+        // Go's `flag` package prints the whole usage after these.
+        let is_bad_flag = || {
+            ["flag provided but not defined", "invalid value \""]
+                .iter()
+                .any(|it| head.starts_with(it))
+        };
+        level.unwrap_or_else(|| (is_exception(head) || is_bad_flag()).then_some(Severity::Error))
     }
 
     pub fn as_str(self) -> &'static str {

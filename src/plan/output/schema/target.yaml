@@ -40,7 +40,7 @@ recipe when services:
   flags: Further arguments of the server, as a list or a string. Appended to `start`, unless the recipe has {flags}.
   setup: Shell command run once outside the nodes, before any starts. It can leave files in {shared}.
   after-start: Shell command run on each node after its first start, and retried until it succeeds.
-  config: "The server's own options by the vendor's names, or the path of its configuration file. A key that names a node or a service of `options` holds the options of that."
+  config: "The server's own options by the vendor's names, the path or the text of its configuration file, or a list of these. A key that names a node or a service of `options` holds the options of that."
   options: How each server of the recipe takes options, so that `config` works.
   hunt: Stress settings that `splitbrain hunt` draws, and faults that it leaves out.
   services: Different kinds of node by name, in place of `nodes` and `start`. `driver` is then optional.
@@ -72,7 +72,7 @@ recipe when services:
   command: Replaces the image's CMD. A list, or a string to split.
   run-as: "The user of the node's processes, as USER[:GROUP]. Default: the image's USER, or root."
   working-dir: "The working directory in the image. Default: the image's WORKDIR."
-  stop-signal: "The signal of a `stop` fault. Default: the image's STOPSIGNAL, or SIGTERM."
+  stop-signal: "The signal that a `stop` fault sends to the server's main process. Default: the image's STOPSIGNAL, or SIGTERM for all processes."
   init: "Whether PID 1 of the container forwards signals and reaps orphans. Default: false."
   volumes: Volumes and bind mounts, as [SOURCE:]TARGET[:ro]. Host files are never written.
   tmpfs: Directories of the container that are empty at every start.
@@ -243,6 +243,13 @@ options:
   hints: Reserved options, each with the advice that its error gives.
   repeatable: The options that may occur on several lines.
   cluster-wide: "Whether the cluster stores one value of each option for all nodes. Default: false."
+  aliases: Other names of options, each with the name that the recipe uses.
+  excludes: NAME=VALUE pairs, each with an option of the recipe that the server rejects in combination with it.
+  outside: The names by which a whole file differs from the part at `under`.
+  variables: The prefix of the environment variables that the server reads in place of flags.
+  nanoseconds: The flags whose durations are numbers of nanoseconds in a YAML file.
+  standbys: The options whose values list standbys by name.
+  memory: The options that size the server's memory, each with the unit of a plain number.
   settings: Options, each with the setting that controls it.
   sets: The values that the recipe gives to options outside `file` and `start`.
   vendor: The vendor's defaults of the options that the recipe sets.
@@ -253,3 +260,4 @@ options:
 
 read-back:
   log: The text in a node's log after which the server lists its options.
+  ignored: The text of the log lines that name an ignored option as NAME=VALUE.

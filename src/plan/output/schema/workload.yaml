@@ -37,7 +37,7 @@ workload:
     The target to use without `--target`: a built-in name or a relative path. With a different `--target`, `set` is
     ignored and `--control` is rejected.
   set: Settings of the target, as with `--set`.
-  config: "The server's own options by the vendor's names, or the path of its configuration file. A key that names a node or a service holds the options of that."
+  config: "The server's own options by the vendor's names, the path or the text of its configuration file, or a list of these. A key that names a node or a service holds the options of that."
   control: The target or settings with which the workload should pass, for `--control`.
   setup: "For `type: sql`: the statements that create and fill the tables."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."

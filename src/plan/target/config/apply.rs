@@ -1,4 +1,4 @@
-//! Writes the options into each node's files and arguments, and records what differs from the defaults.
+//! Puts the user's statements and single options into each node's files, arguments and environment.
 
 use std::collections::BTreeMap;
 
@@ -6,23 +6,62 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 
 use super::Service;
-use super::given::{as_setting, repetitions};
-use super::service::{Destination, Report};
-use crate::config::syntax::{SyntaxError, arguments, tree};
-use crate::config::{Applied, Config, Deviation, Omission, Omitted, ReadBack, ServerOption, Step};
-use crate::config::{TIMERS, key, value};
+use super::file::FromFile;
+use super::given::{Written, as_setting, overlaps, repetitions};
+use super::service::{Destination, lookup};
+use crate::config::syntax::{Statement, Syntax, SyntaxError, arguments, tree};
+use crate::config::{ServerOption, TIMERS, key, value};
 use crate::faults::restart::Settings;
 use crate::plan::target::layer::Layer;
 use crate::plan::target::recipe::Recipe;
-use crate::plan::target::template::{Template, Values};
+use crate::plan::target::template::Values;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::quoted;
 
-type Options = Vec<(String, Value)>;
+/// An option that a server gets in addition to the recipe's.
+pub(super) struct Change<'a> {
+    /// Its name with each of its values.
+    pub options: Vec<(String, Value)>,
+    /// `None` for a timer of the vendor.
+    written: Option<&'a Written>,
+}
+
+impl Change<'_> {
+    fn file(&self) -> Option<&FromFile> {
+        self.written?.file.as_ref()
+    }
+
+    /// Its statements in a file with this syntax: the user's own, if they have it too.
+    fn statements(&self, service: &Service, syntax: Syntax, prefix: &str) -> Vec<Statement> {
+        let write = |(name, value): &(String, Value)| {
+            let is_key = syntax.is_nested() && !service.syntax.is_nested();
+            let name = if is_key { tree::escaped(name) } else { name.clone() };
+            syntax.statement(&format!("{prefix}{name}"), value)
+        };
+        match self.file() {
+            Some(file) if file.syntax == syntax && syntax != Syntax::Flags => {
+                file.statements.clone()
+            }
+            _ => self.options.iter().map(write).collect(),
+        }
+    }
+}
+
+impl Service {
+    /// Whether one of the user's options replaces or excludes this one of the recipe.
+    pub(super) fn is_displaced(&self, name: &str, given: &[&Written]) -> bool {
+        let own = key(&self.canonical(name));
+        given.iter().any(|it| {
+            let excluded =
+                lookup(&self.excludes, &format!("{}={}", it.key, value::text(&it.option.value)));
+            it.replaces(&own, self.syntax.is_nested())
+                || excluded.is_some_and(|it| key(&value::text(it)) == own)
+        })
+    }
+}
 
 impl Recipe {
     /// The `NAME=VALUE` of the setting that controls this option, if it was given another value.
-    fn overruling(&self, option: &ServerOption, settings: &Settings) -> Option<String> {
+    pub(super) fn overruling(&self, option: &ServerOption, settings: &Settings) -> Option<String> {
         let service = self.options.iter().find(|it| it.name == option.service)?;
         let name = service.setting_of(&option.name).filter(|_| option.node.is_none())?;
         let (own, chosen) =
@@ -33,43 +72,91 @@ impl Recipe {
 
     /// The user's options for a service of a node. The node's own take precedence. Without a node, only
     /// those for all nodes.
-    fn given(&self, service: &Service, node: Option<&Name>, settings: &Settings) -> Options {
-        let all = self.config.options.iter().map(|it| &it.option);
-        let all =
-            all.filter(|it| it.service == service.name && self.overruling(it, settings).is_none());
-        let (shared, own): (Vec<_>, Vec<_>) = all
-            .filter(|it| it.node.iter().all(|it| Some(it) == node))
-            .partition(|it| it.node.is_none());
-        let pairs = |all: Vec<&ServerOption>| {
-            Vec::from_iter(all.into_iter().map(|it| (it.name.clone(), it.value.clone())))
+    pub(super) fn given(
+        &self,
+        service: &Service,
+        node: Option<&Name>,
+        settings: &Settings,
+    ) -> Vec<&Written> {
+        let applies = |Written { option, .. }: &&Written| {
+            option.service == service.name
+                && option.node.iter().all(|it| Some(it) == node)
+                && self.overruling(option, settings).is_none()
         };
-        over(pairs(own), pairs(shared))
+        let (mut shared, own): (Vec<_>, Vec<_>) =
+            self.config.options.iter().filter(applies).partition(|it| it.option.node.is_none());
+        shared.retain(|lower| {
+            !own.iter().any(|it| it.replaces(&lower.key, service.syntax.is_nested()))
+        });
+        [shared, own].concat()
     }
 
-    /// With the vendor's timers if they are chosen, and one entry for each repetition.
-    fn changes(&self, service: &Service, node: Option<&Name>, settings: &Settings) -> Options {
-        let timers = if has_vendor_timers(settings) { service.timers.clone() } else { Vec::new() };
-        let each = |(name, value): (String, Value)| {
-            let values = if service.repeats(&name) { repetitions(&value) } else { vec![value] };
-            values.into_iter().map(move |value| (name.clone(), value))
-        };
-        // etcd rejects an option that it gets both from a setting's variable and as a flag.
-        let is_left_to_setting = |(name, value): &(String, Value)| {
-            service.setting_of(name).is_some_and(|setting| {
+    /// The vendor's timers if they are chosen, and the user's options.
+    pub(super) fn changes(
+        &self,
+        service: &Service,
+        node: Option<&Name>,
+        settings: &Settings,
+    ) -> Vec<Change<'_>> {
+        let given = self.given(service, node, settings);
+        let timers = vendor_timers(service, settings)
+            .iter()
+            .filter(|(name, _)| !service.is_displaced(name, &given));
+        let own = given.iter().map(|it| (&it.option.name, &it.option.value, Some(*it)));
+        let mut changes = Vec::new();
+        for (name, value, written) in timers.map(|(name, value)| (name, value, None)).chain(own) {
+            let values =
+                if service.repeats(name) { repetitions(value) } else { vec![value.clone()] };
+            let change = Change {
+                options: values.into_iter().map(|it| (name.clone(), it)).collect(),
+                written,
+            };
+            // etcd rejects an option that it gets both from a setting's variable and as a flag.
+            let is_left_to_setting = service.setting_of(name).is_some_and(|setting| {
                 let own = self.settings.get(setting).and_then(|values| as_setting(values, value));
                 own.is_some() && own.as_ref() == settings.get(setting)
-            })
-        };
-        let all = over(self.given(service, node, settings), timers).into_iter();
-        all.filter(|it| !is_left_to_setting(it)).flat_map(each).collect()
+            });
+            if !is_left_to_setting || change.file().and(service.place()).is_some() {
+                changes.push(change);
+            }
+        }
+        changes
     }
 
-    /// The further arguments of a node's server.
-    pub(crate) fn config_flags(&self, node: &Name, settings: &Settings) -> Vec<String> {
-        let services =
-            self.options.iter().filter(|it| matches!(it.destination, Destination::Arguments));
-        let changes = services.flat_map(|service| self.changes(service, Some(node), settings));
-        changes.flat_map(|(name, value)| arguments(&name, &value)).collect()
+    /// The further arguments and environment variables of a node's server.
+    pub(crate) fn config_flags(
+        &self,
+        (layer, values): (&Layer, &Values),
+        node: &Name,
+        settings: &Settings,
+    ) -> (Vec<String>, Vec<(String, String)>) {
+        let (mut flags, mut variables) = (Vec::new(), Vec::new());
+        for service in
+            self.options.iter().filter(|it| matches!(it.destination, Destination::Arguments))
+        {
+            let own = flags_of(layer, values);
+            for change in self.changes(service, Some(node), settings) {
+                let statements = change.file().map_or(&[][..], |file| &file.statements);
+                if !statements.is_empty() && statements.iter().all(|it| it.text.starts_with('-')) {
+                    let words =
+                        |it: &Statement| shlex::split(&it.text).unwrap_or(vec![it.text.clone()]);
+                    flags.extend(statements.iter().flat_map(words));
+                    continue;
+                }
+                for (name, value) in &change.options {
+                    // The server ignores an unknown variable or YAML key, but no unknown flag. It rejects
+                    // a variable for a flag that the recipe passes.
+                    match change.file().and(service.variables.as_ref()) {
+                        Some(prefix) if !value.is_null() && lookup(&own, name).is_none() => {
+                            let name = name.to_uppercase().replace(['-', '.'], "_");
+                            variables.push((format!("{prefix}{name}"), value::text(value)));
+                        }
+                        _ => flags.extend(arguments(name, value)),
+                    }
+                }
+            }
+        }
+        (flags, variables)
     }
 
     /// Edits a node's files. An error has the path of the one that is missing or invalid.
@@ -80,26 +167,38 @@ impl Recipe {
         settings: &Settings,
     ) -> Result<(), (String, Option<SyntaxError>)> {
         for service in &self.options {
-            let mut changes = self.changes(service, Some(node), settings);
+            let changes = self.changes(service, Some(node), settings);
             let Some((path, prefix)) = service.place().filter(|_| !changes.is_empty()) else {
                 continue;
             };
-            let syntax = self.first_of(service, path).syntax;
-            for (name, _) in &mut changes {
-                let is_key = syntax.is_nested() && !service.syntax.is_nested();
-                *name =
-                    format!("{prefix}{}", if is_key { tree::escaped(name) } else { name.clone() });
+            let syntax = self.first_of(service).syntax;
+            let (mut added, mut replaced) = (Vec::new(), Vec::new());
+            for change in &changes {
+                let statements = change.statements(service, syntax, prefix);
+                if change.written.and_then(Written::condition).is_none() {
+                    replaced.extend(statements.iter().map(|it| key(&it.name)));
+                }
+                let precedence = change.written.map(|it| (it.option.node.is_some(), it.origin));
+                added.extend(statements.into_iter().map(|it| (precedence, it)));
             }
+            // This restores the order of each file, and leaves one definition of each variable.
+            added.sort_by_key(|(precedence, it)| (*precedence, it.bytes.start));
+            added.dedup();
+            let added = Vec::from_iter(added.into_iter().map(|(_, statement)| statement));
+            let under_prefix =
+                changes.iter().filter(|it| !it.file().is_some_and(|file| file.is_local));
+            let given = Vec::from_iter(under_prefix.filter_map(|it| it.written));
+            let is_replaced = |name: &str| {
+                let own = key(name);
+                replaced.iter().any(|it| overlaps(it, &own, syntax.is_nested()))
+                    || name.strip_prefix(prefix).is_some_and(|it| service.is_displaced(it, &given))
+            };
             let text = files.get_mut(path).ok_or_else(|| (path.to_string(), None))?;
-            *text = syntax.edit(text, &changes).map_err(|error| (path.to_string(), Some(error)))?;
+            *text = syntax
+                .edit(text, &added, is_replaced)
+                .map_err(|error| (path.to_string(), Some(error)))?;
         }
         Ok(())
-    }
-
-    /// The first service with the same file. It has the file's syntax, and the names outside all prefixes.
-    fn first_of<'a>(&'a self, service: &'a Service, file: &str) -> &'a Service {
-        let names_it = |it: &&Service| it.place().is_some_and(|(path, _)| path == file);
-        self.options.iter().find(names_it).unwrap_or(service)
     }
 
     /// Rejects options for a file that cannot take them.
@@ -121,165 +220,25 @@ impl Recipe {
             reader.refuse(&(0..0), message, "check `files` and `options` in the target file");
         }
     }
+}
 
-    /// What the recipe itself gives to a service.
-    fn own_options(&self, service: &Service, layer: &Layer, values: &Values) -> Options {
-        let own = match &service.destination {
-            Destination::File { path, .. } => {
-                let text =
-                    layer.files.as_ref().and_then(|files| Some(files.get(path)?.fill(values)));
-                let first = self.first_of(service, path);
-                let items = first.syntax.parse_recipe(&text.unwrap_or_default());
-                let of_service = items.unwrap_or_default().into_iter().filter_map(|item| {
-                    let (owner, name) = self.owner(path, &item.name).unwrap_or((first, item.name));
-                    (owner.name == service.name).then_some((name, item.value))
-                });
-                of_service.collect()
-            }
-            Destination::Arguments => {
-                let commands = layer.start.iter().chain(layer.flags.iter().flatten());
-                flags_in(&Vec::from_iter(commands.map(|it| it.fill(values))).join(" "))
-            }
-            Destination::Command(_) => Vec::new(),
-        };
-        over(
-            own,
-            service.sets.iter().map(|(name, it)| (name.clone(), it.fill(values).into())).collect(),
-        )
-    }
-
-    /// What the plan records. `nodes` has the placeholders of each node.
-    pub(in crate::plan::target) fn resolve_config(
-        &self,
-        layer: &Layer,
-        nodes: &[(Name, Values)],
-        settings: &Settings,
-    ) -> Config {
-        let mut config = Config { files: self.config.target_files.clone(), ..Config::default() };
-        let Some((_, first)) = nodes.first() else { return config };
-        for service in &self.options {
-            let own = self.own_options(service, layer, first);
-            self.describe_given(service, &own, settings, &mut config);
-            config.deviations.extend(self.deviations(service, own, settings));
-            let steps =
-                nodes.iter().map(|(node, values)| self.step(service, node, values, settings));
-            config
-                .steps
-                .extend(steps.filter(|it| !it.commands.is_empty() || !it.expected.is_empty()));
-        }
-        config
-    }
-
-    pub(super) fn label(&self, service: &Service, node: Option<&Name>, name: &str) -> String {
-        let is_first = self.options.first().is_some_and(|first| first.name == service.name);
-        let scope = node.map(|it| &**it).into_iter().chain((!is_first).then_some(&*service.name));
-        String::from_iter(scope.map(|word| format!("{word}:"))) + &tree::unescaped(name)
-    }
-
-    fn describe_given(
-        &self,
-        service: &Service,
-        own: &Options,
-        settings: &Settings,
-        config: &mut Config,
-    ) {
-        let own = |name: &str| {
-            own.iter().rfind(|it| key(&it.0) == key(name)).map(|it| value::text(&it.1))
-        };
-        let given = self.config.options.iter().map(|it| &it.option);
-        for option in given.filter(|it| it.service == service.name) {
-            let label = self.label(service, option.node.as_ref(), &option.name);
-            let value = value::text(&option.value);
-            match self.overruling(option, settings) {
-                Some(set) => config.omitted.push(Omitted { label, reason: Omission::Setting(set) }),
-                None => {
-                    let replaces = own(&option.name).filter(|own| !value::is_same(own, &value));
-                    let is_other = |name: &&String| {
-                        let chosen = settings.get(*name);
-                        option.node.is_none()
-                            && chosen.is_some_and(|it| !value::is_same(it, value::unquoted(&value)))
-                    };
-                    config
-                        .unused_settings
-                        .extend(service.setting_of(&option.name).filter(is_other).cloned());
-                    config.applied.push(Applied { label, value, replaces });
-                }
-            }
-        }
-        for (label, option) in self.config.reserved.iter().filter(|it| it.1.service == service.name)
-        {
-            let setting = service.overridden_by(&option.name);
-            let reason = match setting.and_then(|name| settings.get_key_value(name)) {
-                Some((name, value)) => Omission::Setting(format!("{name}={value}")),
-                None => own(&option.name).map_or(Omission::Dropped, |_| Omission::Replaced),
-            };
-            config.omitted.push(Omitted { label: label.clone(), reason });
-        }
-    }
-
-    /// The recipe's own options that are in effect, unless they are reserved or have the vendor's value.
-    /// One that a setting controls counts only if the recipe states the vendor's value.
-    fn deviations(&self, service: &Service, own: Options, settings: &Settings) -> Vec<Deviation> {
-        let changes =
-            [self.given(service, None, settings), self.changes(service, None, settings)].concat();
-        let deviation = |(name, value): (String, Value)| {
-            let (value, vendor) = (value::text(&value), service.default_of(&name).map(value::text));
-            let is_hidden = match &vendor {
-                Some(vendor) => value::is_same(vendor, &value),
-                None => service.reserves(&name) || service.setting_of(&name).is_some(),
-            };
-            let is_changed = changes.iter().any(|it| key(&it.0) == key(&name));
-            let label = self.label(service, None, &name);
-            (!is_hidden && !is_changed).then_some(Deviation { label, value, vendor })
-        };
-        own.into_iter().filter_map(deviation).collect()
-    }
-
-    fn step(&self, service: &Service, node: &Name, values: &Values, settings: &Settings) -> Step {
-        let command = |command: &Template| {
-            let layer = Layer { start: Some(command.clone()), ..Layer::default() };
-            let command = self.versions.activate(layer, settings).start.unwrap_or_default();
-            command.fill(values).trim_end().to_string()
-        };
-        let commands = match &service.destination {
-            Destination::Command(apply) => {
-                let set = |(name, value): (String, Value)| {
-                    format!("{} {} {}", command(apply), quoted(&name), quoted(&value::text(&value)))
-                };
-                self.changes(service, Some(node), settings).into_iter().map(set).collect()
-            }
-            _ => Vec::new(),
-        };
-        // A switch without a value has no counterpart to compare.
-        let given =
-            self.given(service, Some(node), settings).into_iter().filter(|it| !it.1.is_null());
-        Step {
-            node: node.clone(),
-            commands,
-            read_back: service.read_back.as_ref().map(|report| match report {
-                Report::Command(report) => ReadBack::Command(command(report)),
-                Report::Log(heading) => ReadBack::Log(heading.clone()),
-            }),
-            expected: given.map(|(name, it)| (tree::unescaped(&name), value::text(&it))).collect(),
-            unknown: service.unknown,
-        }
+/// The timers that these settings restore.
+pub(super) fn vendor_timers<'a>(
+    service: &'a Service,
+    settings: &Settings,
+) -> &'a [(String, Value)] {
+    if settings.get(TIMERS.0).is_some_and(|value| value == TIMERS.1) {
+        &service.timers
+    } else {
+        &[]
     }
 }
 
-fn has_vendor_timers(settings: &Settings) -> bool {
-    settings.get(TIMERS.0).is_some_and(|value| value == TIMERS.1)
-}
-
-/// `upper`, after the options of `lower` that it does not have.
-fn over(upper: Options, mut lower: Options) -> Options {
-    lower.retain(|(name, _)| upper.iter().all(|it| key(&it.0) != key(name)));
-    lower.extend(upper);
-    lower
-}
-
-/// The flags of the program that a command runs with `exec`.
-fn flags_in(command: &str) -> Options {
-    let server = command.rsplit_once("exec ").map_or(command, |(_, server)| server);
+/// The flags of the program that `start` runs with `exec`.
+pub(super) fn flags_of(layer: &Layer, values: &Values) -> Vec<(String, Value)> {
+    let parts = layer.start.iter().chain(layer.flags.iter().flatten());
+    let command = Vec::from_iter(parts.map(|it| it.fill(values))).join(" ");
+    let server = command.rsplit_once("exec ").map_or(&*command, |(_, server)| server);
     let words = shlex::split(server).unwrap_or_default();
     let flag = |(at, word): (usize, &String)| {
         let name = word.strip_prefix('-')?.trim_start_matches('-');

@@ -4,12 +4,16 @@ use serde_json::Value;
 
 use super::Service;
 use super::given::as_setting;
+use crate::config::syntax::Syntax;
 use crate::config::{ServerOption, value};
 use crate::document::mistakes::Mistake;
 use crate::document::redact::only_name;
 use crate::document::source::Place;
 use crate::plan::target::recipe::Recipe;
 use crate::support::names::instead_of;
+
+/// It also bounds the nesting of a dotted name.
+const LONGEST_NAME: usize = 255;
 
 impl Recipe {
     /// What to do about a reserved option.
@@ -59,24 +63,45 @@ pub(super) fn misspelled_login(
     })
 }
 
-pub(super) fn check(service: &Service, option: &ServerOption, place: &Place) -> Option<Mistake> {
-    let ServerOption { node, name, value, .. } = option;
+pub(super) fn check_name(name: &str, place: &Place) -> Option<Mistake> {
     let is_in_name = |c: char| c.is_alphanumeric() || "-_.\\/$|*".contains(c);
-    let (message, accepted) =
-        if name.is_empty() || name.starts_with('-') || !name.chars().all(is_in_name) {
-            (
-                format!("invalid option name `{name}`"),
-                "the server's name for it, without dashes in front".into(),
-            )
-        } else if !service.syntax.is_nested() && value::text(value).contains(['\n', '\r', '\0']) {
-            (format!("the value of `{name}` has several lines"), "a value on one line".into())
-        } else if !service.names.is_empty() && !service.lists(name) {
-            let accepted = instead_of(name, service.names.iter().map(String::as_str));
-            (format!("unknown option `{name}` of `{}`", service.name), accepted)
-        } else if service.is_cluster_wide && node.is_some() {
-            (format!("`{name}` cannot differ between nodes"), "set it for all nodes".into())
-        } else {
-            return None;
-        };
-    Some(Mistake { place: place.clone(), message, accepted })
+    let (message, accepted) = if name.len() > LONGEST_NAME {
+        (
+            format!("the name of this option is longer than {LONGEST_NAME} bytes"),
+            "the server's name for it",
+        )
+    } else if name.is_empty() || name.starts_with('-') || !name.chars().all(is_in_name) {
+        (
+            format!("invalid option name `{name}`"),
+            "the server's name for it, without dashes in front",
+        )
+    } else {
+        return None;
+    };
+    Some(Mistake { place: place.clone(), message, accepted: accepted.into() })
+}
+
+pub(super) fn check_listed(service: &Service, name: &str, place: &Place) -> Option<Mistake> {
+    (!service.names.is_empty() && !service.lists(name)).then(|| Mistake {
+        place: place.clone(),
+        message: format!("unknown option `{name}` of `{}`", service.name),
+        accepted: instead_of(name, service.names.iter().map(String::as_str)),
+    })
+}
+
+pub(super) fn check_value(
+    service: &Service,
+    option: &ServerOption,
+    place: &Place,
+) -> Option<Mistake> {
+    let ServerOption { node, name, value, .. } = option;
+    let spans_lines = service.syntax.is_nested() || service.syntax == Syntax::Xml;
+    let (message, accepted) = if !spans_lines && value::text(value).contains(['\n', '\r', '\0']) {
+        (format!("the value of `{name}` has several lines"), "a value on one line")
+    } else if service.is_cluster_wide && node.is_some() {
+        (format!("`{name}` cannot differ between nodes"), "set it for all nodes")
+    } else {
+        return None;
+    };
+    Some(Mistake { place: place.clone(), message, accepted: accepted.into() })
 }

@@ -7,12 +7,13 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::FOR_SERVICES;
-use super::errors::{check, misspelled_login};
+use super::errors::{check_listed, check_name, check_value, misspelled_login};
+use super::file::FromFile;
 use super::route::Address;
-use crate::config::syntax::{Item, tree};
-use crate::config::{ServerOption, key, value};
+use crate::config::syntax::{Statement, tree};
+use crate::config::{MOST_OPTIONS, Omitted, ServerInput, ServerOption, key, value};
 use crate::document::mistakes::Mistake;
-use crate::document::source::Place;
+use crate::document::source::{Place, Source};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::target::recipe::{Recipe, range};
 use crate::plan::target::template::TARGET_DIR;
@@ -26,6 +27,12 @@ pub struct Given {
     /// The reserved options of files, each with its file and line. Only those that clients override keep
     /// their value.
     pub(super) reserved: Vec<(String, ServerOption)>,
+    /// The options of files in which nodes replace the servers of production.
+    pub(super) renamed: Vec<Omitted>,
+    /// About lines of files.
+    pub(super) warnings: Vec<String>,
+    /// The files as a plan stores them, by origin.
+    pub(super) stored: Vec<(usize, ServerInput)>,
     /// Each file that was read, without its reserved options.
     pub(super) files: BTreeMap<PathBuf, String>,
     /// Those that the target file names.
@@ -41,7 +48,29 @@ pub(super) struct Written {
     pub option: ServerOption,
     /// Where the user wrote it, or named its file.
     pub place: Place,
-    origin: usize,
+    /// The same for all names of the option.
+    pub key: String,
+    /// `None` for a single option.
+    pub file: Option<FromFile>,
+    pub origin: usize,
+}
+
+impl Written {
+    /// See [`FromFile::condition`].
+    pub fn condition(&self) -> Option<&String> {
+        self.file.as_ref()?.condition.as_ref()
+    }
+
+    /// Whether it takes the place of an option of lower precedence, which has this key.
+    pub fn replaces(&self, key: &str, is_nested: bool) -> bool {
+        self.condition().is_none() && overlaps(&self.key, key, is_nested)
+    }
+}
+
+/// Whether two keys are equal, or one is a block that contains the other.
+pub(super) fn overlaps(one: &str, other: &str, is_nested: bool) -> bool {
+    let rest = one.strip_prefix(other).or_else(|| other.strip_prefix(one));
+    rest.is_some_and(|rest| rest.is_empty() || is_nested && rest.starts_with('.'))
 }
 
 impl Given {
@@ -59,29 +88,45 @@ impl Recipe {
     /// Adds a workload's options, those of its field `config` and each `--config`. Returns them all.
     pub(crate) fn add_config(
         &mut self,
-        (reader, field, stored): (&Reader, Option<&Entry>, &[ServerOption]),
+        (reader, field, stored): (&Reader, Option<&Entry>, &[ServerInput]),
         (line, flags): (&Reader, &[(String, Range<usize>)]),
-    ) -> Vec<ServerOption> {
+    ) -> Vec<ServerInput> {
         self.config.origin += 1;
         let first = self.config.origin;
-        stored.iter().for_each(|option| self.add_option(option.clone(), reader.place(&(0..0))));
+        for input in stored {
+            match input {
+                ServerInput::Option(it) => self.add_option(it.clone(), None, reader.place(&(0..0))),
+                ServerInput::File(it) => {
+                    let service =
+                        self.options.iter().position(|service| service.name == it.service);
+                    let address = Address { node: it.node.clone(), service };
+                    self.add_text(reader, &(0..0), &Source::new(&it.name, &it.text), &address);
+                }
+            }
+        }
         field.into_iter().for_each(|entry| self.add_config_field(reader, entry));
         self.config.origin += 1;
-        for (flag, bytes) in flags {
+        let fits = flags.last().is_some_and(|(_, bytes)| self.has_room(line, bytes, flags.len()));
+        for (flag, bytes) in flags.iter().filter(|_| fits) {
             if self.takes_config(line, bytes) {
                 self.add_flag(line, flag, bytes);
             }
         }
-        let own = self.config.options.iter().filter(|it| it.origin >= first);
-        own.map(|it| it.option.clone()).collect()
+        let singles = self.config.options.iter().filter(|it| it.file.is_none());
+        let mut all = self.config.stored.clone();
+        all.extend(singles.map(|it| (it.origin, ServerInput::Option(it.option.clone()))));
+        all.sort_by_key(|(origin, _)| *origin);
+        all.into_iter().filter(|(origin, _)| *origin >= first).map(|(_, input)| input).collect()
     }
 
     pub(super) fn add_config_field(&mut self, reader: &Reader, entry: &Entry) {
         // The field's example has an option of another server.
-        if matches!(entry.value.kind, Kind::Text(_) | Kind::Map(_)) {
+        if matches!(entry.value.kind, Kind::Text(_) | Kind::List(_) | Kind::Map(_)) {
             reader.set_example(entry, "");
         }
-        if self.takes_config(reader, &entry.key_bytes) {
+        if self.takes_config(reader, &entry.key_bytes)
+            && self.has_room(reader, &entry.key_bytes, leaves(&entry.value))
+        {
             self.add_value(reader, &entry.value, &Address::default());
         }
     }
@@ -106,7 +151,24 @@ impl Recipe {
         false
     }
 
+    /// Rejects this many further options if they exceed the limit.
+    pub(super) fn has_room(&self, reader: &Reader, bytes: &Range<usize>, count: usize) -> bool {
+        let has_room = self.config.options.len() + count <= MOST_OPTIONS;
+        if !has_room {
+            let message = format!("`config` has more than {MOST_OPTIONS} options");
+            reader.refuse(bytes, message, "remove those that the test does not need");
+        }
+        has_room
+    }
+
     fn add_value(&mut self, reader: &Reader, node: &Node, address: &Address) {
+        if let Kind::List(items) = &node.kind {
+            return items.iter().for_each(|item| self.add_value(reader, item, address));
+        }
+        if let Some(text) = node.as_text().filter(|text| text.contains('\n')) {
+            self.add_text(reader, &node.bytes, &Source::new("config", text), address);
+            return;
+        }
         if let Kind::Text(path) = &node.kind {
             let path = path.strip_prefix(&format!("{{{TARGET_DIR}}}/")).unwrap_or(path);
             let path = Path::new(&reader.source.name).with_file_name(path);
@@ -117,8 +179,10 @@ impl Recipe {
             match self.narrow(address, &entry.key) {
                 Some(address) => self.add_value(reader, &entry.value, &address),
                 None => {
-                    for item in tree::items(entry, &reader.source.text) {
-                        self.add_inline(reader, item, address);
+                    for item in
+                        tree::statements(std::slice::from_ref(entry), &[], &reader.source.text)
+                    {
+                        self.add_inline(reader, &item, address);
                     }
                 }
             }
@@ -144,17 +208,18 @@ impl Recipe {
         match flag.split_once('=').filter(|_| !Path::new(flag).is_file()) {
             Some((name, text)) => {
                 let (name, value) = (name.trim().into(), value::typed(text.trim()));
-                self.add_inline(line, Item { name, value, bytes: bytes.clone() }, &address);
+                let item = Statement { name, value, bytes: bytes.clone(), ..Statement::default() };
+                self.add_inline(line, &item, &address);
             }
             None => self.add_file(line, bytes, flag.as_ref(), &address),
         }
     }
 
     /// An option that the user wrote for this run must apply, so a reserved one is an error.
-    fn add_inline(&mut self, reader: &Reader, item: Item, address: &Address) {
+    fn add_inline(&mut self, reader: &Reader, item: &Statement, address: &Address) {
         let listing = self.options.iter().position(|service| service.lists(&item.name));
         let index = address.service.or(listing).unwrap_or(self.default_service());
-        let (service, option) = self.route(index, &item, address);
+        let (service, option) = self.route(index, item, address);
         let place = reader.place(&item.bytes);
         if let Some(mistake) = misspelled_login(service, &option, &place) {
             return reader.note(mistake);
@@ -164,31 +229,57 @@ impl Recipe {
             let accepted = self.instead_of_reserved(service, &option);
             return reader.note(Mistake { place, message, accepted });
         }
-        match check(service, &option, &place) {
+        let mistake = check_name(&option.name, &place)
+            .or_else(|| check_listed(service, &option.name, &place));
+        match mistake.or_else(|| check_value(service, &option, &place)) {
             Some(mistake) => reader.note(mistake),
-            None => self.add_option(option, place),
+            None => self.add_option(option, None, place),
         }
     }
 
     /// Replaces an earlier option of the same name. If a setting controls it, the value becomes the
     /// default of that, because `when`, `ready` and hunts depend on settings.
-    pub(super) fn add_option(&mut self, mut option: ServerOption, place: Place) {
+    pub(super) fn add_option(
+        &mut self,
+        option: ServerOption,
+        file: Option<FromFile>,
+        place: Place,
+    ) {
         let Some(service) = self.options.iter().find(|it| it.name == option.service) else {
             return;
         };
         let Given { options, origin, .. } = &mut self.config;
-        let is_same = |it: &Written| {
-            (&it.option.node, &it.option.service, key(&it.option.name))
-                == (&option.node, &option.service, key(&option.name))
+        let key = key(&service.canonical(&option.name));
+        let mut new = Written { option, place, key, file, origin: *origin };
+        let is_replaced = |it: &mut Written| {
+            let is_same = match it.origin == new.origin && new.file.is_some() {
+                true => it.key == new.key && it.condition() == new.condition(),
+                false => new.replaces(&it.key, service.syntax.is_nested()),
+            };
+            is_same
+                && (&it.option.node, &it.option.service) == (&new.option.node, &new.option.service)
         };
-        if let Some(earlier) = options.iter().position(is_same).map(|at| options.remove(at))
-            && earlier.origin == *origin
-            && service.repeats(&option.name)
+        if let Some(mut earlier) =
+            options.extract_if(.., is_replaced).last().filter(|it| it.origin == *origin)
         {
-            option.value =
-                [repetitions(&earlier.option.value), repetitions(&option.value)].concat().into();
+            let is_local = |it: &Written| it.file.as_ref().is_some_and(|file| file.is_local);
+            if is_local(&earlier) && !is_local(&new) {
+                std::mem::swap(&mut earlier, &mut new);
+            }
+            let value = &mut new.option.value;
+            // An empty value clears the earlier ones.
+            if service.repeats(&new.option.name) && !value::unquoted(&value::text(value)).is_empty()
+            {
+                *value = [repetitions(&earlier.option.value), repetitions(value)].concat().into();
+            }
+            // The server gets every line, and decides which counts.
+            if let Some((file, earlier)) = new.file.as_mut().zip(earlier.file) {
+                file.statements.splice(..0, earlier.statements);
+            }
         }
+        let option = &new.option;
         if let Some(name) = service.setting_of(&option.name).filter(|_| option.node.is_none())
+            && new.condition().is_none()
             && let Some(values) = self.settings.get_mut(name)
         {
             if let Some(value) = as_setting(values, &option.value) {
@@ -197,7 +288,15 @@ impl Recipe {
             }
             self.hunt.stress.remove(name);
         }
-        options.push(Written { option, place, origin: *origin });
+        options.push(new);
+    }
+}
+
+fn leaves(node: &Node) -> usize {
+    match &node.kind {
+        Kind::List(items) => items.iter().map(leaves).sum::<usize>().max(1),
+        Kind::Map(entries) => entries.iter().map(|it| leaves(&it.value)).sum::<usize>().max(1),
+        _ => 1,
     }
 }
 

@@ -3,6 +3,8 @@
 //! The reference is `docs/config.md`.
 
 mod apply;
+mod describe;
+mod dialects;
 mod errors;
 mod file;
 mod given;
@@ -16,8 +18,12 @@ use crate::plan::yaml::shape::Shape;
 pub use given::Given;
 pub use service::{FIELD as OPTIONS, Service};
 
-pub const FIELD: Field =
-    ("config", "{ appendfsync: always }", Shape::Either(&[Shape::Text, Shape::Named(&Shape::Any)]));
+pub const FIELD: Field = (
+    "config",
+    "{ appendfsync: always }",
+    Shape::Either(&[Shape::Text, MAP, Shape::List(&Shape::Either(&[Shape::Text, MAP]))]),
+);
+const MAP: Shape = Shape::Named(&Shape::Any);
 
 const FOR_SERVICES: &str =
     "remove it, and put the options in each service's own command, environment or files";

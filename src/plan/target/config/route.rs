@@ -4,7 +4,7 @@ use splitbrain_checkers::history::Name;
 
 use super::Service;
 use crate::config::ServerOption;
-use crate::config::syntax::{Item, Syntax, tree};
+use crate::config::syntax::{Statement, Syntax, tree};
 use crate::plan::target::recipe::Recipe;
 
 /// The node and the service that options are for, as far as the user has named them.
@@ -17,12 +17,11 @@ pub(super) struct Address {
 impl Recipe {
     /// The narrower address, if the word names a node or a service.
     pub(super) fn narrow(&self, address: &Address, word: &str) -> Option<Address> {
-        let is_node = word.strip_prefix('n').is_some_and(|number| number.parse::<u8>().is_ok());
         match self.options.iter().position(|service| service.name == word) {
             service @ Some(_) if address.service.is_none() => {
                 Some(Address { service, ..address.clone() })
             }
-            _ if is_node && address.node.is_none() => {
+            _ if is_node(word) && address.node.is_none() => {
                 Some(Address { node: Some(word.into()), ..address.clone() })
             }
             _ => None,
@@ -50,7 +49,7 @@ impl Recipe {
     pub(super) fn route(
         &self,
         index: usize,
-        item: &Item,
+        item: &Statement,
         address: &Address,
     ) -> (&Service, ServerOption) {
         let given = &self.options[index];
@@ -64,6 +63,15 @@ impl Recipe {
         (service, ServerOption { node, service: service.name.clone(), name, value })
     }
 
+    /// The first service with the same file. It has the file's syntax, and the names outside all prefixes.
+    pub(super) fn first_of<'a>(&'a self, service: &'a Service) -> &'a Service {
+        let file = |it: &'a Service| it.place().map(|(path, _)| path);
+        self.options
+            .iter()
+            .find(|it| file(it).is_some() && file(it) == file(service))
+            .unwrap_or(service)
+    }
+
     /// The service that has this name of a file, and the name without its prefix.
     pub(super) fn owner(&self, file: &str, name: &str) -> Option<(&Service, String)> {
         let owners = self.options.iter().filter_map(|service| {
@@ -72,4 +80,8 @@ impl Recipe {
         });
         owners.min_by_key(|(_, rest)| rest.len())
     }
+}
+
+pub(super) fn is_node(word: &str) -> bool {
+    word.strip_prefix('n').is_some_and(|number| number.parse::<u8>().is_ok())
 }

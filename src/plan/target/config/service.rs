@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::config::syntax::{SYNTAXES, Syntax, tree};
-use crate::config::{ServerOption, Unknown, key, value};
+use crate::config::{ReadBack, ServerOption, Unknown, key, value};
 use crate::document::source::Source;
 use crate::document::{self, Entry};
 use crate::plan::target::recipe::{Recipe, texts};
@@ -33,6 +33,13 @@ const SERVICE: Schema = Schema {
         ("overridden", "{ default-isolation: isolation }", Shape::Named(&Shape::Text)),
         ("hints", "{ priority: use the setting `preferred` }", Shape::Named(&Shape::Text)),
         ("repeatable", "[save]", Shape::List(&Shape::Text)),
+        ("aliases", "{ sync: sync_interval }", Shape::Named(&Shape::Text)),
+        ("excludes", "{ sync=batch: sync_period }", Shape::Named(&Shape::Text)),
+        ("outside", "[scope]", Shape::List(&Shape::Text)),
+        ("variables", "ETCD_", Shape::Text),
+        ("nanoseconds", "[keepalive-timeout]", Shape::List(&Shape::Text)),
+        ("standbys", "[synchronous_standby_names]", Shape::List(&Shape::Text)),
+        ("memory", "{ shared_buffers: 8kB }", Shape::Named(&Shape::Text)),
         ("settings", "{ min-replicas-to-write: min-replicas }", Shape::Named(&Shape::Text)),
         ("sets", "{ failover-timeout: 2000 }", Shape::Named(&Shape::Text)),
         ("vendor", "{ max_connections: 100 }", Shape::Named(&Shape::Text)),
@@ -57,8 +64,13 @@ const UNKNOWN: [(&str, Unknown); 3] = [
 const LOGIN_WORDS: [&str; 6] = ["pass", "auth", "secret", "token", "conninfo", "user"];
 
 /// `read-back` for a server that logs its options.
-const LOG: Schema =
-    Schema { what: "`read-back`", fields: &[("log", "Options in effect", Shape::Text)] };
+const LOG: Schema = Schema {
+    what: "`read-back`",
+    fields: &[
+        ("log", "Options in effect", Shape::Text),
+        ("ignored", "unknown option", Shape::Text),
+    ],
+};
 
 #[derive(Debug, Clone)]
 pub struct Service {
@@ -76,6 +88,20 @@ pub struct Service {
     /// Reserved options, each with what to do instead.
     hints: Vec<(String, String)>,
     repeatable: Vec<String>,
+    /// Other names of options, each with the recipe's.
+    aliases: Vec<(String, Value)>,
+    /// `NAME=VALUE`, each with the recipe's option that the server rejects beside it.
+    pub(super) excludes: Vec<(String, Value)>,
+    /// The names that tell the whole file from the part under the prefix.
+    pub(super) outside: Vec<String>,
+    /// The prefix of the environment variables that stand for its flags.
+    pub(super) variables: Option<String>,
+    /// The flags whose durations are numbers of nanoseconds in YAML.
+    pub(super) nanoseconds: Vec<String>,
+    /// The options whose values list standbys.
+    pub(super) standbys: Vec<String>,
+    /// The options that size its memory, each with the unit of a plain number.
+    pub(super) memory: Vec<(String, Value)>,
     /// Options, each with the setting that controls it.
     settings: Vec<(String, String)>,
     /// The recipe's values that are not in the destination.
@@ -103,7 +129,7 @@ pub(super) enum Destination {
 #[derive(Debug, Clone)]
 pub(super) enum Report {
     Command(Template),
-    Log(String),
+    Log(ReadBack),
 }
 
 impl Service {
@@ -125,6 +151,20 @@ impl Service {
         self.reserves(&option.name)
             || value::has_path_or_url(&text)
             || matches_any(&with_value, &format!("{}={text}", option.name))
+    }
+
+    /// Whether `reserved` has this group of an option file, as `[NAME]`.
+    pub(super) fn reserves_group(&self, group: &str) -> bool {
+        matches_any(&self.reserved, &format!("[{group}]"))
+    }
+
+    /// The recipe's name for an option. In an alias, a leading `*` stands for the same text on both sides.
+    pub(super) fn canonical(&self, name: &str) -> String {
+        let resolve = |(alias, own): &(String, Value)| match alias.strip_prefix('*') {
+            Some(suffix) => Some(value::text(own).replace('*', name.strip_suffix(suffix)?)),
+            None => (key(alias) == key(name)).then(|| value::text(own)),
+        };
+        self.aliases.iter().find_map(resolve).unwrap_or_else(|| name.into())
     }
 
     pub(super) fn overridden_by(&self, name: &str) -> Option<&String> {
@@ -149,7 +189,7 @@ impl Service {
     }
 
     pub(super) fn lists(&self, name: &str) -> bool {
-        matches_any(&self.names, name)
+        matches_any(&self.names, &self.canonical(name))
     }
 
     pub(super) fn repeats(&self, name: &str) -> bool {
@@ -157,7 +197,7 @@ impl Service {
     }
 
     pub(super) fn setting_of(&self, name: &str) -> Option<&String> {
-        lookup(&self.settings, name)
+        lookup(&self.settings, &self.canonical(name))
     }
 
     pub(super) fn default_of(&self, name: &str) -> Option<&Value> {
@@ -187,7 +227,7 @@ pub(super) fn lookup<'a, T>(entries: &'a [(String, T)], name: &str) -> Option<&'
 }
 
 /// In a pattern, `*` stands for any text.
-fn matches_any(patterns: &[String], name: &str) -> bool {
+pub(super) fn matches_any(patterns: &[String], name: &str) -> bool {
     let name = key(name);
     patterns.iter().any(|pattern| {
         let pattern = key(pattern);
@@ -229,7 +269,16 @@ fn service(reader: &Reader, entry: &Entry, recipe: &Recipe, names: &[String]) ->
             return template(it).map(Report::Command);
         }
         let fields = reader.fields(&it.value, &it.key_bytes, &LOG)?;
-        reader.text(&fields.require("log")?.value, "log", fields.example("log")).map(Report::Log)
+        let text = |name| reader.text(&fields.require(name)?.value, name, fields.example(name));
+        Some(Report::Log(match (fields.get("log"), fields.get("ignored")) {
+            (None, Some(_)) => ReadBack::Ignored(text("ignored")?),
+            (Some(_), Some(ignored)) => {
+                let message = "`ignored` cannot be combined with `log`".into();
+                reader.refuse_field(ignored, message, "remove one of them");
+                return None;
+            }
+            (_, None) => ReadBack::Log(text("log")?),
+        }))
     });
     let unknown = fields.get("unknown").and_then(|it| reader.word(&it.value, "policy", &UNKNOWN));
     let (syntax, reserved, repeatable) = language(reader, &fields)?;
@@ -243,6 +292,13 @@ fn service(reader: &Reader, entry: &Entry, recipe: &Recipe, names: &[String]) ->
         overridden: entries("overridden").filter_map(setting).collect(),
         hints: entries("hints").filter_map(hint).collect(),
         repeatable,
+        aliases: defaults("aliases"),
+        excludes: defaults("excludes"),
+        outside: patterns(reader, &fields, "outside"),
+        variables: fields.get("variables").and_then(|it| reader.text(&it.value, &it.key, "ETCD_")),
+        nanoseconds: patterns(reader, &fields, "nanoseconds"),
+        standbys: patterns(reader, &fields, "standbys"),
+        memory: defaults("memory"),
         settings: entries("settings").filter_map(setting).collect(),
         sets: entries("sets").filter_map(|it| Some((it.key.clone(), template(it)?))).collect(),
         vendor: defaults("vendor"),

@@ -1,9 +1,15 @@
 //! Warns of options that do not have the effect that the user may expect.
 
-use super::service::lookup;
+use nix::sys::sysinfo::sysinfo;
+
+use super::dialects::standbys;
+use super::given::Written;
+use super::service::{lookup, matches_any};
+use crate::config::syntax::Syntax;
 use crate::config::{ServerOption, TIMERS, value};
 use crate::plan::target::recipe::Recipe;
 use crate::spec::TargetSpec;
+use crate::support::text::list;
 
 /// A timer that is longer than `failover-allowance` assumes.
 struct LongTimer {
@@ -18,7 +24,48 @@ impl Recipe {
         let reserved = self.config.reserved.iter();
         let overridden =
             reserved.filter_map(|(label, it)| self.override_warning(label, it, target));
-        self.timer_warning(target).into_iter().chain(overridden).collect()
+        let of_options = self.config.options.iter().flat_map(|it| {
+            [
+                line_warning(it),
+                self.standby_warning(&it.option, target),
+                self.memory_warning(&it.option, target),
+            ]
+        });
+        let all = self.timer_warning(target).into_iter().chain(overridden);
+        all.chain(self.config.warnings.clone()).chain(of_options.flatten()).collect()
+    }
+
+    fn standby_warning(&self, option: &ServerOption, target: &TargetSpec) -> Option<String> {
+        let ServerOption { service, name, value, .. } = option;
+        self.options.iter().find(|it| it.name == *service && matches_any(&it.standbys, name))?;
+        // Without a failover, the first node is never a standby.
+        let nodes =
+            target.nodes.all().iter().skip(usize::from(target.traits.failover == Some(false)));
+        let nodes = Vec::from_iter(nodes.map(|node| node.name.to_string()));
+        let missing = standbys(value).into_iter().find(|it| !nodes.contains(it))?;
+        Some(format!(
+            "no standby is called `{missing}`, so `{name}` may block every commit. The standbys are {}",
+            list(&nodes)
+        ))
+    }
+
+    fn memory_warning(&self, option: &ServerOption, target: &TargetSpec) -> Option<String> {
+        let service = self.options.iter().find(|it| it.name == option.service)?;
+        let text = value::text(&option.value);
+        let size = value::size(
+            &text,
+            &value::text(lookup(&service.memory, &service.canonical(&option.name))?),
+        )?;
+        let nodes = if option.node.is_some() { 1 } else { target.nodes.all().len() };
+        let [total, host] = [size * nodes as f64, sysinfo().ok()?.ram_total() as f64]
+            .map(|it| it / f64::from(1 << 30));
+        let label = self.label(service, option.node.as_ref(), &option.name);
+        (total > host).then(|| {
+            format!(
+                "`{label}={text}` lets the nodes use {total:.0} GiB, but this host has {host:.0} GiB. \
+                 Override it with `--config {label}=SIZE`"
+            )
+        })
     }
 
     /// For a line of a file that asks for something else than the clients' setting.
@@ -57,7 +104,7 @@ impl Recipe {
         let service = self.options.iter().find(|it| it.name == option.service)?;
         let label = self.label(service, option.node.as_ref(), &option.name);
         let applied = target.config.applied.iter().find(|it| it.label == label)?;
-        let vendor = lookup(&service.timers, &option.name).map(value::text);
+        let vendor = lookup(&service.timers, &service.canonical(&option.name)).map(value::text);
         let assumed = match &vendor {
             Some(vendor) if self.allows_vendor_timers(target) => vendor.clone(),
             Some(_) => applied.replaces.clone()?,
@@ -87,4 +134,25 @@ impl Recipe {
             && self.effective_on(None, &vendor).failover_allowance
                 <= self.effective_on(None, &target.settings).failover_allowance
     }
+}
+
+/// For a line of a file that the server may read differently than its author does.
+fn line_warning(written: &Written) -> Option<String> {
+    let file = written.file.as_ref()?;
+    let text = value::text(&written.option.value);
+    let has_comment = text.split_whitespace().last() == Some("#");
+    let problem = match (file.syntax, &file.condition) {
+        (Syntax::Mysql, Some(_)) => {
+            "is not applied unless the server has the version of that group"
+        }
+        (_, Some(_)) => {
+            "stays where it is, and the server may not read it there. Check its indentation"
+        }
+        (Syntax::Java | Syntax::Redis | Syntax::Sentinel, _) if has_comment => {
+            "has a comment that the server reads as part of the value. The run keeps only its `#`. \
+             Move the comment to a line of its own"
+        }
+        _ => return None,
+    };
+    Some(format!("{} {problem}", file.label))
 }

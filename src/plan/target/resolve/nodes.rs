@@ -71,15 +71,20 @@ impl Recipe {
         let all = members.iter().zip(self.node_values(settings, members));
         for (number, (member, values)) in (1..).zip(all) {
             let recipe = self.service_of(member);
+            let mut launch = |layer: &Layer| {
+                let signal = layer.container.stop_signal.clone().filter(|_| layer.start.is_some());
+                stack.stop_signals.extend(signal.map(|it| (member.name.clone(), it)));
+                self.server(layer, &member.name, &values, settings)
+            };
             let server = match recipe.map(|recipe| &recipe.launch) {
                 None => {
                     let own = self.effective_on(Some(&*member.name), settings);
                     if nodes.is_empty() {
                         stack.flags.extend(own.flags.iter().flatten().map(|it| it.fill(&values)));
                     }
-                    self.server(&own, &member.name, &values, settings)?
+                    launch(&own)?
                 }
-                Some(Launch::Layer(own)) => self.server(own, &member.name, &values, settings)?,
+                Some(Launch::Layer(own)) => launch(own)?,
                 Some(Launch::Compose(server)) => (**server).clone(),
             };
             let port = recipe.and_then(|recipe| match member.role {
@@ -117,7 +122,8 @@ impl Recipe {
         settings: &Settings,
     ) -> Option<ServerSpec> {
         let mut flags = Vec::from_iter(layer.flags.iter().flatten().map(|it| it.fill(values)));
-        flags.extend(self.config_flags(node, settings));
+        let (arguments, variables) = self.config_flags((layer, values), node, settings);
+        flags.extend(arguments);
         let mut values = values.clone();
         values
             .derived
@@ -159,7 +165,10 @@ impl Recipe {
             beside: layer.beside.iter().flatten().map(process).collect(),
             restart: layer.restart == Some(true),
             errors: layer.errors.clone().unwrap_or_default(),
-            environment: fill_all(&layer.environment, values),
+            environment: fill_all(&layer.environment, values)
+                .into_iter()
+                .chain(variables)
+                .collect(),
             files,
             ready: layer.ready.as_ref().map(|probe| ready(probe, values)),
         })

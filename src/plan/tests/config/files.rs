@@ -46,7 +46,7 @@ fn services_share_a_nested_file() {
     for expected in [
         "scope=splitbrain",
         "bootstrap.dcs.ttl=20",
-        "bootstrap.dcs.postgresql.parameters.work_mem=8MB",
+        "postgresql.parameters.work_mem=8MB",
         "bootstrap.dcs.postgresql.parameters.synchronous_commit=off",
         "tags.nofailover=true",
         "tags.nosync=true",

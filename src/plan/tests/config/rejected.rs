@@ -24,7 +24,7 @@ fn what_cannot_apply_is_rejected() {
         ("config: missing.conf", "redis", "cannot read"),
         ("config: bad.conf", "redis", "not an option"),
         ("config: none.conf", "redis", "has no options"),
-        ("config: [a]", "redis", "must be a map"),
+        ("config: 1", "redis", "must be a map"),
         ("config: { a: 1 }", "reference", "declares no `options`"),
         ("config: { a: 1 }", "couchdb", "The target `apache-couchdb` has one"),
         ("config: { a: 1 }", "./services.yaml", "each service's own command"),
