@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use splitbrain_targets::TARGETS;
 
 use crate::scene::Scene;
-use crate::support::{is_skipped, run};
+use crate::support::{is_missing, run};
 
 /// What each test gives to a target, and how its servers report their settings.
 fn cases() -> Value {
@@ -80,7 +80,7 @@ fn settings(
 /// `SPLITBRAIN_TARGETS` selects some targets, separated by commas.
 fn is_selected(target: &str) -> bool {
     std::env::var("SPLITBRAIN_TARGETS").map_or(true, |all| all.split(',').any(|it| it == target))
-        && !is_skipped(target)
+        && !is_missing(target)
 }
 
 #[track_caller]

@@ -1,7 +1,7 @@
 # The cases of config.rs.
 workload: { type: register, operations: { read: 1, write: 1 }, clients: 1, rate: 2/s, await-recovery: false }
 # Reported lines that are state, not settings.
-volatile: "^(gtid_(binlog|current|slave|executed)|wsrep_start_position|replicaof|slaveof|ip\t|runid|flags|link-|last-|info-refresh|role-reported|config-epoch|num-|.-down-time|name\t|primary_(conninfo|slot_name)|in_hot_standby|transaction_read_only|recovery_target)"
+volatile: "^(gtid_(binlog|current|slave|executed)|wsrep_start_position|auto_increment_|init_file|data(Dir|Log)Size|replicaof|slaveof|ip\t|runid|flags|link-|last-|info-refresh|role-reported|config-epoch|num-|.-down-time|name\t|primary_(conninfo|slot_name)|in_hot_standby|transaction_read_only|recovery_target)"
 
 # A file in each syntax. For the direct run, its text goes unchanged into `path`, in place of TEXT in `frame`.
 files:
@@ -67,6 +67,7 @@ files:
         path: zoo.cfg
         text: "! old\rinitLimit : 7\nsyncLimit 1\\\n  2\nmaxClientCnxns=\\u00399\n"
   mongodb:
+    report: HOME={data}/admin mongosh --quiet --host {ip} --eval 'printjson(db.serverCmdLineOpts().parsed)'
     config:
       mongod:
         path: mongod.conf
@@ -132,7 +133,7 @@ files:
             msg-cache-size: 2m
   apache-couchdb:
     report: &couchdb |
-      curl -sf -u admin:splitbrain http://{ip}:5984/_node/_local/_config | tr , '\n' | grep -vE 'pbkdf2|uuid|secret'
+      curl -sf -u admin:splitbrain http://{ip}:5984/_node/_local/_config | sed 's/,"/\n"/g' | grep -vE 'pbkdf2|uuid|secret'
     config:
       ini:
         path: couchdb.ini
@@ -154,3 +155,11 @@ restarts:
   mongodb: { workload: { config: { electionTimeoutMillis: 4000 } } }
   nats: { fields: *monitored, report: *varz }
   apache-couchdb: { report: *couchdb }
+  zookeeper:
+    report: exec 3<>/dev/tcp/{ip}/2181; printf conf >&3; grep = <&3
+  # The group does not form again, so its former primary stays read-only.
+  mysql-group:
+    fields: { failover-allowance: 1s, repair-time: 1s }
+    report: |
+      "$(dirname "$(realpath "$(command -v mysql_config_editor)")")"/mysql --no-defaults -h {ip} -u splitbrain \
+        -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE variable_name NOT IN ('read_only', 'super_read_only')"

@@ -17,9 +17,11 @@ pub fn splitbrain() -> Command {
 
 /// Whether the target is missing and `make` installs it only on request. If so, prints the reason.
 pub fn is_skipped(target: &str) -> bool {
-    if !["consul", "dynamodb", "rqlite"].contains(&target) {
-        return false;
-    }
+    ["consul", "dynamodb", "rqlite"].contains(&target) && is_missing(target)
+}
+
+/// Whether the target is not installed. If so, reports the test as skipped.
+pub fn is_missing(target: &str) -> bool {
     let listed = splitbrain().args(["list", "targets", "--json"]).output().unwrap();
     let listed: Vec<Value> = serde_json::from_slice(&listed.stdout).unwrap();
     let entry = listed.iter().find(|it| it["name"] == target).expect(target);

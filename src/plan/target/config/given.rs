@@ -121,7 +121,7 @@ impl Recipe {
 
     pub(super) fn add_config_field(&mut self, reader: &Reader, entry: &Entry) {
         // The field's example has an option of another server.
-        if matches!(entry.value.kind, Kind::Text(_) | Kind::List(_) | Kind::Map(_)) {
+        if entry.value.one_or_many().iter().all(is_input) {
             reader.set_example(entry, "");
         }
         if self.takes_config(reader, &entry.key_bytes)
@@ -162,7 +162,9 @@ impl Recipe {
     }
 
     fn add_value(&mut self, reader: &Reader, node: &Node, address: &Address) {
-        if let Kind::List(items) = &node.kind {
+        if let Kind::List(items) = &node.kind
+            && items.iter().all(is_input)
+        {
             return items.iter().for_each(|item| self.add_value(reader, item, address));
         }
         if let Some(text) = node.as_text().filter(|text| text.contains('\n')) {
@@ -290,6 +292,11 @@ impl Recipe {
         }
         options.push(new);
     }
+}
+
+/// Whether it is a file or a map of options.
+fn is_input(node: &Node) -> bool {
+    matches!(node.kind, Kind::Text(_) | Kind::Map(_))
 }
 
 fn leaves(node: &Node) -> usize {

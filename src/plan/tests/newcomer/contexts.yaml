@@ -86,3 +86,4 @@ targets:
   - { extends: etcd, nodes: 5, when: { node: n1, flags: a } }
   - { extends: redis-replication, settings: { isolation: [a] }, options: { store: { syntax: redis, apply: a, read-back: { log: a } } } }
   - { extends: etcd, options: { store: { like: etcd, file: a } } }
+  - { extends: etcd, options: { store: { like: etcd, read-back: { ignored: a } } } }
