@@ -159,7 +159,6 @@ restarts:
     report: exec 3<>/dev/tcp/{ip}/2181; printf conf >&3; grep = <&3
   # The group does not form again, so its former primary stays read-only.
   mysql-group:
-    fields: { failover-allowance: 1s, repair-time: 1s }
     report: |
       "$(dirname "$(realpath "$(command -v mysql_config_editor)")")"/mysql --no-defaults -h {ip} -u splitbrain \
         -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE variable_name NOT IN ('read_only', 'super_read_only')"
