@@ -11,7 +11,13 @@ const LATE_HEAL: Duration = Duration::from_secs(1);
 
 pub(crate) fn changes(data: &RunData) -> Vec<Change> {
     let faults = forced_stops(data).into_iter().chain(extended_partitions(data));
-    data.plan.changes().into_iter().chain(faults.map(|it| ChangeKind::Fault.with(it))).collect()
+    let options = data.adjusted_options.iter().map(|it| ChangeKind::Config.with(it.to_string()));
+    data.plan
+        .changes()
+        .into_iter()
+        .chain(options)
+        .chain(faults.map(|it| ChangeKind::Fault.with(it)))
+        .collect()
 }
 
 fn forced_stops(data: &RunData) -> Option<String> {

@@ -75,7 +75,7 @@ use crate::faults::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
-use crate::store::{PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
+use crate::store::{ADJUSTED_OPTIONS, PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
 use crate::support::screen::say;
 use crate::workload::final_reads::settle_start;
 pub(crate) use changes::changes;
@@ -103,6 +103,7 @@ pub(crate) use key_prefix::KeyPrefix;
 pub use limits::{Held, LimitView};
 pub use outcome::{Excused, Outcome, Reason, Source, Status};
 pub(crate) use outcome::{asks_for_cap, of_verdict, reasons_if};
+pub(crate) use overlaps::Overlaps;
 pub(crate) use prefix::{violated_model, violates_linearizability};
 pub use regions::{Region, distances, regions};
 pub use spread::{AFTER, Spread, spread};
@@ -127,6 +128,7 @@ pub(crate) struct Recorded {
     pub topology: cap::Topology,
     pub outside_files: crate::sandbox::outside::OutsideRecord,
     pub unconfirmed_options: Vec<String>,
+    pub adjusted_options: Vec<crate::config::Adjusted>,
     pub purpose: Purpose,
 }
 
@@ -221,6 +223,9 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         links: links(&folder.links()).context("links.jsonl")?,
         topology,
         outside_files: outside_files::read(folder)?,
+        adjusted_options: folder
+            .read_json_or_default(ADJUSTED_OPTIONS)
+            .context(ADJUSTED_OPTIONS)?,
         unconfirmed_options: folder
             .read_json_or_default(UNCONFIRMED_OPTIONS)
             .context(UNCONFIRMED_OPTIONS)?,

@@ -3,16 +3,15 @@
 use std::collections::{HashMap, HashSet};
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use splitbrain_checkers::history::{History, Operation, Outcome, Value};
 use splitbrain_checkers::invariants::TRANSACTION;
 
 use crate::support::text;
 
 /// `transactions` in `summary.json`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Overlaps {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub(crate) struct Overlaps {
     /// The commits that changed a row. All commits if none has a row count, as with stored procedures.
     pub writing: usize,
     /// Those of them that ran at the same time as another transaction that committed or was rolled back.
@@ -23,7 +22,7 @@ pub struct Overlaps {
 
 impl Overlaps {
     /// `None` if no SQL transaction wrote.
-    pub(super) fn of(history: &History) -> Option<Overlaps> {
+    pub fn of(history: &History) -> Option<Overlaps> {
         let transactions = history.operations.iter().filter(|it| it.f.as_str() == TRANSACTION);
         let all = Vec::from_iter(transactions.filter(|it| it.answered()));
         let mut writing = Vec::from_iter(all.iter().filter(|it| it.outcome == Outcome::Ok));

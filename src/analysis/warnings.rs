@@ -21,7 +21,9 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         format!("the final reads show {loss}. Add `durable` to `check` to fail such a run.")
     });
     let serial = || Overlaps::of(&data.history)?.warning();
-    let doubts = || [baseline::lasting_errors(data), undecided_loss(data), serial(), untested_failover(data)];
+    let doubts = || {
+        [baseline::lasting_errors(data), undecided_loss(data), serial(), untested_failover(data)]
+    };
     let doubts = (data.outcome.status == Status::Pass).then(doubts).into_iter().flatten();
     let warnings = [rejected_writes::example(data), baseline::of(data).warning(), unchecked]
         .into_iter()

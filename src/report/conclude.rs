@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use crate::analysis::story::Story;
-use crate::analysis::{ClusterOutcome, RunData, Status, Summary, Workloads, changes};
+use crate::analysis::{ClusterOutcome, Overlaps, RunData, Status, Summary, Workloads, changes};
 use crate::report::{badge, html, json, junit, workloads};
 use crate::spec::{Change, RunSpec};
 use crate::store::node_data::NodeData;
@@ -82,6 +82,8 @@ struct SummaryFile<'a, R> {
     #[serde(skip_serializing_if = "Option::is_none")]
     lowered_rate: Option<R>,
     changes: Vec<Change>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    transactions: Option<Overlaps>,
     story: &'a Story,
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<&'a ClusterOutcome>,
@@ -94,6 +96,7 @@ fn summary_file<'a>(data: &'a RunData, summary: &'a Summary) -> SummaryFile<'a, 
         summary,
         lowered_rate: data.plan.lowered_totals(),
         changes: changes(data),
+        transactions: Overlaps::of(&data.history),
         story: &data.diagnosis.story,
         cluster: data.diagnosis.cluster.as_ref(),
         workloads: BTreeMap::new(),

@@ -101,7 +101,7 @@ impl Overview {
             verdict: verdict(data),
             checks: checks(data),
             notes: notes(data),
-            changes: changes(data),
+            changes: Change::condensed(changes(data)),
             faults: faults(data),
             main_fault: recording.main_violation().and_then(|it| match it.timing {
                 Timing::FinalReads => data.partitions.len().checked_sub(1),

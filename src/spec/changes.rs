@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Function;
 
 use super::{Member, RunSpec};
+use crate::config::Omission;
+use crate::support::text;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Change {
@@ -24,6 +26,8 @@ pub(crate) enum ChangeKind {
     Emulation,
     /// A server's option is not applied as written.
     Config,
+    /// A line of a configuration file is removed, because its option is the recipe's.
+    Reserved,
     /// A fault had another effect or length.
     Fault,
 }
@@ -35,6 +39,19 @@ impl ChangeKind {
 }
 
 impl Change {
+    /// The list with one entry for all reserved lines, of which a production file has dozens.
+    pub fn condensed(mut all: Vec<Change>) -> Vec<Change> {
+        let mut reserved = Vec::from_iter(all.extract_if(.., |it| it.kind == ChangeKind::Reserved));
+        if let [first, others @ ..] = &mut reserved[..]
+            && !others.is_empty()
+        {
+            let more = text::count(others.len(), "more reserved line", "more reserved lines");
+            first.message += &format!("; `plan` lists {more}");
+        }
+        all.extend(reserved.into_iter().next());
+        all
+    }
+
     /// Joins the lists of a run's views. A change that not all of them have names its workload.
     pub fn join<'a>(lists: impl Iterator<Item = (&'a RunSpec, Vec<Change>)>) -> Vec<Change> {
         let (views, mut each): (Vec<_>, Vec<_>) = lists.unzip();
@@ -52,6 +69,10 @@ impl RunSpec {
         let mut all = self.decisions.changes.clone();
         all.extend(self.adaptation().map(|it| ChangeKind::Adaptation.with(it)));
         all.extend(self.emulation().map(|it| ChangeKind::Emulation.with(it)));
+        all.extend(self.target.config.omitted.iter().map(|it| match it.reason {
+            Omission::Replaced | Omission::Dropped => ChangeKind::Reserved.with(it.to_string()),
+            Omission::Setting(_) | Omission::Renamed(_) => ChangeKind::Config.with(it.to_string()),
+        }));
         all
     }
 

@@ -99,11 +99,12 @@ impl Sample {
     }
 }
 
-/// Two transactions that were made to collide count with the latency of the faster, whose locks the other
-/// may have waited for.
-fn discount_collisions(samples: &mut [Sample]) {
-    samples.sort_unstable_by_key(|it| (it.due, it.timed_out, it.latency));
-    samples.chunk_by_mut(|a, b| a.due == b.due).for_each(|pair| pair.fill(pair[0]));
+/// Leaves out the transactions that were made to collide, unless there are no others. Each may have waited for
+/// its partner's locks.
+fn without_pairs(mut samples: Vec<Sample>) -> Vec<Sample> {
+    samples.sort_unstable_by_key(|it| it.due);
+    let alone = samples.chunk_by(|a, b| a.due == b.due).filter(|it| it.len() == 1);
+    Some(Vec::from_iter(alone.map(|it| it[0]))).filter(|it| !it.is_empty()).unwrap_or(samples)
 }
 
 /// A timeout ranks as slower than every response.
@@ -127,7 +128,7 @@ fn within(
         return Err(format!("{node} answered {count} {class} {window}: too few operations"));
     }
     if run.plan.workload.sql.is_some() {
-        discount_collisions(&mut samples);
+        samples = without_pairs(samples);
     }
     let fastest = samples.iter().filter(|it| !it.timed_out).map(|it| it.latency).min();
     for Sample { due, latency, .. } in &mut samples {
@@ -147,13 +148,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_slower_transaction_of_a_pair_is_discounted() {
-        let mut samples = [(1, 8), (2, 9), (1, 4)].map(|(due, latency)| Sample {
+    fn a_pair_of_transactions_is_left_out() {
+        let samples = [(1, 8), (2, 9), (1, 4)].map(|(due, latency)| Sample {
             due: Time(due),
             latency: Duration::from_secs(latency),
             timed_out: false,
         });
-        discount_collisions(&mut samples);
-        assert_eq!(samples.map(|it| it.latency.as_secs()), [4, 4, 9]);
+        assert!(without_pairs(samples.into()).iter().map(|it| it.latency.as_secs()).eq([9]));
     }
 }

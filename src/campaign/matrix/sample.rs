@@ -46,7 +46,6 @@ pub fn run(kind: Kind) -> Summary {
         incomplete: None,
         limits: Vec::new(),
         messages: None,
-        transactions: None,
         replicas: None,
         warnings: Vec::new(),
         severe_log_lines: Default::default(),

@@ -25,7 +25,7 @@ pub fn why_no_sides(target: &TargetSpec) -> String {
 }
 
 pub fn say_changes<'a>(changes: impl IntoIterator<Item = &'a Change>) {
-    changes
+    Change::condensed(changes.into_iter().cloned().collect())
         .into_iter()
         .for_each(|it| say(format!("splitbrain: changed: {}", text::plain(&it.message))));
 }

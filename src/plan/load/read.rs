@@ -80,7 +80,7 @@ pub fn files<'a>(
 ) -> Result<(Context<'a>, Inputs), Mistakes> {
     let (may_be_open, pinned) = match purpose {
         Purpose::Session(nodes) => (false, nodes.as_deref()),
-        Purpose::Faults(nodes) => (false, Some(&nodes[..])),
+        Purpose::Faults(nodes, _) => (false, Some(&nodes[..])),
         Purpose::Run(_) | Purpose::Generated(..) => (false, None),
         Purpose::Hunt(_) => (true, None),
     };
@@ -91,7 +91,7 @@ pub fn files<'a>(
     let name = built_in::base_name(&request.workload);
     let place = &arguments.workload;
     let workload = match purpose {
-        Purpose::Faults(_) => Some(Opened::fault_frame()),
+        Purpose::Faults(..) => Some(Opened::fault_frame()),
         Purpose::Generated(..) => None,
         _ => cache.workload(name, || {
             input::open(&line, name, place, Kind::Workload, registry, &mut mistakes)
@@ -174,11 +174,18 @@ pub fn files<'a>(
     if let Some((workload, recipe)) = workload.as_mut().zip(recipe.as_mut()) {
         let (name, recipe) = &mut recipe.value;
         let draft = &workload.value;
-
-        workload.value.workload.config = recipe.add_config(
-            (&workload.reader, &config, &draft.workload.config),
-            (&line, &arguments.config),
-        );
+        if let Some(entry) =
+            draft.own_targets.control_config().filter(|_| !names_target && !request.control)
+        {
+            // Its errors must not wait for `--control`.
+            recipe
+                .clone()
+                .add_config((&workload.reader, std::slice::from_ref(entry), &[]), (&line, &[]));
+        }
+        let stored =
+            if let Purpose::Faults(_, config) = purpose { config } else { &draft.workload.config };
+        workload.value.workload.config =
+            recipe.add_config((&workload.reader, &config, stored), (&line, &arguments.config));
         // Settings change the number of nodes, but not their names.
         let nodes = recipe.cluster(name, &recipe.choose([])).nodes;
         workload.value.resolve_selectors(nodes.unwrap_or_default());

@@ -8,7 +8,7 @@ use crate::plan::workload::adapt::allow_for_backoff;
 use crate::plan::workload::adapt::{decisions, partition_length};
 use crate::plan::workload::{draw, read_built_in};
 use crate::spec::command::UserCommand;
-use crate::spec::{Adaptation, Check, Decisions, RunSpec};
+use crate::spec::{Adaptation, Check, Decisions, RunSpec, expect};
 
 pub fn resolve(
     Context { line, mut request, seed, .. }: Context,
@@ -64,8 +64,9 @@ pub fn resolve(
     if rotates && !plan.decisions.adaptations.contains(&Adaptation::NoLeader) {
         plan.decisions.adaptations.push(Adaptation::NoLeader);
     }
-    plan.decisions.advisory_available =
-        plan.workload.checks.contains(&Check::Available) && !lists_available;
+    plan.decisions.advisory_available = plan.workload.checks.contains(&Check::Available)
+        && !lists_available
+        && expect::verdicts(&plan.workload.expect).next().is_none();
     plan.decisions.short_partition = partition_length::shortfall(&plan);
     plan.decisions.changes =
         changes.into_iter().chain(original.iter().flat_map(|it| it.compare(&plan))).collect();

@@ -43,6 +43,11 @@ pub struct Choice {
 }
 
 impl OwnTargets {
+    /// `control.config`, unless it is for another target.
+    pub fn control_config(&self) -> Option<&Entry> {
+        self.control_config.as_ref().filter(|_| self.control.iter().all(|it| it.target.is_none()))
+    }
+
     pub fn has_target(&self) -> bool {
         self.usual.target.is_some()
     }

@@ -80,7 +80,7 @@ fn a_failed_run_mentions_a_missing_verdict_only_on_request_and_below_its_steps()
     let (header, rest) = summary.split_once("\n\n").unwrap();
     assert!(!header.contains("CAP") && rest.contains("CAP not measured: too few"), "{summary}");
     data.verdict.expected = None;
-    data.findings.retain(|it| it.role() != crate::analysis::Role::Availability);
+    data.plan.decisions.advisory_available = true;
     assert!(!terminal(&data, Screen::PLAIN).contains("not measured"));
     data.outcome.status = Status::Unknown;
     assert!(terminal(&data, Screen::PLAIN).contains("not measured: too few"));

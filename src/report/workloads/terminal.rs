@@ -6,7 +6,7 @@ use super::table::{Cell, Section, sections};
 use crate::analysis::{Status, Workloads};
 use crate::report::overview::Overview;
 use crate::report::terminal::{self as single, paragraph};
-use crate::spec::Member;
+use crate::spec::{Change, Member};
 use crate::support::screen::Screen;
 use crate::support::text;
 
@@ -23,7 +23,8 @@ pub(crate) fn terminal(workloads: &Workloads, screen: Screen) -> String {
     let outcome = workloads.outcome();
     let headline = format!("{}: {}", worst.scope.target_and_version(), outcome.headline);
     let header = single::status_lines(outcome.status, 0, &headline, screen);
-    let header = [header, single::changes(&workloads.changes(), screen)].concat();
+    let header =
+        [header, single::changes(&Change::condensed(workloads.changes()), screen)].concat();
     let mut overviews = Vec::from_iter(workloads.data().map(Overview::of));
     let mut notes = Vec::from_iter(overviews.iter_mut().map(|it| mem::take(&mut it.notes)));
     let common = single::notes(&Member::take_common(&mut notes), screen);

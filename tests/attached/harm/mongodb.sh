@@ -1,6 +1,8 @@
 TARGET='driver: mongodb
 nodes: { n1: "127.0.0.1:27017" }'
 OPTIONAL=mongod
+# Transactions have at most snapshot isolation, which allows write skew.
+MAY_FAIL='list-append rw-register'
 
 serve() {
     mkdir data

@@ -1,9 +1,11 @@
 //! The clients, their load and the checks.
 
 use super::page::Page;
+use crate::plan::workload::sql::written;
 use crate::spec::expect::Expectation;
 use crate::spec::{Clients, Routing, RunSpec, WorkloadSpec};
 use crate::support::duration::format as time;
+use crate::support::text;
 use crate::workload::{HOLD, Transaction};
 
 pub(super) fn print(page: &mut Page, plan: &RunSpec) {
@@ -55,6 +57,9 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     let WorkloadSpec { data_type, keys, writes_per_key, sql, .. } = workload;
     for (label, text) in data_type.describe_objects(*keys, *writes_per_key, sql.as_ref()) {
         page.line(label, &text);
+    }
+    if let Some(script) = sql.as_ref().filter(|_| page.with_commands) {
+        written(script).lines().for_each(|line| page.put(&text::plain(line)));
     }
     if workload.load.key_choice.is_targeted() {
         page.line("key choice", "hot and cold keys, and reads of the latest acknowledged writes");

@@ -80,7 +80,7 @@ pub fn printed(
     target.config.secrets().mask_text(&page.text)
 }
 
-/// The user's options, the lines of their files that do not apply, and the recipe's own choices.
+/// The user's options, and the recipe's own choices.
 fn config(page: &mut Page, target: &TargetSpec) {
     let config = &target.config;
     let applied =
@@ -90,7 +90,6 @@ fn config(page: &mut Page, target: &TargetSpec) {
         });
     let groups = [
         ("config", Vec::from_iter(applied)),
-        ("not applied", config.omitted.iter().map(ToString::to_string).collect()),
         ("recipe sets", config.deviations.iter().map(ToString::to_string).collect()),
     ];
     for (label, lines) in groups {

@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use super::page::Page;
 use crate::faults::FaultSpec;
+use crate::faults::run::UNDO;
 use crate::plan::workload::running_time;
 use crate::spec::{PhaseSpec, RunSpec};
 use crate::support::duration::format as time;
+use crate::support::text;
 
 /// The column of a phase's description.
 const PHASE_INDENT: usize = 22;
@@ -57,6 +59,9 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec, rules: &dyn Fn(&PhaseSpec) 
         }
         let head = format!("{:>8}  {length:>9}  ", time(start));
         page.wrapped(&head, PHASE_INDENT, &topology.labelled(&what));
+        for undo in phase.faults().iter().filter_map(|it| it.options.text(UNDO)) {
+            page.detail("", &format!("undo: {}", text::plain(&undo)));
+        }
         if phase.has_partition() {
             for rule in rules(phase).lines() {
                 page.put(&format!("{:RULES_INDENT$}{rule}", ""));
@@ -75,6 +80,9 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec, rules: &dyn Fn(&PhaseSpec) 
         total += &format!(", plus at most {} to settle", time(start - running));
     }
     page.put(&format!("{:>8}  {total}", "total"));
+    if workload.await_recovery {
+        page.put(&format!("{:>8}  plus any wait for recovery after a fault", ""));
+    }
 }
 
 /// A phase with an `until` ends as soon as all its faults have ended.

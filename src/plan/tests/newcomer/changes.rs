@@ -228,11 +228,11 @@ fn an_emulated_type_is_listed() {
 
 #[test]
 fn only_a_workload_that_asks_about_cap_hears_of_it() {
-    let short = "type: register\nrate: 1/s\nphases: [healthy: 3s, { partition: { isolate: leader }, for: 2s }]\n";
+    let short = "type: register\nrate: 1/s\nphases: [healthy: 3s, { partition: { isolate: leader }, for: 2s }, settle: 3s]\n";
     for (line, asks) in [
         ("", false),
         ("check: linearizable", false),
-        ("check: available", true),
+        ("check: [linearizable, available]", true),
         ("expect: CP", true),
     ] {
         let plan = plan(&format!("{short}{line}"), "etcd", &[]).unwrap();
