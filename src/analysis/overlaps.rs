@@ -12,6 +12,7 @@ use crate::support::text;
 /// `transactions` in `summary.json`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Overlaps {
+    pub commits: usize,
     /// The commits that changed a row. All commits if none has a row count, as with stored procedures.
     pub writing: usize,
     /// Those of them that ran at the same time as another transaction that committed or was rolled back.
@@ -26,6 +27,7 @@ impl Overlaps {
         let transactions = history.operations.iter().filter(|it| it.f.as_str() == TRANSACTION);
         let all = Vec::from_iter(transactions.filter(|it| it.answered()));
         let mut writing = Vec::from_iter(all.iter().filter(|it| it.outcome == Outcome::Ok));
+        let commits = writing.len();
         if writing.iter().any(|it| changed_rows(it).is_some()) {
             writing.retain(|it| changed_rows(it) > Some(0));
         }
@@ -39,6 +41,7 @@ impl Overlaps {
         }
         let count = |of: HashSet<u64>| writing.iter().filter(|it| of.contains(&it.index)).count();
         (!writing.is_empty()).then(|| Overlaps {
+            commits,
             writing: writing.len(),
             overlapping: count(overlapping(&all).collect()),
             with_equal_parameter: count(
@@ -48,6 +51,13 @@ impl Overlaps {
     }
 
     pub(super) fn warning(self) -> Option<String> {
+        if self.overlapping > 0 && 2 * self.writing < self.commits {
+            return Some(format!(
+                "only {} of {} commits changed a row. A race at a limit, such as a balance of zero, gets one \
+                 chance per row and may have been missed. Use many rows near their limit, or refill them.",
+                self.writing, self.commits
+            ));
+        }
         (self.overlapping == 0).then(|| {
             "no writing transaction overlapped another, so no race was tested. Add clients, or a `delay` \
              before the statement that writes."
@@ -98,7 +108,11 @@ mod tests {
              1 transaction@book [[seat 1]] -> [1 []] 40..50",
         );
         let all = Overlaps::of(&history).unwrap();
-        assert_eq!(all, Overlaps { writing: 3, overlapping: 2, with_equal_parameter: 1 });
+        assert_eq!(
+            all,
+            Overlaps { commits: 4, writing: 3, overlapping: 2, with_equal_parameter: 1 }
+        );
+        assert!(Overlaps { commits: 9, ..all }.warning().unwrap().starts_with("only 3 of 9"));
         history.operations.truncate(2);
         assert!(all.warning().is_none() && Overlaps::of(&history).unwrap().warning().is_some());
     }

@@ -32,6 +32,13 @@ fn only_line(place: &Place, line: &str, bytes: Range<usize>) -> Place {
 /// A line of a file as it may be shown: with dots for a password, one for each character.
 pub fn hide_password(line: &str) -> String {
     let mut shown = hide_field(line);
+    // A line of a server's file inside `config`, such as `requirepass WORD`.
+    if let Some((name, value)) = line.trim_start().split_once([' ', '\t', '='])
+        && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c))
+        && secrets::is_secret_name(name)
+    {
+        return line[..line.len() - value.len()].to_string() + &"·".repeat(value.chars().count());
+    }
     if line.contains("://") {
         for secret in secrets::find(line, Dialect::Shell).iter().map(|it| &line[it.range.clone()]) {
             shown = shown.replace(secret, &"·".repeat(secret.chars().count()));

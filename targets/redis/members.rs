@@ -58,6 +58,12 @@ pub async fn ask(
                 ([of_replication(&info, address), watching].concat(), variant)
             }
         };
+        if login.user.is_some() && members.iter().any(|it| it.is_self && !it.is_supporting) {
+            // This connection may be anonymous, which only a sentinel's may be during the run.
+            super::connect(login.clone(), address.to_string())
+                .await
+                .map_err(|it| it.to_string())?;
+        }
         for member in &mut members {
             if member.is_self {
                 member.status = status(&info, variant);

@@ -10,6 +10,12 @@ fn plan(arguments: &[&str]) -> (i32, String) {
     (output.status.code().unwrap(), stderr.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
+/// The same for standard output.
+fn printed(arguments: &[&str]) -> String {
+    let output = splitbrain().arg("plan").args(arguments).output().unwrap();
+    Vec::from_iter(String::from_utf8_lossy(&output.stdout).split_whitespace()).join(" ")
+}
+
 #[test]
 fn a_partition_that_is_too_short_gets_a_warning() {
     let scene = Scene::new();
@@ -28,10 +34,10 @@ fn a_partition_that_is_too_short_gets_a_warning() {
 
 #[test]
 fn an_adapted_workload_says_so_in_one_line() {
-    let expected = "splitbrain: note: reference has no compare-and-set and no known leader, so `kill` \
+    let expected = "Changed from what was written: - reference has no compare-and-set and no known leader, so `kill` \
                     uses `write` instead of `cas` and a random node instead of the leader";
-    let planned = plan(&["kill", "--target", "reference", "--set", "mode=quorum"]);
-    assert_eq!(planned, (0, expected.to_string()));
+    let text = printed(&["kill", "--target", "reference", "--set", "mode=quorum"]);
+    assert!(text.contains(expected), "{text}");
 }
 
 #[test]
@@ -78,7 +84,6 @@ fn set_runs_on_a_single_grow_only_set() {
          add: { method: POST, url: 'http://{address}/', body: { item: '{value}' } }\n      \
          read: { method: GET, url: 'http://{address}/', value: { pointer: /items } }\n",
     );
-    let (exit, stderr) = plan(&["set", "--target", &target]);
-    assert_eq!(exit, 0, "{stderr}");
-    assert!(stderr.contains("uses no `remove`, a single object and"), "{stderr}");
+    let text = printed(&["set", "--target", &target]);
+    assert!(text.contains("uses no `remove`, a single object and"), "{text}");
 }

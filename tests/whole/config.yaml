@@ -134,7 +134,14 @@ files:
   apache-couchdb:
     report: &couchdb |
       curl -sf -u admin:splitbrain http://{ip}:5984/_node/_local/_config | sed 's/,"/\n"/g' | grep -vE 'pbkdf2|uuid|secret'
+      tr '\0' ' ' < /proc/$(pgrep -f 'beam.smp.*couchdb@{ip} ')/cmdline | sed 's/ *$//; s/ -/\n-/g' | grep -E '^-(kernel|sasl|os_mon)'
     config:
+      vm:
+        path: vm.args
+        text: |
+          -kernel shutdown_timeout 9000 -os_mon start_cpu_sup false  # two on a line
+          # -kernel shell_history enabled
+          -kernel   net_tickintensity   5
       ini:
         path: couchdb.ini
         text: |
@@ -144,6 +151,25 @@ files:
           read=false
           [couchdb]
           max_dbs_open=91
+  hbase:
+    # HBase reads one such file, so the direct run has it earlier on the report's class path.
+    report: |
+      java -XX:TieredStopAtLevel=1 -cp '{data}/ours:{data}:{tools}/lib/hbase-2.6.1/*' org.apache.hadoop.hbase.HBaseConfiguration |
+        grep -E '<name>(hbase.hstore|shop)'
+    config:
+      hbase:
+        path: ours/hbase-site.xml
+        frame: TEXT
+        text: |
+          <configuration>
+            <!-- <property><name>hbase.hstore.compaction.max</name><value>3</value></property> -->
+            <property>
+              <name> hbase.hstore.blockingStoreFiles </name><value>20</value><final>true</final>
+              <description>The first counts.</description>
+            </property>
+            <property><name>hbase.hstore.blockingStoreFiles</name><value>30</value></property>
+            <property><name>shop.label</name><value>a &amp; b</value></property>
+          </configuration>
 
 # Every recipe with a `read-back` command is restarted. These have further settings, or another way to report them.
 restarts:
@@ -155,6 +181,14 @@ restarts:
   mongodb: { workload: { config: { electionTimeoutMillis: 4000 } } }
   nats: { fields: *monitored, report: *varz }
   apache-couchdb: { report: *couchdb }
+  # The broker logs its options at every start.
+  kafka:
+    workload: { type: log, operations: { send: 1, poll: 1 }, set: { min-insync-replicas: 2 } }
+    recovery: 30s
+    report: |
+      exec 3<>/dev/tcp/{ip}/9092
+      log=/proc/$(pgrep -f 'kafka.Kafka {data}/server.properties')/fd/1
+      tac "$log" | sed -n '1,/KafkaConfig values/p' | tac | sed -n '2,/^ (/p' | grep ' = '
   zookeeper:
     report: exec 3<>/dev/tcp/{ip}/2181; printf conf >&3; grep = <&3
   # The group does not form again, so its former primary stays read-only.

@@ -21,7 +21,7 @@ use crate::plan::target::recipe::Recipe;
 use crate::plan::target::versions::rebase;
 use crate::plan::workload::adapt::decisions::{Feature, features};
 use crate::plan::workload::members::{self, Selected};
-use crate::plan::workload::own_target::Choice;
+use crate::plan::workload::own_target::{self, Choice};
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{Change, Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in};
@@ -52,6 +52,18 @@ pub struct MemberInput {
     pub selected: Selected,
     of_file: Vec<Assignment>,
     of_line: Vec<Assignment>,
+}
+
+impl MemberInput {
+    /// The workload's own settings to which a qualified one gives another value.
+    fn overridden(&self) -> impl Iterator<Item = Change> {
+        self.selected.set.iter().filter_map(|(set, _)| {
+            let mut qualified = self.of_line.iter().chain(&self.of_file).map(|it| &it.0);
+            let other = qualified.find(|it| own_target::name(it) == own_target::name(set))?;
+            let why = format!("`{}.{other}` overrides it", self.selected.name);
+            (other != set).then(|| own_target::not_applied(set, &why))
+        })
+    }
 }
 
 /// The recipe with its settings applied.
@@ -201,6 +213,7 @@ pub fn files<'a>(
         of_line: member_settings::take_qualified(&selected, &mut arguments.named.set),
         selected,
     });
+    changes.extend(member.iter().filter(|_| !is_built_in).flat_map(MemberInput::overridden));
     request.control = false;
     request.target.versions = recipe.as_ref().and_then(|read| read.value.1.versions.selector());
 

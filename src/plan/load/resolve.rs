@@ -70,5 +70,6 @@ pub fn resolve(
     plan.decisions.short_partition = partition_length::shortfall(&plan);
     plan.decisions.changes =
         changes.into_iter().chain(original.iter().flat_map(|it| it.compare(&plan))).collect();
+    plan.decisions.changes.extend(recipe.config_changes(&plan.target));
     Ok(Loaded { plan, cluster, recipe, written, origin })
 }

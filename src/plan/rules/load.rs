@@ -29,7 +29,7 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
         problems.add(
             Subject::LongTimeout,
             "`long-timeout` must be longer than `timeout`",
-            "raise it, or remove it",
+            "use a longer time, or remove it",
         );
     }
     if workload.load.long_timeout.is_some() && workload.data_type.is_held() {

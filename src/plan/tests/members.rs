@@ -139,6 +139,7 @@ fn the_stored_plan_and_the_written_file_are_read_back() {
         plan_file::parse("plan.yaml", &with(&stored, "name: local", "name: ../local")).is_err()
     );
     let text = workload_yaml(&plan.workload, &"store".into(), &plan.shared_settings(), "");
+    let text = with(&text, "target: store\n", "");
     assert_eq!(good(&text, TARGET, &[], None).workload, plan.workload, "{text}");
 }
 

@@ -155,7 +155,12 @@ impl Running {
         let log = std::fs::File::create(data.join("server.log")).unwrap();
         // These nodes share a network namespace, so each needs its own localhost.
         let [.., process, number] = self.cluster.nodes[index].ip.octets();
-        let start = fill(recipe["start"].as_str().unwrap(), &values)
+        // The first command of each process beside the server runs until that exits.
+        let beside = recipe["beside"].as_object().into_iter().flatten();
+        let beside = beside.filter_map(|(_, command)| command.as_str()?.split(';').next());
+        let beside =
+            String::from_iter(beside.map(|it| format!("setpriv --pdeathsig KILL {it} & ")));
+        let start = fill(&(beside + recipe["start"].as_str().unwrap()), &values)
             .replace("127.0.0.1", &format!("127.252.{process}.{number}"));
         // The server dies with the thread that runs the test, however that ends.
         let server = Command::new("setpriv")

@@ -331,7 +331,7 @@ impl Explorer<'_> {
                 "it replicates over a Unix socket, which no partition can block (set `host=127.0.0.1` in its \
                  `primary_conninfo`)".into(),
             )),
-true if host.sockets.is_empty() => Err(Place::Unknown("finding its port requires root privileges (use sudo)".into())),
+            true if host.sockets.is_empty() => Err(Place::Unknown("finding its port requires root privileges (use sudo)".into())),
             true => Err(Place::Unknown("no process of this host has its ports".into())),
         }
     }

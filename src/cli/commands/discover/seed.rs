@@ -38,7 +38,9 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
         let discovered = runtime()?.block_on(discovery::discover(&listed));
         match (discovered, url) {
             (Ok(members), url) => {
-                screen::conceal_user(None);
+                if members.iter().any(|it| it.member.is_self && !it.member.is_supporting) {
+                    screen::conceal_user(None);
+                }
                 if url.is_some_and(|it| it.tls.mode != stated_tls) {
                     require_no_tls(&target, &listed, &members)?;
                 }

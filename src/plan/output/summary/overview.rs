@@ -107,6 +107,8 @@ fn conditions(plan: &RunSpec) -> Vec<String> {
         all.push(format!("the CAP verdict is {}", verdicts.join(" or ")));
     } else if plan.asks_about_cap() && workload.wants_cap_verdict() {
         all.push("the partitions give a CAP verdict (`available`)".into());
+    } else if plan.asks_about_cap() && workload.weak_verdict().is_none() {
+        all.push("each node's availability can be measured (`available`)".into());
     }
     let nodes = plan.target.nodes.all_names();
     let has_partition = workload.faults().any(|fault| fault.shape().is_some());

@@ -29,6 +29,8 @@ pub struct Given {
     pub(super) reserved: Vec<(String, ServerOption)>,
     /// The options of files in which nodes replace the servers of production.
     pub(super) renamed: Vec<Omitted>,
+    /// The labels of the options to which a later field, file or flag gives another value.
+    pub(super) overridden: Vec<String>,
     /// About lines of files.
     pub(super) warnings: Vec<String>,
     /// The files as a plan stores them, by origin.
@@ -253,7 +255,7 @@ impl Recipe {
         let Some(service) = self.options.iter().find(|it| it.name == option.service) else {
             return;
         };
-        let Given { options, origin, .. } = &mut self.config;
+        let Given { options, origin, overridden, .. } = &mut self.config;
         let key = key(&service.canonical(&option.name));
         let mut new = Written { option, place, key, file, origin: *origin };
         let is_replaced = |it: &mut Written| {
@@ -264,9 +266,15 @@ impl Recipe {
             is_same
                 && (&it.option.node, &it.option.service) == (&new.option.node, &new.option.service)
         };
-        if let Some(mut earlier) =
-            options.extract_if(.., is_replaced).last().filter(|it| it.origin == *origin)
-        {
+        let mut replaced = Vec::from_iter(options.extract_if(.., is_replaced));
+        let changed = replaced
+            .iter()
+            .filter(|it| it.origin != *origin && it.option.value != new.option.value);
+        overridden.extend(changed.map(|it| match &it.file {
+            Some(file) => file.label.clone(),
+            None => format!("`{}`", it.option.name),
+        }));
+        if let Some(mut earlier) = replaced.pop().filter(|it| it.origin == *origin) {
             let is_local = |it: &Written| it.file.as_ref().is_some_and(|file| file.is_local);
             if is_local(&earlier) && !is_local(&new) {
                 std::mem::swap(&mut earlier, &mut new);

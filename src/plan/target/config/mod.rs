@@ -3,6 +3,7 @@
 //! The reference is `docs/config.md`.
 
 mod apply;
+mod changes;
 mod describe;
 mod dialects;
 mod errors;

@@ -246,3 +246,33 @@ fn only_a_workload_that_asks_about_cap_hears_of_it() {
     .unwrap();
     assert!(outlook(&plan).concat().contains("only n1 has the role `data`"));
 }
+
+#[test]
+fn an_option_or_a_setting_that_another_overrides_is_listed() {
+    for (lines, count) in [
+        ("config: { synchronous_commit: 'on' }", 0),
+        ("config: { synchronous_commit: 'on' }\nset: { replication: remote-apply }", 1),
+        ("config: { synchronous_commit: remote_apply }\nset: { replication: remote-apply }", 0),
+        ("config: { work_mem: 8MB }", 1),
+    ] {
+        let plan =
+            plan(&format!("{CALM}{lines}"), "extends: postgres\nconfig: { work_mem: 2MB }", &[])
+                .unwrap();
+        assert_eq!(listed(&plan, ChangeKind::Config).len(), count, "{lines}");
+    }
+    let several = "phases: [healthy: 3s]\nworkloads: { a: { type: set, set: { read: serializable } }, b: { type: set } }";
+    assert_eq!(
+        listed(&plan(several, "etcd", &["a.read=linearizable"]).unwrap(), ChangeKind::Setting)
+            .len(),
+        1
+    );
+}
+
+#[test]
+fn an_error_quotes_no_password_of_an_inline_file() {
+    let errors =
+        plan(&format!("{CALM}config: |\n  hz 5\n  requirepass hush\nrat: 1"), "redis", &[])
+            .unwrap_err();
+    let text = errors.render(crate::support::screen::Screen::PLAIN);
+    assert!(text.contains("requirepass") && !text.contains("hush"), "{text}");
+}
