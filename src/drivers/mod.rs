@@ -49,9 +49,7 @@ pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
     let driver = splitbrain_targets::make_driver(name, &section, &settings);
     let driver = driver.map_err(|error| match error {
         DriverError::Mistakes(all) => {
-            let lines = all.iter().map(|it| {
-                format!("`{}`: {}\nhelp: {}", it.path.join("."), it.message, it.accepted)
-            });
+            let lines = all.iter().map(|it| format!("{}\nhelp: {}", it.message, it.accepted));
             Vec::from_iter(lines).join("\n")
         }
         unknown => unknown.to_string(),

@@ -187,8 +187,9 @@ restarts:
     recovery: 30s
     report: |
       exec 3<>/dev/tcp/{ip}/9092
-      log=/proc/$(pgrep -f 'kafka.Kafka {data}/server.properties')/fd/1
-      tac "$log" | sed -n '1,/KafkaConfig values/p' | tac | sed -n '2,/^ (/p' | grep ' = '
+      scene=$(dirname "$(readlink /proc/$$/fd/1)")
+      test $(grep -c 'KafkaConfig values' "$scene"/results/*/2*/nodes/{node}/log) -ge $(ls "$scene"/?-{node} | wc -l)
+      tac "$scene"/results/*/2*/nodes/{node}/log | sed -n '1,/KafkaConfig values/p' | grep -P '^\t\S+ = '
   zookeeper:
     report: exec 3<>/dev/tcp/{ip}/2181; printf conf >&3; grep = <&3
   # The group does not form again, so its former primary stays read-only.
