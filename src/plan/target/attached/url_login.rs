@@ -30,6 +30,11 @@ impl Flag<'_> {
             let section = self.file.entry(&recipe.driver).and_then(|it| it.value.entry(name));
             self.file.entry(name).or(section).is_some()
         };
+        let has_password = variable(url.password_variable()).is_some() || is_own("password");
+        if url.user.is_some() && !url.protocol.is_relational() && !has_password {
+            let advice = format!("use the environment variable {}", url.password_variable());
+            return reject("the URL's user has no password", advice);
+        }
         if is_own("tls") && url.tls.mode.is_some() {
             return reject("both the URL and the target file configure TLS", "remove one".into());
         }
