@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::RunData;
+use crate::config::unconfirmed_warning;
 use crate::spec::{Change, ChangeKind, built_in, cap_phases};
 use crate::support::text;
 
@@ -11,11 +12,12 @@ const LATE_HEAL: Duration = Duration::from_secs(1);
 
 pub(crate) fn changes(data: &RunData) -> Vec<Change> {
     let faults = forced_stops(data).into_iter().chain(extended_partitions(data));
-    let options = data.adjusted_options.iter().map(|it| ChangeKind::Config.with(it.to_string()));
+    let adjusted = data.adjusted_options.iter().map(ToString::to_string);
+    let options = adjusted.chain(unconfirmed_warning(&data.unconfirmed_options));
     data.plan
         .changes()
         .into_iter()
-        .chain(options)
+        .chain(options.map(|it| ChangeKind::Config.with(it)))
         .chain(faults.map(|it| ChangeKind::Fault.with(it)))
         .collect()
 }

@@ -10,7 +10,7 @@ use super::overlaps::Overlaps;
 use super::replicas::{Cause, Replicas};
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
-use crate::config::unconfirmed_warning;
+
 use crate::faults::fault_names;
 use crate::support::text;
 
@@ -35,7 +35,6 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .chain(isolation.map(|it| it + "."))
         .chain(restart_loops(data))
         .chain(files)
-        .chain(unconfirmed_warning(&data.unconfirmed_options).map(|it| it + "."))
         .chain(data.plan.survey_warnings())
         .chain(data.plan.replica_warnings())
         .chain(of_replicas(data))

@@ -104,6 +104,8 @@ pub(crate) enum Omission {
     Dropped,
     /// This `NAME=VALUE` of `set` controls the same option.
     Setting(String),
+    /// The clients override it with this `NAME=VALUE`, which differs from its own value.
+    Clients { setting: String, advice: String },
     /// It names servers of production. The run has this value, with nodes in their place.
     Renamed(String),
 }
@@ -239,7 +241,12 @@ impl fmt::Display for Omitted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.reason {
             Omission::Replaced => write!(f, "{} is replaced by the recipe's", self.label),
-            Omission::Renamed(value) => write!(f, "{} is replaced by `{value}`", self.label),
+            Omission::Renamed(value) => {
+                write!(f, "{} is replaced by `{value}`: no such standbys exist here", self.label)
+            }
+            Omission::Clients { setting, advice } => {
+                write!(f, "{} is replaced by the setting {setting}: {advice}", self.label)
+            }
             Omission::Dropped => write!(f, "{} is dropped", self.label),
             Omission::Setting(set) => write!(f, "{} is replaced by the setting {set}", self.label),
         }

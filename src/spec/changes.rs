@@ -71,7 +71,9 @@ impl RunSpec {
         all.extend(self.emulation().map(|it| ChangeKind::Emulation.with(it)));
         all.extend(self.target.config.omitted.iter().map(|it| match it.reason {
             Omission::Replaced | Omission::Dropped => ChangeKind::Reserved.with(it.to_string()),
-            Omission::Setting(_) | Omission::Renamed(_) => ChangeKind::Config.with(it.to_string()),
+            Omission::Setting(_) | Omission::Clients { .. } | Omission::Renamed(_) => {
+                ChangeKind::Config.with(it.to_string())
+            }
         }));
         all
     }

@@ -15,7 +15,7 @@ use super::measure::{Answer, Measured, worst};
 use super::scope::Scope;
 use crate::analysis::RunData;
 use crate::analysis::window::is_silenced;
-use crate::spec::expect::LatencyWindow;
+use crate::spec::expect::{Figure, LatencyWindow};
 use crate::support::text;
 
 /// The worst of the nodes and classes. `percent` is 50, 95 or 99.
@@ -42,11 +42,6 @@ pub(super) fn latency(
         (!spans.is_empty()).then(|| within(run, row, &spans, named, percent, delays))
     });
     worst(each, std::cmp::Ordering::Greater)
-}
-
-/// With fewer operations, the percentile is the maximum.
-fn is_enough(operations: usize, percent: usize) -> bool {
-    operations * (100 - percent) >= 100
 }
 
 /// The times that the window covers for the row's node and class. A node that a fault has stopped has no
@@ -123,7 +118,7 @@ fn within(
     };
     let counted = run.history.operations.iter().filter(is_counted);
     let mut samples: Vec<Sample> = counted.filter_map(|it| Sample::of(it, run)).collect();
-    if !is_enough(samples.len(), percent) {
+    if samples.len() < Figure::least_samples(percent) {
         let count = text::thousands(samples.len() as u64);
         return Err(format!("{node} answered {count} {class} {window}: too few operations"));
     }

@@ -133,7 +133,8 @@ impl Preflight<'_> {
         units.map_err(|reasons| format!("\n{}", KeeperError::Unattended(reasons.join("\n"))))
     }
 
-    /// Other workloads must not depend on the table of the registers. Redis has no tables.
+    /// Other workloads must not depend on the table of the registers. Replicated Redis has no tables, and only
+    /// the probes show a replica of another primary.
     fn uses_registers(&self) -> bool {
         let RunSpec { workload, target, .. } = self.plan;
         let data_type = workload.data_type;

@@ -174,6 +174,7 @@ fn load_one(
     }
     let mut configured = read::configure(&context, &mut inputs);
     configured.cluster.has_command = command.is_some() || is_session;
+    configured.cluster.is_shared = inputs.member.is_some();
     // `@every-node` after the name of an audit schedule.
     configured.cluster.no_primary |= built_in::base_name(&request.workload) != request.workload;
     match &mut inputs.workload {
@@ -183,15 +184,8 @@ fn load_one(
             }
             let fault_flags = adapt::adapt(&context, &mut workload.value, &configured.cluster);
             let recipe = inputs.recipe.as_ref().map(|read| &read.value.1);
-            let is_member = inputs.member.is_some();
-            validate::validate(
-                &context,
-                workload,
-                recipe,
-                &mut configured,
-                &fault_flags,
-                is_member,
-            );
+
+            validate::validate(&context, workload, recipe, &mut configured, &fault_flags);
         }
         None => expectations::check(&context.line, &context.arguments.expect),
     }

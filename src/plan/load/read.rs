@@ -57,12 +57,8 @@ pub struct MemberInput {
 impl MemberInput {
     /// The workload's own settings to which a qualified one gives another value.
     fn overridden(&self) -> impl Iterator<Item = Change> {
-        self.selected.set.iter().filter_map(|(set, _)| {
-            let mut qualified = self.of_line.iter().chain(&self.of_file).map(|it| &it.0);
-            let other = qualified.find(|it| own_target::name(it) == own_target::name(set))?;
-            let why = format!("`{}.{other}` overrides it", self.selected.name);
-            (other != set).then(|| own_target::not_applied(set, &why))
-        })
+        let why = |other: &str| format!("`{}.{other}` overrides it", self.selected.name);
+        own_target::overridden(&self.selected.set, self.of_line.iter().chain(&self.of_file), why)
     }
 }
 

@@ -21,16 +21,13 @@ pub fn validate(
     recipe: Option<&Recipe>,
     configured: &mut Configured,
     fault_flags: &fault_flag::Places,
-    is_member: bool,
 ) {
     let Context { arguments, line, .. } = context;
     if let Err(message) = draft.workload.tolerate(&context.request.tolerance) {
         line.refuse(&arguments.workload, message, "remove the verdict");
     }
     let mut problems = rules::problems(&draft.workload, draft.unclear, &configured.cluster);
-    if is_member {
-        rules::command::advise_without_command(&mut problems, &configured.cluster);
-    } else if draft.is_untyped {
+    if draft.is_untyped {
         rules::command::blame_missing_type(&mut problems, &configured.cluster);
     }
     if let Some((recipe, target)) = recipe.zip(configured.target.as_mut()) {

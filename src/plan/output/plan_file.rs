@@ -108,6 +108,7 @@ fn cluster(plan: &RunSpec) -> Cluster {
         remote: target.is_remote(),
         // A session of `up` may have had neither clients nor a command.
         has_command: plan.command.is_some() || plan.workload.clients == 0,
+        is_shared: false,
     }
 }
 

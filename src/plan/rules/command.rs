@@ -4,30 +4,15 @@ use super::{Cluster, Problem, Subject, Unclear};
 use crate::faults::TriggerEvent;
 use crate::spec::WorkloadSpec;
 
-const NO_CLIENTS: &str = "`clients` must not be zero without a command";
 const ADD_COMMAND: &str = "add `-- COMMAND` to the command line";
 const ADD_DRIVER: &str = "use a `--target` with a driver";
 
 /// Rewords the lack of a command for a workload that has no clients because it has no `type`.
 pub(crate) fn blame_missing_type(problems: &mut [Problem], cluster: &Cluster) {
-    let applies = !cluster.has_command && !cluster.lacks_driver();
+    let applies = !cluster.has_command && !cluster.is_shared && !cluster.lacks_driver();
     for problem in problems.iter_mut().filter(|it| applies && it.subject == Subject::Clients) {
         problem.message = "missing field `type` in a workload".into();
         problem.accepted = format!("add `type: register` to run clients, or {ADD_COMMAND}");
-    }
-}
-
-/// Replaces the advice to add a command, which a file with `workloads` cannot have.
-pub(crate) fn advise_without_command(problems: &mut [Problem], cluster: &Cluster) {
-    for problem in problems {
-        match (&problem.subject, cluster.lacks_driver()) {
-            (Subject::Type | Subject::Clients, true) => problem.accepted = ADD_DRIVER.into(),
-            _ if problem.message == NO_CLIENTS => {
-                problem.message = "`clients` must not be zero".into();
-                problem.accepted = "use at least `1`, or remove this workload".into();
-            }
-            _ => {}
-        }
     }
 }
 
@@ -43,15 +28,17 @@ pub(crate) fn problems(
         problems.push(Problem { subject, message: message.into(), accepted: accepted.into() });
     };
     let target = &cluster.description;
+    let advice =
+        |with_command: String| if cluster.is_shared { ADD_DRIVER.into() } else { with_command };
     if cluster.lacks_driver() && workload.clients > 0 {
         let message = format!("{target} has no driver, so it cannot run clients");
         let accepted = format!("{ADD_DRIVER}, or keep only `phases` and {ADD_COMMAND}");
-        add(Subject::Type, &message, &accepted);
+        add(Subject::Type, &message, &advice(accepted));
         return problems;
     }
     if cluster.lacks_driver() && !has_command {
         let message = format!("{target} has no driver, so a run requires a command");
-        add(Subject::Clients, &message, &format!("{ADD_COMMAND}, or {ADD_DRIVER}"));
+        add(Subject::Clients, &message, &advice(format!("{ADD_COMMAND}, or {ADD_DRIVER}")));
         return problems;
     }
     if workload.clients > 0 {
@@ -61,8 +48,14 @@ pub(crate) fn problems(
         return problems;
     }
     if !has_command {
-        let accepted = "use at least `1`, or end the command line with `-- COMMAND`";
-        add(Subject::Clients, NO_CLIENTS, accepted);
+        let (message, otherwise) = match cluster.is_shared {
+            true => ("`clients` must not be zero", "remove this workload"),
+            false => (
+                "`clients` must not be zero without a command",
+                "end the command line with `-- COMMAND`",
+            ),
+        };
+        add(Subject::Clients, message, &format!("use at least `1`, or {otherwise}"));
         return problems;
     }
     for &check in &workload.checks {

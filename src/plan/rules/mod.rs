@@ -137,6 +137,8 @@ pub struct Cluster {
     pub pods: Vec<crate::spec::PodSite>,
     /// The user's command runs against it, or the user of `up` does.
     pub has_command: bool,
+    /// The file has `workloads`, which rules out a command.
+    pub is_shared: bool,
 }
 
 impl Cluster {

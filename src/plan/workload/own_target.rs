@@ -156,17 +156,22 @@ impl Named {
                 ChangeKind::Field.with(format!("`target: {old}` is replaced by that of {who}")),
             );
         }
-        self.set.retain(|(set, _)| {
-            let other = winner.set.iter().map(|it| &it.0).find(|other| name(other) == name(set));
-            changes.extend(
-                other
-                    .filter(|it| *it != set)
-                    .map(|it| not_applied(set, &format!("{who} has `{it}`"))),
-            );
-            other.is_none()
-        });
+        changes.extend(overridden(&self.set, winner.set.iter(), |it| format!("{who} has `{it}`")));
+        self.set.retain(|(set, _)| winner.set.iter().all(|(other, _)| name(other) != name(set)));
         changes
     }
+}
+
+/// A change for each setting to which the first of `winners` with its name gives another value.
+pub(crate) fn overridden<'a, Place>(
+    settings: &'a [(String, Place)],
+    winners: impl Iterator<Item = &'a (String, Place)> + Clone,
+    why: impl Fn(&str) -> String,
+) -> impl Iterator<Item = Change> {
+    settings.iter().filter_map(move |(set, _)| {
+        let (other, _) = winners.clone().find(|(other, _)| name(other) == name(set))?;
+        (other != set).then(|| not_applied(set, &why(other)))
+    })
 }
 
 /// The change for this `NAME=VALUE`.

@@ -248,6 +248,7 @@ fn a_pass_states_its_headline_once_and_why_several_nodes_failed_requests() {
 fn an_unconfirmed_option_is_in_the_summary_and_on_the_page() {
     let mut data = synthetic::consistent();
     data.unconfirmed_options = vec!["syncLimt".into()];
+    assert!(crate::analysis::changes(&data).iter().any(|it| it.message.contains("syncLimt")));
     for text in [terminal(&data, Screen::PLAIN), crate::report::html::html(&data).unwrap()] {
         assert!(text.contains("syncLimt") && text.contains("may have had no effect"), "{text}");
     }

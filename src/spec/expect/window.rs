@@ -47,17 +47,21 @@ impl fmt::Display for LatencyWindow {
 
 impl Figure {
     pub(crate) fn is_latency(&self) -> bool {
-        self.least_samples().is_some()
+        self.percentile().is_some()
+    }
+
+    pub(crate) fn percentile(&self) -> Option<usize> {
+        match self.quantity {
+            Quantity::P50 => Some(50),
+            Quantity::P95 => Some(95),
+            Quantity::P99 => Some(99),
+            _ => None,
+        }
     }
 
     /// The operations that a latency percentile requires. With fewer, it would be the maximum.
-    pub(crate) fn least_samples(&self) -> Option<u32> {
-        match self.quantity {
-            Quantity::P50 => Some(2),
-            Quantity::P95 => Some(20),
-            Quantity::P99 => Some(100),
-            _ => None,
-        }
+    pub(crate) fn least_samples(percentile: usize) -> usize {
+        100_usize.div_ceil(100 - percentile)
     }
 }
 

@@ -4,14 +4,14 @@ use splitbrain_checkers::availability::Class;
 
 use super::Case;
 use crate::spec::PhaseSpec;
-use crate::spec::expect::LatencyWindow;
+use crate::spec::expect::{Figure, LatencyWindow};
 
 /// The seconds before the first fault that are not measured: the least latency bound.
 const UNMEASURED: f64 = 1.0;
 
 impl Case<'_> {
     pub(super) fn lacks_samples(&self) -> Option<String> {
-        let needed = f64::from(self.limit.figure.least_samples()?);
+        let needed = Figure::least_samples(self.limit.figure.percentile()?) as f64;
         let (class, share) = self.rarest_class()?;
         let expected = self.operations_per_client()? * self.plan.workload.clients as f64 * share;
         // Two standard deviations, as clients choose their operations at random.

@@ -15,11 +15,11 @@ use crate::plan::target::recipe::Recipe;
 use crate::plan::target::template::{Template, Values};
 use crate::spec::quoted;
 
-type Options = Vec<(String, Value)>;
+pub(super) type Options = Vec<(String, Value)>;
 
 impl Recipe {
     /// What the recipe itself gives to a service.
-    fn own_options(&self, service: &Service, layer: &Layer, values: &Values) -> Options {
+    pub(super) fn own_options(&self, service: &Service, layer: &Layer, values: &Values) -> Options {
         let own = match &service.destination {
             Destination::File { path, .. } => {
                 let text =
@@ -106,7 +106,16 @@ impl Recipe {
         {
             let setting = service.overridden_by(&option.name);
             let reason = match setting.and_then(|name| settings.get_key_value(name)) {
-                Some((name, value)) => Omission::Setting(format!("{name}={value}")),
+                Some((name, value)) => {
+                    let setting = format!("{name}={value}");
+                    match self.as_client_setting(name, &option.value).as_ref() == Some(value) {
+                        true => Omission::Setting(setting),
+                        false => Omission::Clients {
+                            setting,
+                            advice: self.instead_of_reserved(service, option),
+                        },
+                    }
+                }
                 None => own(&option.name).map_or(Omission::Dropped, |_| Omission::Replaced),
             };
             config.omitted.push(Omitted { label: label.clone(), reason });

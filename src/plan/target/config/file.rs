@@ -215,9 +215,7 @@ impl Recipe {
             && let Some(renamed) = dialects::rename_standbys(&value)
         {
             let label = file.label(statement, None);
-            self.config.warnings.push(format!(
-                "{label} is {value}, but no such standbys exist here, so the run has `{renamed}`"
-            ));
+
             statement.value = renamed.clone().into();
             statement.text = file.syntax.statement(&statement.name, &statement.value).text;
             self.config.renamed.push(Omitted { label, reason: Omission::Renamed(renamed) });

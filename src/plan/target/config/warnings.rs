@@ -21,9 +21,6 @@ struct LongTimer {
 impl Recipe {
     /// `target` is this recipe, resolved.
     pub(crate) fn config_warnings(&self, target: &TargetSpec) -> Vec<String> {
-        let reserved = self.config.reserved.iter();
-        let overridden =
-            reserved.filter_map(|(label, it)| self.override_warning(label, it, target));
         let of_options = self.config.options.iter().flat_map(|it| {
             [
                 line_warning(it),
@@ -31,8 +28,7 @@ impl Recipe {
                 self.memory_warning(&it.option, target),
             ]
         });
-        let all = self.timer_warning(target).into_iter().chain(overridden);
-        all.chain(self.config.warnings.clone()).chain(of_options.flatten()).collect()
+        self.timer_warning(target).into_iter().chain(of_options.flatten()).collect()
     }
 
     fn standby_warning(&self, option: &ServerOption, target: &TargetSpec) -> Option<String> {
@@ -65,21 +61,6 @@ impl Recipe {
                 "`{label}={text}` lets the nodes use {total:.0} GiB, but this host has {host:.0} GiB. \
                  Override it with `--config {label}=SIZE`"
             )
-        })
-    }
-
-    /// For a line of a file that asks for something else than the clients' setting.
-    fn override_warning(
-        &self,
-        label: &str,
-        option: &ServerOption,
-        target: &TargetSpec,
-    ) -> Option<String> {
-        let service = self.options.iter().find(|it| it.name == option.service)?;
-        let (name, chosen) = target.settings.get_key_value(service.overridden_by(&option.name)?)?;
-        (self.as_client_setting(name, &option.value).as_ref() != Some(chosen)).then(|| {
-            let advice = self.instead_of_reserved(service, option);
-            format!("{label} has no effect, and the run has `{name}={chosen}`: {advice}")
         })
     }
 

@@ -163,6 +163,7 @@ impl Recipe {
             may_keep_data: self.settings.contains_key("keeps-data"),
             members: layer.members.is_some(),
             has_command: false,
+            is_shared: false,
             admin: layer
                 .admin
                 .iter()

@@ -112,8 +112,8 @@ fn a_default_that_clients_override_names_the_setting() {
         let plan = plan_with(&files, "config: ours.conf", target).unwrap();
         assert!(plan.target.config.applied.is_empty());
         assert!(text(&plan).contains("is replaced by the setting isolation=read-committed"));
-        assert!(plan.target.stack.warnings[0].contains("`set: { isolation: serializable }`"));
+        assert_eq!(text(&plan).matches("`set: { isolation: serializable }`").count(), 1);
     }
     let plan = plan_with(&files, "config: ours.conf", "postgres --set isolation=serializable");
-    assert!(plan.unwrap().target.stack.warnings.is_empty());
+    assert!(!text(&plan.unwrap()).contains("the clients override it"));
 }
