@@ -59,6 +59,7 @@ pub static CHECKERS: &[Checker] = &[
     ladder::READ_YOUR_WRITES,
     ladder::EVENTUAL,
     staleness::STALENESS,
+    register::CACHE,
 ];
 
 /// The checker of that name.

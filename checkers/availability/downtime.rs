@@ -1,8 +1,10 @@
 //! Downtime per fault, of one node or of the whole cluster.
 
+use std::ops::Range;
 use std::time::Duration;
 
-use super::spans::{Request, SHORTEST, SILENT, spans};
+use super::requests::{self, ByCell};
+use super::spans::{self, Extent, SHORTEST, Span};
 use super::{Availability, Class, Period};
 use crate::history::{History, Name, Time};
 use crate::partition::Partition;
@@ -12,13 +14,13 @@ pub(super) type Interval = (Time, Time);
 
 /// The outages of every node and class in a run.
 ///
-/// An outage is at least 100 ms in which at least two operations, and almost no others, got an
-/// error or no response within the latency bound. Time in which a fault had stopped the node counts.
+/// An outage runs from the first request that failed or was unusually late to the arrival of the next response, at
+/// a node or for a group of its keys. It lasts at least 100 ms. Time in which a fault had stopped the node counts.
 #[derive(Debug)]
 pub struct Outages<'a> {
     pub(super) availability: &'a Availability,
     /// Only nodes that received operations of the class.
-    cells: Vec<(&'a Name, Class, Vec<Interval>)>,
+    cells: Vec<(&'a Name, Class, Vec<Span>)>,
 }
 
 /// The downtime from the start of one fault to the start of the next, or until clients stopped.
@@ -48,16 +50,50 @@ impl<'a> Outages<'a> {
         partitions: &[Partition],
         availability: &'a Availability,
     ) -> Outages<'a> {
-        let requests = Request::by_cell(history, partitions, availability);
+        Outages::among(&requests::by_cell(history, partitions, availability), availability)
+    }
+
+    pub(super) fn among(requests: &ByCell<'_>, availability: &'a Availability) -> Outages<'a> {
         let mut cells = Vec::new();
         for node in &availability.nodes {
             for &class in &availability.classes {
                 let Some(requests) = requests.get(&(node, class)) else { continue };
-                let spans = spans(requests, SILENT, Some(availability.clients_stopped()));
-                cells.push((node, class, spans.iter().map(|span| (span.from, span.to)).collect()));
+                cells.push((node, class, spans::all(requests, availability.clients_stopped())));
             }
         }
         Outages { availability, cells }
+    }
+
+    /// The longest outages that the history allows, for an upper bound. Each starts with the last request that was
+    /// served, or with its fault. Dense failures on keys that were not asked for again count as an outage too.
+    #[must_use]
+    pub fn widened(mut self) -> Outages<'a> {
+        let faults = self.fault_starts();
+        for (.., spans) in &mut self.cells {
+            for span in spans.iter_mut().filter(|it| it.extent != Extent::Brief) {
+                let causes = faults.iter().copied().filter(|it| *it <= span.known);
+                span.widest.start = causes.fold(span.widest.start, Time::max).min(span.from);
+                (span.from, span.to) = (span.widest.start, span.widest.end);
+                span.extent = span.extent.min(Extent::Partial);
+            }
+            spans.sort_by_key(|span| span.from);
+        }
+        self
+    }
+
+    /// The disjoint outages of one node and class, in time order.
+    pub fn spans(&self, node: &str, class: Class) -> Vec<Span> {
+        spans::outages(self.cell(node, class).unwrap_or_default())
+    }
+
+    /// The downtime of one node and class within a period, and the number of its interruptions. Failures that are too
+    /// brief for an outage count until the next request.
+    pub fn within(&self, node: &str, class: Class, period: Range<Time>) -> (Duration, usize) {
+        spans::total(self.cell(node, class).unwrap_or_default(), period)
+    }
+
+    fn cell(&self, node: &str, class: Class) -> Option<&[Span]> {
+        self.cells.iter().find(|it| (&**it.0, it.1) == (node, class)).map(|it| &it.2[..])
     }
 
     /// For each fault, how long no node served this class. Empty if there were no such operations.
@@ -65,29 +101,35 @@ impl<'a> Outages<'a> {
         self.of_cluster(class).map_or_else(Vec::new, |outages| self.by_fault(&outages))
     }
 
-    /// For each fault, how long one node did not serve this class. Empty if it received no such
+    /// For each fault, how long one node did not serve this class, for all keys or for some. Empty if it received no such
     /// operations.
     pub fn node(&self, node: &str, class: Class) -> Vec<Downtime> {
-        let found = self.of_nodes(class).find(|(name, _)| &***name == node);
-        found.map_or_else(Vec::new, |(_, outages)| self.by_fault(outages))
+        let outages = Vec::from_iter(self.spans(node, class).iter().map(|it| (it.from, it.to)));
+        self.cell(node, class).map_or_else(Vec::new, |_| self.by_fault(&outages))
     }
 
     /// The nodes and classes whose last outage had not ended when clients stopped.
     pub fn ongoing(&self) -> impl Iterator<Item = (&'a Name, Class)> {
         let stop = self.availability.clients_stopped();
         let cells = self.cells.iter();
-        let down = cells.filter(move |(.., outages)| outages.last().is_some_and(|it| it.1 >= stop));
+        let down = cells.filter(move |(.., outages)| {
+            outages.iter().any(|it| it.extent <= Extent::Partial && it.to >= stop)
+        });
         down.map(|(node, class, _)| (*node, *class))
     }
 
-    pub(super) fn of_nodes(&self, class: Class) -> impl Iterator<Item = (&'a Name, &[Interval])> {
+    /// The outages in which a node served almost nothing.
+    pub(super) fn of_nodes(&self, class: Class) -> impl Iterator<Item = (&'a Name, Vec<Interval>)> {
         let cells = self.cells.iter().filter(move |(_, other, _)| *other == class);
-        cells.map(|(node, _, outages)| (*node, outages.as_slice()))
+        cells.map(|(node, _, all)| {
+            let whole = Vec::from_iter(all.iter().filter(|it| !it.is_partial()).cloned());
+            (*node, spans::outages(&whole).iter().map(|it| (it.from, it.to)).collect())
+        })
     }
 
     /// The intervals in which all nodes were down at once.
     pub(super) fn of_cluster(&self, class: Class) -> Option<Vec<Interval>> {
-        let each = self.of_nodes(class).map(|(_, outages)| outages.to_vec());
+        let each = self.of_nodes(class).map(|(_, outages)| outages);
         each.reduce(|one, other| intersection(&one, &other))
     }
 

@@ -65,11 +65,13 @@ pub mod bins;
 pub mod bound;
 mod downtime;
 mod finding;
+mod groups;
 mod machine;
 mod outages;
 pub mod periods;
 mod recovery;
 mod refusals;
+mod requests;
 mod spans;
 pub(crate) mod standard;
 #[cfg(test)]
@@ -91,6 +93,7 @@ pub use outages::Outage;
 pub use periods::{Period, Window};
 pub use recovery::{FirstSuccess, Recovery};
 pub use refusals::ServiceRule;
+pub use spans::Span;
 pub use standard::Standard;
 pub use wilson::{Answered, Level};
 
@@ -160,9 +163,7 @@ pub struct Row {
     /// Latency from the due instant, of the answered operations.
     pub p50: Option<Duration>,
     pub p99: Option<Duration>,
-    /// Total time without a timely response in the whole period, and the number of interruptions.
-    /// Unlike in [`Outages`], a single failed operation counts: from its scheduled time to that of
-    /// the next answered one, or to the end of the period.
+    /// The downtime and the interruptions in the whole period, as [`Outages::within`] gives them.
     pub downtime: Duration,
     pub outages: usize,
 }
@@ -251,12 +252,15 @@ pub fn check(
         rows: Vec::new(),
         recoveries: Vec::new(),
     };
-    availability.rows = periods::rows(history, partitions, &availability);
+    let requests = requests::by_cell(history, partitions, &availability);
+    let outages = Outages::among(&requests, &availability);
+    (availability.rows, availability.recoveries) =
+        (periods::rows(&requests, &outages), recovery::recoveries(&requests, partitions, &outages));
     let standard = Standard::of(history, partitions, &availability);
     for row in availability.rows.iter_mut().filter(|it| matches!(it.period, Period::Cut { .. })) {
         row.level = standard.level(&row.node, row.class, row.answered);
     }
-    availability.recoveries = recovery::recoveries(history, partitions, &availability);
+
     let finding = finding::finding(history, partitions, &availability);
     (availability, finding)
 }

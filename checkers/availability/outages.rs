@@ -63,7 +63,7 @@ impl Outage {
 }
 
 impl Outages<'_> {
-    /// The outages of the run in time order, without the fault windows in which the node is rated
+    /// The outages of whole nodes in time order, without the fault windows in which the node is rated
     /// unavailable: those are in [`Availability::rows`].
     ///
     /// Outages of the whole cluster are those of [`Outages::cluster`]. Among the others, nodes and
@@ -90,6 +90,20 @@ impl Outages<'_> {
         outages.sort_by_key(|outage| outage.from);
         outages
     }
+
+    /// The outages in which nodes served other requests, such as those of other shards. Nodes with nearly the same
+    /// interval share an entry.
+    pub fn partial(&self) -> Vec<Outage> {
+        let mut all = Vec::new();
+        for &class in &self.availability.classes {
+            for node in &self.availability.nodes {
+                for span in self.spans(node, class).iter().filter(|it| it.is_partial()) {
+                    add(&mut all, node, class, (span.from, span.to));
+                }
+            }
+        }
+        all
+    }
 }
 
 impl Availability {
@@ -104,13 +118,9 @@ impl Availability {
         let total = self.unexplained(&nodes, class, &all.of_cluster(class).unwrap_or_default());
         let mut partial: Vec<Outage> = Vec::new();
         for (node, intervals) in all.of_nodes(class) {
-            for interval in self.unexplained(std::slice::from_ref(node), class, intervals) {
-                if total.iter().any(|total| is_alike(*total, interval)) {
-                    continue;
-                }
-                match partial.iter_mut().find(|other| is_alike((other.from, other.to), interval)) {
-                    Some(other) => other.absorb(interval).nodes.push(node.clone()),
-                    None => partial.push(outage(interval, vec![node.clone()])),
+            for interval in self.unexplained(std::slice::from_ref(node), class, &intervals) {
+                if !total.iter().any(|total| is_alike(*total, interval)) {
+                    add(&mut partial, node, class, interval);
                 }
             }
         }
@@ -144,6 +154,15 @@ impl Outage {
     fn absorb(&mut self, (from, to): Interval) -> &mut Outage {
         (self.from, self.to) = (self.from.max(from), self.to.min(to));
         self
+    }
+}
+
+/// Adds the node to an outage of the class with nearly this interval, or to a new one.
+fn add(all: &mut Vec<Outage>, node: &Name, class: Class, (from, to): Interval) {
+    match all.iter_mut().find(|it| it.classes == [class] && is_alike((it.from, it.to), (from, to)))
+    {
+        Some(other) => other.absorb((from, to)).nodes.push(node.clone()),
+        None => all.push(Outage { from, to, nodes: vec![node.clone()], classes: vec![class] }),
     }
 }
 

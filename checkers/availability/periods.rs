@@ -1,13 +1,13 @@
 //! The run's periods (healthy, each partition, what came after it) and the numbers of each.
 
-use std::collections::HashMap;
 use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Answered, Availability, Class, Row, ServiceRule};
-use crate::history::{Function, History, Name, Operation, Time};
+use super::requests::ByCell;
+use super::{Answered, Outages, Row};
+use crate::history::{Function, History, Operation, Time};
 use crate::partition::Partition;
 
 /// A stretch of the run. Partitions count from 0, in the order in which they were given.
@@ -93,76 +93,33 @@ pub(super) fn windows(history: &History, partitions: &[Partition], bounds: Bound
 }
 
 /// The numbers of every window, node and class.
-pub(super) fn rows(
-    history: &History,
-    partitions: &[Partition],
-    availability: &Availability,
-) -> Vec<Row> {
-    let rule = ServiceRule::new(&history.operations, partitions);
-    let is_served = |it: &Operation| rule.is_served_within(it, availability.latency_bound);
-    let mut by_cell: HashMap<(&Name, Class), Vec<&Operation>> = HashMap::new();
-    for operation in &history.operations {
-        if let (Some(node), Some(class)) = (&operation.node, operation.class()) {
-            by_cell.entry((node, class)).or_default().push(operation);
-        }
-    }
-    for operations in by_cell.values_mut() {
-        operations.sort_by_key(|operation| operation.due());
-    }
-    let mut rows = Vec::new();
+pub(super) fn rows(requests: &ByCell<'_>, outages: &Outages<'_>) -> Vec<Row> {
+    let (availability, mut rows) = (outages.availability, Vec::new());
     for window in &availability.windows {
         for node in &availability.nodes {
             for &class in &availability.classes {
-                let operations = by_cell.get(&(node, class)).map_or(&[][..], Vec::as_slice);
-                rows.push(row(window, node, class, operations, is_served));
+                let own = requests.get(&(node, class)).map_or(&[][..], Vec::as_slice);
+                let at = |time| own.partition_point(|it| it.due < time);
+                let judged = &own[at(window.judged_from)..at(window.judged_to)];
+                let answered: Answered = judged.iter().map(|it| it.response.is_some()).collect();
+                let mut latencies =
+                    Vec::from_iter(judged.iter().filter_map(|it| Some(it.response?.since(it.due))));
+                let (downtime, outages) = outages.within(node, class, window.from..window.to);
+                rows.push(Row {
+                    period: window.period,
+                    node: node.clone(),
+                    class,
+                    answered,
+                    level: answered.level(),
+                    p50: quantile(&mut latencies, 0.5),
+                    p99: quantile(&mut latencies, 0.99),
+                    downtime,
+                    outages,
+                });
             }
         }
     }
     rows
-}
-
-/// One row, from the operations of its node and class in the order in which they were due.
-fn row(
-    window: &Window,
-    node: &Name,
-    class: Class,
-    operations: &[&Operation],
-    is_served: impl Fn(&Operation) -> bool,
-) -> Row {
-    let from = operations.partition_point(|operation| operation.due() < window.from);
-    let to = operations.partition_point(|operation| operation.due() < window.to);
-    let mut answered = Answered::default();
-    let mut latencies = Vec::new();
-    let mut downtime = Duration::ZERO;
-    let mut outages = 0;
-    let mut down_since = None;
-    for operation in &operations[from..to.max(from)] {
-        let in_time = is_served(operation);
-        if window.judges(operation) {
-            answered.count(in_time);
-            latencies.extend(operation.latency().filter(|_| in_time));
-        }
-        if !in_time && down_since.is_none() {
-            down_since = Some(operation.due());
-            outages += 1;
-        } else if in_time && let Some(since) = down_since.take() {
-            downtime += operation.due().since(since);
-        }
-    }
-    if let Some(since) = down_since {
-        downtime += window.to.since(since);
-    }
-    Row {
-        period: window.period,
-        node: node.clone(),
-        class,
-        answered,
-        level: answered.level(),
-        p50: quantile(&mut latencies, 0.5),
-        p99: quantile(&mut latencies, 0.99),
-        downtime,
-        outages,
-    }
 }
 
 /// The nearest-rank quantile: the least value that at least this share does not exceed.

@@ -5,14 +5,16 @@
 //! and then fails again has therefore not recovered. The time is that of the response's arrival.
 //!
 //! A failover is over once the node serves steadily after its longest outage. A brief outage much later is
-//! downtime, but no part of it.
+//! downtime, but no part of it. Nor does a stall without failures that follows steady service delay a recovery.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::spans::{self, Request, Span};
-use super::{Availability, Class};
+use super::requests::{self, ByCell, Request};
+use super::spans::{SHORTEST, Span};
+use super::{Availability, Class, Outages};
 use crate::history::{History, Name, Time};
 use crate::partition::Partition;
 
@@ -65,26 +67,31 @@ impl Availability {
     ///
     /// `history` and `partitions` must be those that were checked.
     pub fn failovers(&self, history: &History, partitions: &[Partition]) -> Vec<Recovery> {
-        recoveries_until(history, partitions, self, last_before_steady)
+        let requests = requests::by_cell(history, partitions, self);
+        recoveries_until(
+            &requests,
+            partitions,
+            &Outages::among(&requests, self),
+            last_before_steady,
+        )
     }
 }
 
 pub(super) fn recoveries(
-    history: &History,
+    requests: &ByCell<'_>,
     partitions: &[Partition],
-    availability: &Availability,
+    outages: &Outages<'_>,
 ) -> Vec<Recovery> {
-    recoveries_until(history, partitions, availability, |outages, _| outages.last())
+    recoveries_until(requests, partitions, outages, |outages, _| outages.last())
 }
 
 fn recoveries_until(
-    history: &History,
+    requests: &ByCell<'_>,
     partitions: &[Partition],
-    availability: &Availability,
+    outages: &Outages<'_>,
     last_after_heal: Last,
 ) -> Vec<Recovery> {
-    let requests = Request::by_cell(history, partitions, availability);
-    let mut recoveries = Vec::new();
+    let (availability, mut recoveries) = (outages.availability, Vec::new());
     for (index, cut) in partitions.iter().enumerate() {
         let healed = cut.heal_commanded;
         let later = partitions.iter().map(|p| p.commanded).filter(|&at| at >= healed);
@@ -92,12 +99,13 @@ fn recoveries_until(
         for node in &availability.nodes {
             for &class in &availability.classes {
                 let requests = requests.get(&(node, class)).map_or(&[][..], Vec::as_slice);
+                let outages = outages.spans(node, class);
                 recoveries.push(Recovery {
                     partition: index,
                     node: node.clone(),
                     class,
-                    after_cut: back(requests, cut.began, healed, last_of_failover),
-                    after_heal: back(requests, healed, next, last_after_heal),
+                    after_cut: back(requests, &outages, cut.began..healed, last_of_failover),
+                    after_heal: back(requests, &outages, healed..next, last_after_heal),
                 });
             }
         }
@@ -106,10 +114,9 @@ fn recoveries_until(
 }
 
 fn last_of_failover(outages: &[Span], _: Time) -> Option<&Span> {
-    let length = |it: &Span| it.to.since(it.from);
-    let longest = outages.iter().map(length).max()?;
+    let longest = outages.iter().map(Span::length).max()?;
     let counts = |pair: &&[Span]| {
-        length(&pair[1]) == longest || pair[1].from.since(pair[0].to) < STEADY * length(&pair[1])
+        pair[1].length() == longest || !follows_steady_service(&pair[1], pair[0].to)
     };
     outages.windows(2).rfind(counts).map(|pair| &pair[1]).or(outages.first())
 }
@@ -118,26 +125,48 @@ fn last_of_failover(outages: &[Span], _: Time) -> Option<&Span> {
 fn last_before_steady(outages: &[Span], from: Time) -> Option<&Span> {
     let mut last: Option<&Span> = None;
     for outage in outages {
-        let served = outage.from.since(last.map_or(from, |it| it.to));
-        if served < STEADY * outage.to.since(outage.from) {
+        if !follows_steady_service(outage, last.map_or(from, |it| it.to)) {
             last = Some(outage);
         }
     }
     last
 }
 
-/// The recovery time within [from, to).
-fn back(requests: &[Request], from: Time, to: Time, last: Last) -> FirstSuccess {
-    let requests = spans::within(requests, from, to);
-    if requests.is_empty() {
+fn follows_steady_service(outage: &Span, since: Time) -> bool {
+    outage.from.since(since) >= STEADY * outage.length()
+}
+
+/// The recovery time within a period.
+fn back(
+    requests: &[Request<'_>],
+    all: &[Span],
+    Range { start, end }: Range<Time>,
+    last: Last,
+) -> FirstSuccess {
+    let due = requests[requests.partition_point(|it| it.due < start)..].iter();
+    let decided = due.take_while(|it| it.due < end).filter(|it| it.known < end);
+    let attempted = decided.clone().count();
+    if attempted == 0 {
         return FirstSuccess::NotExercised;
     }
-    let outages = spans::spans(&requests, spans::UNSTEADY, None);
-    let ongoing = outages.last().filter(|it| it.next == requests.len());
-    let lasting = ongoing.or(last(&outages, from)).map_or(0, |outage| outage.next);
-    let first = requests[lasting..].iter().filter_map(|request| request.response).min();
-    first.map_or(FirstSuccess::Never { attempted: requests.len() }, |at| FirstSuccess::After {
-        time: at.since(from),
+    let mut outages: Vec<Span> = Vec::new();
+    for outage in all.iter().filter(|it| start < it.to && it.from < end) {
+        // What ends the period also fails the requests in flight.
+        let left = end.since(outage.from);
+        let is_of_next =
+            (end <= outage.known || left < SHORTEST) && left < outage.from.since(start);
+        let served = outages.last().map_or(start, |it| it.to);
+        if !is_of_next && (outage.has_failures || !follows_steady_service(outage, served)) {
+            outages.push(Span { from: outage.from.max(start), ..outage.clone() });
+        }
+    }
+    let response = |outage: &Span| outage.response.filter(|time| *time < end);
+    let ongoing = outages.last().filter(|it| response(it).is_none());
+    let first = ongoing
+        .or(last(&outages, start))
+        .map_or_else(|| decided.filter_map(|it| it.response).min(), response);
+    first.map_or(FirstSuccess::Never { attempted }, |at| FirstSuccess::After {
+        time: at.since(start),
     })
 }
 

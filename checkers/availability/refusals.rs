@@ -169,7 +169,7 @@ mod tests {
             }
             let (found, _) = check(&history, &[], &["n1".into()], &Default::default());
             assert_eq!(found.rows[0].downtime.as_secs(), seconds);
-            let requests = crate::availability::spans::Request::by_cell(&history, &[], &found);
+            let requests = crate::availability::requests::by_cell(&history, &[], &found);
             assert_eq!(requests.values().flatten().any(|it| it.response.is_some()), is_granted);
         }
     }

@@ -1,118 +1,181 @@
-//! The outages of one node for one class of operations. Every outage figure derives from these.
+//! The downtime of one node for one class of operations. Every figure of downtime derives from these spans.
 //!
-//! An outage starts at the scheduled time of the first operation without a timely response. It ends
-//! at the scheduled time of the next operation with one, or when clients stop. It has at least two
-//! such operations and lasts at least 100 ms ([`SHORTEST`]), so a single error is not an outage.
-//! A burst of responses shorter than 100 ms does not end an outage if enough failures follow it: as
-//! many as there were responses for recovery times ([`UNSTEADY`]), ten times as many for downtime
-//! ([`SILENT`]).
-//!
-//! An operation that was neither complete nor overdue when the recording ended is ignored.
+//! A span runs from the scheduled time of the first request that was not served [normally](super::requests) to the
+//! arrival of the next response, at the node or for a [group of keys](super::groups). It is an outage if it lasted
+//! 100 ms, and either several requests fell into it or one waited throughout. Responses for less than 100 ms do not
+//! end an outage if as many failures follow them.
 
+use std::ops::Range;
 use std::time::Duration;
 
-use rustc_hash::FxHashMap;
-
-use super::{Availability, Class, ServiceRule};
-use crate::history::{History, Name, Operation, Time};
-use crate::partition::Partition;
+use super::groups;
+use super::requests::Request;
+use crate::history::Time;
 
 /// The minimum length of an outage.
 pub(super) const SHORTEST: Duration = Duration::from_millis(100);
+/// A node that fails this many requests for each that it serves is down as a whole.
+const FAILURES_PER_RESPONSE: usize = 10;
 
-/// Failures that must follow each response for the outage to continue.
-pub(super) const UNSTEADY: usize = 1;
-pub(super) const SILENT: usize = 10;
-
-/// The result of one client operation.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Request {
-    due: Time,
-    /// When the response arrived, if it arrived within the latency bound.
-    pub response: Option<Time>,
-    /// When the result became known.
-    known: Time,
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Extent {
+    /// An outage in which almost nothing was served.
+    Whole,
+    /// An outage of some keys, or of most requests.
+    Partial,
+    /// Failures that are too brief for an outage.
+    Brief,
+    /// Failures on keys that are too rarely used to tell whether they stayed down.
+    Suspected,
 }
 
-/// The requests of each node and class, ordered by scheduled time.
-type ByCell<'h> = FxHashMap<(&'h Name, Class), Vec<Request>>;
-
-impl Request {
-    fn of(operation: &Operation, latency_bound: Duration, rule: &ServiceRule) -> Request {
-        let due = operation.due();
-        let complete = operation.complete.unwrap_or(Time::MAX);
-        let response =
-            operation.complete.filter(|_| rule.is_served_within(operation, latency_bound));
-        Request { due, response, known: response.unwrap_or(complete.min(due + latency_bound)) }
-    }
-
-    /// All requests whose result is known.
-    pub fn by_cell<'h>(
-        history: &'h History,
-        partitions: &[Partition],
-        availability: &Availability,
-    ) -> ByCell<'h> {
-        let mut cells: ByCell<'h> = FxHashMap::default();
-        let rule = ServiceRule::new(&history.operations, partitions);
-        for operation in &history.operations {
-            if let (Some(node), Some(class)) = (&operation.node, operation.class()) {
-                let request = Request::of(operation, availability.latency_bound, &rule);
-                if request.known <= history.end {
-                    cells.entry((node, class)).or_default().push(request);
-                }
-            }
-        }
-        for cell in cells.values_mut() {
-            cell.sort_by_key(|request| request.due);
-        }
-        cells
-    }
-}
-
-/// The requests that were scheduled and decided in [from, to).
-pub(super) fn within(requests: &[Request], from: Time, to: Time) -> Vec<Request> {
-    let first = requests.partition_point(|request| request.due < from);
-    let due = requests[first..].iter().take_while(|request| request.due < to);
-    due.filter(|request| request.known < to).copied().collect()
-}
-
-/// An outage of one node and class.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Span {
+/// A period in which a node did not serve one class of operations, for all keys or for some.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Span {
+    /// The scheduled time of its first request.
     pub from: Time,
+    /// The arrival of the next response, or when clients stopped.
     pub to: Time,
-    /// Index of the first request after it.
-    pub next: usize,
-    failures: usize,
+    /// The earliest start and the latest end that the requests allow.
+    pub(super) widest: Range<Time>,
+    /// When the result of its first request became known.
+    pub(super) known: Time,
+    pub(super) response: Option<Time>,
+    /// False if its requests were only late.
+    pub(super) has_failures: bool,
+    pub(super) extent: Extent,
 }
 
-/// The outages among these requests, in time order. `per_response` is [`UNSTEADY`] or [`SILENT`].
-///
-/// `stop` is when clients stopped. An outage extends beyond it only as far as requests failed: the
-/// pause before the final reads is no evidence of one.
-pub(super) fn spans(requests: &[Request], per_response: usize, stop: Option<Time>) -> Vec<Span> {
-    let mut spans: Vec<Span> = Vec::new();
-    let mut first = 0;
-    for run in requests.chunk_by(|one, next| one.response.is_some() == next.response.is_some()) {
-        let next = first + run.len();
-        if run[0].response.is_none() {
-            let last_failure = requests[next - 1].due;
-            let served = requests.get(next).map(|request| request.due);
-            let stop = stop.map(|stop| stop.max(last_failure));
-            let to = served.into_iter().chain(stop).min().unwrap_or(last_failure);
-            let run = Span { from: run[0].due, to, next, failures: run.len() };
-            match spans.last_mut() {
-                Some(last)
-                    if run.from.since(last.to) < SHORTEST
-                        && (first - last.next) * per_response <= run.failures =>
-                {
-                    *last = Span { from: last.from, failures: last.failures + run.failures, ..run };
-                }
-                _ => spans.push(run),
-            }
+impl Span {
+    /// `stop` is when clients stopped. A span extends beyond it only as far as requests failed: the pause before
+    /// the final reads is no evidence of downtime.
+    pub(super) fn new(
+        [first, last]: [&Request<'_>; 2],
+        response: Option<Time>,
+        stop: Time,
+        extent: Extent,
+    ) -> Span {
+        let (from, to) = (first.due, response.unwrap_or(Time::MAX).min(stop.max(last.due)));
+        Span {
+            from,
+            to,
+            widest: from..to,
+            known: first.known,
+            response,
+            has_failures: true,
+            extent,
         }
-        first = next;
     }
-    spans.retain(|span| span.failures > 1 && span.to.since(span.from) >= SHORTEST);
+
+    pub fn length(&self) -> Duration {
+        self.to.since(self.from)
+    }
+
+    /// Whether the node served other requests during some of it.
+    pub fn is_partial(&self) -> bool {
+        self.extent != Extent::Whole
+    }
+
+    fn absorb(&mut self, other: &Span) {
+        if self.to < other.to {
+            (self.to, self.response) = (other.to, other.response);
+        }
+        self.widest =
+            self.widest.start.min(other.widest.start)..self.widest.end.max(other.widest.end);
+        self.has_failures |= other.has_failures;
+        self.extent = self.extent.max(other.extent);
+    }
+}
+
+/// The spans of every extent, ordered by their starts. They can overlap.
+pub(super) fn all(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
+    let mut spans = of_node(requests, stop);
+    spans.extend(groups::spans(requests, stop));
+    spans.sort_by_key(|span| span.from);
     spans
 }
+
+/// The disjoint outages among [`all`] spans.
+pub(super) fn outages(all: &[Span]) -> Vec<Span> {
+    let mut outages: Vec<Span> = Vec::new();
+    for span in all.iter().filter(|it| it.extent <= Extent::Partial) {
+        // Keys that stay down after an outage of the node need not be asked for at once.
+        let start = if span.is_partial() { span.widest.start } else { span.from };
+        match outages.last_mut() {
+            Some(last) if start <= last.to => last.absorb(span),
+            _ => outages.push(span.clone()),
+        }
+    }
+    outages
+}
+
+/// The total downtime within a period, including brief failures, and the number of interruptions.
+pub(super) fn total(all: &[Span], period: Range<Time>) -> (Duration, usize) {
+    let (mut total, mut count, mut counted) = (Duration::ZERO, 0, period.start);
+    for span in all.iter().filter(|it| it.extent != Extent::Suspected) {
+        let (from, to) = (span.from.max(counted), span.to.min(period.end));
+        if from < to {
+            count += usize::from(count == 0 || from > counted);
+            (total, counted) = (total + to.since(from), to);
+        }
+    }
+    (total, count)
+}
+
+/// For each request, the first arrival of a response to it or to a later one.
+pub(super) fn next_responses(requests: &[Request<'_>]) -> Vec<Option<Time>> {
+    let mut next = vec![None; requests.len() + 1];
+    for (at, request) in requests.iter().enumerate().rev() {
+        next[at] = request.response.into_iter().chain(next[at + 1]).min();
+    }
+    next
+}
+
+fn of_node(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
+    let responses = next_responses(requests);
+    // The latency of the next request must not turn two errors into an outage.
+    let until_next =
+        |span: &Span, next: usize| requests.get(next).map_or(span.to, |it| it.due.min(span.to));
+    let (mut spans, mut runs, mut next) = (Vec::new(), Vec::<(Span, Range<usize>)>::new(), 0);
+    while let Some(first) = (next..requests.len()).find(|at| !requests[*at].is_normal()) {
+        let is_inside =
+            |it: &&Request| !it.is_normal() && responses[first].is_none_or(|time| it.due < time);
+        next = first + 1 + requests[first + 1..].iter().take_while(is_inside).count();
+        let failures = requests[first..next].iter().filter(|it| it.response.is_none()).count();
+        let mut span = Span::new(
+            [&requests[first], &requests[next - 1]],
+            responses[first],
+            stop,
+            Extent::Whole,
+        );
+        (span.widest.start, span.has_failures) =
+            (requests[first.saturating_sub(1)].due, failures > 0);
+        if span.has_failures {
+            spans.push(Span { to: until_next(&span, next), extent: Extent::Brief, ..span.clone() });
+        }
+        match runs.last_mut() {
+            Some((last, run))
+                if span.from.since(until_next(last, run.end)) < SHORTEST
+                    && first - run.end <= failures =>
+            {
+                last.absorb(&span);
+                run.end = next;
+            }
+            _ => runs.push((span, first..next)),
+        }
+    }
+    for (span, run) in runs {
+        let has_waited = requests[run.start].is_late && span.known <= span.to;
+        if (run.len() > 1 || has_waited) && until_next(&span, run.end).since(span.from) >= SHORTEST
+        {
+            let served = requests[run.clone()].iter().filter(|it| it.is_normal()).count();
+            let is_whole = served * FAILURES_PER_RESPONSE <= run.len() - served;
+            spans.push(if is_whole { span } else { Span { extent: Extent::Partial, ..span } });
+        }
+    }
+    spans
+}
+
+#[cfg(test)]
+mod tests;

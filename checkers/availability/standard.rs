@@ -1,5 +1,6 @@
 //! Rates the service in a partition against the service before the first one.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use super::wilson::{AVAILABLE_AT_LEAST, ENOUGH_FOR_AVAILABLE, ENOUGH_FOR_UNAVAILABLE};
@@ -15,7 +16,7 @@ pub struct Standard {
     pub(crate) nodes: Vec<Name>,
     pub(crate) storage: Vec<Name>,
     pub(crate) voters: Vec<Name>,
-    latency_bound: Duration,
+    pub(crate) latency_bound: Duration,
     failover_allowance: Duration,
     /// The last operations of each node and class before the first partition.
     healthy: Vec<(Name, Class, Answered)>,
@@ -115,8 +116,13 @@ impl Standard {
     }
 
     /// The level of a node's reads or writes in a partition.
-    pub(super) fn level(&self, node: &Name, class: Class, answered: Answered) -> Level {
+    pub(crate) fn level(&self, node: &Name, class: Class, answered: Answered) -> Level {
         rate(answered, self.baseline(node, class)).level
+    }
+
+    /// When the operations that are rated in a partition were due.
+    pub(crate) fn judged(&self, partition: &Partition) -> Range<Time> {
+        partition.began + self.failover_allowance..partition.heal_commanded - self.latency_bound
     }
 
     /// The cells of a partition, by node and then by class.
@@ -125,11 +131,11 @@ impl Standard {
         operations: &[Operation],
         partition: &Partition,
         classes: &[Class],
+        rule: &ServiceRule,
     ) -> Vec<Cell> {
-        let from = partition.began + self.failover_allowance;
-        let to = partition.heal_commanded - self.latency_bound;
+        let Range { start: from, end: to } = self.judged(partition);
         let judged = Vec::from_iter(operations.iter().filter(|it| (from..to).contains(&it.due())));
-        let rule = ServiceRule::new(operations, std::slice::from_ref(partition));
+
         let is_served = |it: &&Operation| rule.is_served_within(it, self.latency_bound);
         let cell = |(node, class): (&Name, Class)| {
             let own = || judged.iter().rev().filter(|it| is_of(it, node, class));

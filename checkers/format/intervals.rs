@@ -36,8 +36,9 @@ impl Span {
     pub fn read(call: &Value, end: &Value) -> Result<Span, String> {
         let start = Timestamp::read("Call", call)?.ok_or("`Call` is missing or negative")?;
         // Porcupine cannot express a missing return, so its users write an impossible time.
-        let is_possible =
-            |it: &Timestamp| *it != Timestamp::default() && it.whole < i64::MAX as u64;
+        let is_possible = |it: &Timestamp| {
+            (*it != Timestamp::default() || *it == start) && it.whole < i64::MAX as u64
+        };
         match Timestamp::read("Return", end)?.filter(is_possible) {
             Some(time) if time < start => {
                 Err(format!("`Return` ({end}) is before `Call` ({call})"))
@@ -162,5 +163,16 @@ fn separate_clients(intervals: &mut [Interval]) {
                 *client = next;
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_return_at_zero_is_missing_only_if_the_call_was_later() {
+        let has_end = |call| Span::read(&Value::Int(call), &Value::Int(0)).unwrap().end.is_some();
+        assert_eq!([0, 1].map(has_end), [true, false]);
     }
 }

@@ -126,7 +126,7 @@ use std::borrow::Borrow;
 
 use crate::checker::{Checker, Options, Scope};
 use crate::finding::{Finding, Validity, Witness};
-use crate::history::{History, Operation};
+use crate::history::{Function, History, Operation, Value};
 use crate::keys::{self, KeyResult};
 use crate::packed::{Operations, PackedKey, Unpacked};
 use crate::staleness::StaleRead;
@@ -149,6 +149,22 @@ pub const CAS_REGISTER: Checker = Checker {
     about: "a linearizable register with compare-and-set; O(n log n) if written values are unique",
     functions: &["read", "write", "cas", "delete"],
     scope: Scope::Key(|operations, options| check_key(operations, options)),
+};
+
+/// As [`CAS_REGISTER`], but any read may miss, which it reports as nil. The result is unknown without a hit.
+pub const CACHE: Checker = Checker {
+    name: "cache",
+    check: "cache",
+    about: "a read returns the latest value or misses, but returns no old value; O(n log n) if written values are unique",
+    scope: Scope::Key(|operations, options| {
+        let is_miss = |it: &Operation| it.f == Function::Read && it.output == Value::Nil;
+        let others = Vec::from_iter(operations.iter().copied().filter(|it| !is_miss(it)));
+        KeyResult {
+            operations: operations.len(),
+            ..check_key(&others, &Options { observe_failed_cas: false, ..options.clone() })
+        }
+    }),
+    ..CAS_REGISTER
 };
 
 /// As [`CAS_REGISTER`], but each compare-and-set mismatch also needs a linearization in which the value

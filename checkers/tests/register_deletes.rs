@@ -98,3 +98,25 @@ fn a_delete_with_a_value_is_unknown() {
     let validity = register::check(&history.operations);
     assert!(!validity.is_valid() && !validity.is_invalid(), "{validity:?}");
 }
+
+/// Without its misses, a cache is a register.
+#[test]
+fn a_cache_may_miss_but_returns_no_old_value() {
+    let (random, mut violations) = (&mut ChaCha8Rng::seed_from_u64(1), 0);
+    for case in 0..20_000 {
+        let mut operations = history(random, 8, &Value::Nil, 0.3);
+        let is_hit = |it: &Operation| it.f == Function::Read && it.output != Value::Nil;
+        if let Some(read) = operations.iter_mut().rfind(|it| is_hit(it) && case % 2 == 1) {
+            read.output = Value::Int(random.random_range(0..8));
+        }
+        let others = operations.iter().filter(|it| it.f != Function::Read || is_hit(it));
+        let holds = is_linearizable(&Vec::from_iter(others.cloned()), &Value::Nil);
+        let finding =
+            register::CACHE.run(&History { operations, ..History::default() }, &Options::default());
+        assert!(finding.validity.is_invalid() != holds && (holds || case % 2 == 1), "case {case}");
+        violations += usize::from(!holds);
+    }
+    assert!(violations > 1_000);
+    let only_misses = notation::history("0 write@x 1 0..10\n0 read@x -> nil 20..30");
+    assert_eq!(register::CACHE.run(&only_misses, &Options::default()).validity.rank(), 1);
+}

@@ -3,9 +3,10 @@
 use std::ops::Range;
 
 use super::Served;
+use super::shards::{Division, division};
 use super::storage::Split;
 use crate::availability::standard::Cell;
-use crate::availability::{Class, Level, Standard, rules_out_overload};
+use crate::availability::{Class, Level, ServiceRule, Standard, rules_out_overload};
 use crate::history::{Name, Operation, Time};
 use crate::partition::Partition;
 use crate::words::list;
@@ -25,6 +26,7 @@ pub(super) struct Cells {
     /// The share of the partition in which the host was short of CPU.
     busy_share: f64,
     pub split: Option<Split>,
+    pub division: Division,
 }
 
 /// A host that is busy on average has no time to catch up, so the whole partition counts.
@@ -73,12 +75,15 @@ impl Cells {
             (!nodes.is_empty()).then_some(nodes)
         };
         let quorum = quorum(partition, &standard.nodes, &standard.storage, &standard.voters);
+        let sides = Vec::from_iter(partition.components.iter().filter_map(with_clients));
+        let rule = ServiceRule::new(operations, std::slice::from_ref(partition));
         Cells {
-            sides: partition.components.iter().filter_map(with_clients).collect(),
+            division: division(operations, partition, &sides, (standard, &rule)),
+            sides,
             majority: quorum.and_then(with_clients),
             quorum: quorum.cloned().unwrap_or_default(),
             knows_voters: !standard.voters.is_empty() || !standard.storage.is_empty(),
-            all: standard.cells(operations, partition, classes),
+            all: standard.cells(operations, partition, classes, &rule),
             busy_share: busy_share(partition, overloads),
             split: Split::of(partition, standard),
         }
@@ -161,7 +166,7 @@ impl Cells {
         let has_served_side = self.sides.iter().any(|side| self.is_served(side));
         if self.iter().all(|cell| cell.last.level == Level::Available) {
             Served::Everyone
-        } else if has_served_side && self.iter().any(is_down) {
+        } else if has_served_side && self.iter().any(is_down) || self.division == Division::Clean {
             Served::OneSide
         } else if self.sides.iter().all(|side| self.of_side(side).any(is_down)) {
             Served::Nobody
@@ -186,7 +191,10 @@ impl Cells {
         match self.writing_sides()[..] {
             [side] if self.majority.as_ref() != Some(side) => true,
             [] | [_] => self.majority.is_some() && self.served() == Served::Nobody,
-            _ => false,
+            ref sides => {
+                self.division == Division::Clean
+                    && sides.iter().any(|it| matches!(&it[..], [node] if self.isolates(node)))
+            }
         }
     }
 }

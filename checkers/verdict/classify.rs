@@ -11,7 +11,8 @@
 //! - Every node served, linearizable all the same: Gilbert and Lynch say that this cannot be if
 //!   clients really looked across a real cut. So the harness is at fault: inconclusive.
 //! - No side served, each halted, in some partition: C, halts.
-//! - Some side served and some cell elsewhere unavailable, in each partition: CP.
+//! - Some side served and some cell elsewhere unavailable, or each key served on one side only, in each
+//!   partition: CP.
 //! - Acknowledged writes that were gone after the heal, or values of nobody, contradict it: no
 //!   client read saw them, but C is not shown. Inconclusive.
 //!
@@ -40,7 +41,7 @@ use crate::words::{count, list};
 pub enum Served {
     /// Every node, every class.
     Everyone,
-    /// At least one whole side; some cell elsewhere was unavailable.
+    /// At least one whole side, and some cell elsewhere was unavailable. Or each key on one side only.
     OneSide,
     /// No side: each has an unavailable cell.
     Nobody,

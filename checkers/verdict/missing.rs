@@ -7,6 +7,7 @@ use super::Served;
 use super::cells::Cells;
 use super::exercise::cap_silent;
 use super::probes::Sides;
+use super::shards::Division;
 use crate::availability::{Class, Level, Standard};
 use crate::history::Operation;
 use crate::partition::Partition;
@@ -101,7 +102,10 @@ impl Outlook {
         if is_neither {
             return None;
         }
-        // Each side of a sharded store serves its own keys for as long as the partition lasts.
+        if cells.division == Division::TooFew {
+            return Some(Missing::Operations);
+        }
+        // Several sides may serve in part for as long as the partition lasts.
         let is_final =
             cells.writing_sides().len() > 1 && (cells.is_majority_served() || !may_fail_over);
         // Beside a node that serves, another may still be catching up after the previous partition.

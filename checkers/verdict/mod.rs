@@ -58,6 +58,7 @@ mod missing;
 mod probes;
 mod scope;
 mod sentence;
+mod shards;
 mod storage;
 #[cfg(test)]
 mod tests;

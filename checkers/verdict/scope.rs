@@ -36,6 +36,7 @@ impl<'a> Scope<'a> {
             self.without_failover(kind).filter(|(it, _)| failover.may_follow(it))?;
         let state = match cells.sides().iter().find(|side| cells.is_served(side)) {
             Some(side) => format!("{} kept serving alone", list(side)),
+            None if cells.writing_sides().len() > 1 => "each side kept serving its own keys".into(),
             None => "no side served".into(),
         };
         Some(format!(
@@ -90,7 +91,7 @@ impl<'a> Scope<'a> {
                 |node: &&Name| !self.judged.iter().any(|(_, cells)| cells.isolates(node));
             let spared = Vec::from_iter(nodes.iter().filter(is_spared));
             return (!spared.is_empty())
-                .then(|| format!("no partition isolated {}", list(&spared)));
+                .then(|| format!("no partition left {} in a minority", list(&spared)));
         };
         let each = || self.judged.iter().map(|(_, cells)| *cells).zip(leaders.iter().copied());
         let isolates_follower = |(cells, leader): (&Cells, &Name)| {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::exercise::{Exercise, Exercised, exercised};
+use super::shards::Division;
 use super::{Decision, Evidence, Inputs, Kind, PartitionVerdict, Served};
 use crate::availability::standard::Cell;
 use crate::availability::{Answered, Class, Level, Outages};
@@ -15,6 +16,9 @@ use crate::words::{count, list, thousands};
 /// The verdict without its subject: the behaviour, a colon and a short reason.
 pub(super) fn sentence(is_single: bool, partitions: &[Exercised], decision: &Decision) -> String {
     let (behaviour, reason) = match decision.kind {
+        Kind::CP if exercised(partitions).any(|(_, cells)| cells.division == Division::Clean) => {
+            ("behaved CP", "linearizable; each key stayed available on one side only")
+        }
         Kind::CP if only_majorities_served(partitions) => {
             ("behaved CP", "linearizable; only the majority side stayed available")
         }
@@ -165,7 +169,9 @@ fn example(partitions: &[Exercised], wanted: Served) -> Option<String> {
     let served: Vec<&Name> =
         cells.sides().iter().filter(|side| cells.is_served(side)).flatten().collect();
     let mut parts = Vec::new();
-    if !served.is_empty() {
+    if cells.division == Division::Clean {
+        parts.push("each side served its own keys".into());
+    } else if !served.is_empty() {
         parts.push(format!("{} stayed available", list(&served)));
     }
     parts.extend(unavailable(cells.at_level(Level::Unavailable)));

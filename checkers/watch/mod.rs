@@ -65,6 +65,7 @@
 //! assert!(finding.validity.witness().unwrap().sentence.starts_with("Gap"));
 //! ```
 
+mod delay;
 mod matching;
 mod parse;
 mod response;
@@ -81,6 +82,7 @@ use crate::finding::{Finding, Validity};
 use crate::history::{History, Operation, Outcome, Value};
 use crate::keys::{self, KeyResult};
 use crate::words::{count, error_text, place, thousands};
+pub use delay::{Delay, delays};
 use parse::Prefix;
 pub use response::{Event, Response};
 use revisions::Revisions;

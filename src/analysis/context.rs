@@ -10,7 +10,7 @@ use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::partition::Partition;
 
 use super::checks::{CheckDef, Role, available};
-use super::diagnosis::leaders::spans;
+
 use super::evidence::Gaps;
 use super::replicas::{self, Events, Replicas};
 use super::{ClusterOutcome, CommandRun, Recorded, cap, recovery, window};
@@ -83,8 +83,12 @@ impl<'r> Context<'r> {
         let is_wanted = needs_replicas
             || plan.workload.weak_verdict().is_some() && plan.settle_limit().is_some();
         let mut replicas = (is_wanted && !reading.has_gaps()).then(compare).flatten();
-        let leaders = [spans(&recorded.topology.leaders), spans(&recorded.topology.shard_leaders)];
-        let events = Events::new(&windows, faults, &leaders.concat(), plan.workload.tcp_backoff());
+        let events = Events::of(
+            plan,
+            &windows,
+            faults,
+            [&recorded.topology.leaders, &recorded.topology.shard_leaders],
+        );
         let assessment = replicas
             .as_mut()
             .map(|it| Replicas::of(plan, &reading.history, &events, &processes.exits, it));

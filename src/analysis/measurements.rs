@@ -1,5 +1,7 @@
 //! What a run measured besides its history, for limits and for the notes on its conditions.
 
+use std::collections::BTreeSet;
+
 use splitbrain_checkers::history::History;
 
 use super::Messages;
@@ -20,6 +22,28 @@ pub(crate) struct Measurements {
 }
 
 impl Measurements {
+    /// The samples of all leaders. In a sharded cluster, `leaders` has only the one that a fault would select.
+    pub fn claims(&self) -> &[LeaderSample] {
+        if self.shard_leaders.is_empty() { &self.leaders } else { &self.shard_leaders }
+    }
+
+    /// The samples of one line of leaders: that of the cluster, or of the only shard whose leader changed.
+    pub fn succession(&self) -> Vec<LeaderSample> {
+        let denials = self.shard_leaders.iter().filter(|it| it.leader.is_none());
+        let changing = BTreeSet::from_iter(denials.map(|it| &it.node));
+        let first = |node| self.shard_leaders.iter().find(|it| it.node == node)?.leader.as_ref();
+        match changing.iter().filter_map(|it| first((*it).clone())).count() {
+            _ if self.shard_leaders.is_empty() => self.leaders.clone(),
+            1 => self
+                .shard_leaders
+                .iter()
+                .filter(|it| changing.contains(&it.node))
+                .cloned()
+                .collect(),
+            _ => Vec::new(),
+        }
+    }
+
     pub fn read(folder: &RunFolder, history: &History, topology: Topology) -> Measurements {
         Measurements {
             network: topology.network,

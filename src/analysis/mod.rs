@@ -18,7 +18,7 @@ mod course;
 mod data;
 pub(crate) mod describe;
 mod diagnosis;
-mod downtime;
+
 mod error_counts;
 mod evidence;
 pub(crate) mod exits;
@@ -97,7 +97,7 @@ pub use course::{Course, Shares};
 pub use data::*;
 pub(crate) use diagnosis::{Delivery, Exchange, find_word};
 pub use diagnosis::{Diagnosis, LeaderSpan, Messages, RowKind, SevereLines, fold};
-pub use downtime::{Downtime, downtime};
+
 pub use isolation::{Isolation, Level};
 pub(crate) use key_prefix::KeyPrefix;
 pub use limits::{Held, LimitView};

@@ -22,7 +22,13 @@ pub fn warnings(data: &RunData) -> Vec<String> {
     });
     let serial = || Overlaps::of(&data.history)?.warning();
     let doubts = || {
-        [baseline::lasting_errors(data), undecided_loss(data), serial(), untested_failover(data)]
+        [
+            baseline::lasting_errors(data),
+            undecided_loss(data),
+            serial(),
+            untested_failover(data),
+            unexplained_loss(data),
+        ]
     };
     let doubts = (data.outcome.status == Status::Pass).then(doubts).into_iter().flatten();
     let warnings = [rejected_writes::example(data), baseline::of(data).warning(), unchecked]
@@ -40,6 +46,20 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .chain(of_replicas(data))
         .chain(command)
         .collect()
+}
+
+fn unexplained_loss(data: &RunData) -> Option<String> {
+    let workload = &data.plan.workload;
+    let warning = match data.worst_loss().filter(|it| *it > Cause::Rollback)? {
+        _ if workload.checks_loss() => {
+            "lost writes were taken for a rollback, because the target reports no leader for their keys."
+        }
+        _ if workload.checks_agreement() => {
+            "no conflict or recorded leader change explains some discarded writes."
+        }
+        _ => return None,
+    };
+    Some(warning.into())
 }
 
 /// A CAP verdict has its own clause about a missing failover.
@@ -109,10 +129,7 @@ fn of_replicas(data: &RunData) -> Vec<String> {
     if let Some(unwritten) = unwritten_reads.as_ref().filter(|_| has_passed) {
         warnings.push(format!("the history has {unwritten}. Only the final values were checked."));
     }
-    if has_passed && replicas.worst_loss() >= Some(Cause::Unexplained) {
-        warnings
-            .push("no conflict or recorded leader change explains some discarded writes.".into());
-    }
+
     if let Some(gap) = blind_spot.as_ref().filter(|_| holds) {
         warnings.push(format!("{gap}. Put `settle` directly after that fault."));
     }

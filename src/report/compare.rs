@@ -26,14 +26,15 @@ const PHASES_SHOWN: usize = 8;
 const NOT_KNOWN: &str = "not known";
 const NOT_CHECKED: &str = "not asked for";
 
-/// Of each line the sentence tells the first that differs: ladder, availability, coming back, staleness,
-/// losses.
-const TOLD: [&[&str]; 5] = [
+/// The sentence names the first metric of each line that differs. Every metric is in one.
+const TOLD: [&[&str]; 7] = [
     &["ladder"],
-    &["available(majority)", "available(minority)", "failover"],
-    &["writes-back", "reads-back", "outage"],
-    &["stale", "stale-by", "versions-behind"],
-    &["lost", "made-up", "agreed"],
+    &["available(majority)", "available(minority)", "failover", "uptime", "errors"],
+    &["writes-back", "reads-back", "outage", "mttr", "outages", "elections", "leader"],
+    &["stale", "stale-by", "versions-behind", "event-delay", "propagation-p50", "propagation-max"],
+    &["lost", "made-up", "agreed", "loss-window"],
+    &["p50", "p95", "p99"],
+    &["conflicts", "messages-per-op"],
 ];
 
 /// What two runs have in common and what not.
@@ -292,6 +293,13 @@ fn from_difference(values: [&str; 2], width: usize) -> [String; 2] {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn the_sentence_can_name_every_metric() {
+        for figure in &FIGURES[1..] {
+            assert!(TOLD.concat().contains(&figure.name), "{}", figure.name);
+        }
+    }
+
     use std::time::Duration;
 
     use super::*;

@@ -58,6 +58,22 @@ pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
     data.partitions.iter().enumerate().map(row).collect()
 }
 
+/// The first fault window with the longest downtime of the cluster, or else of a node.
+pub(super) fn worst_fault(data: &RunData) -> Option<usize> {
+    let (outages, classes) = (data.outages(), &data.availability.classes);
+    let of_nodes = |class| data.availability.nodes.iter().map(move |node| (node, class));
+    let nodes = Vec::from_iter(
+        classes.iter().flat_map(of_nodes).map(|(node, class)| outages.node(node, *class)),
+    );
+    let cluster = Vec::from_iter(classes.iter().map(|class| outages.cluster(*class)));
+    (0..data.partitions.len()).min_by_key(|fault| {
+        Reverse(
+            [&cluster, &nodes]
+                .map(|all| all.iter().filter_map(|it| Some(it.get(*fault)?.total)).max()),
+        )
+    })
+}
+
 /// The sides of each fault window. Within a side of a partition, the nodes that a fault stopped and those that
 /// were down for most of the window are listed apart.
 pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {

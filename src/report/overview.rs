@@ -103,10 +103,15 @@ impl Overview {
             notes: notes(data),
             changes: Change::condensed(changes(data)),
             faults: faults(data),
-            main_fault: recording.main_violation().and_then(|it| match it.timing {
-                Timing::FinalReads => data.partitions.len().checked_sub(1),
-                timing => timing.window(),
-            }),
+            main_fault: recording
+                .main_violation()
+                .and_then(|it| match it.timing {
+                    Timing::FinalReads => data.partitions.len().checked_sub(1),
+                    timing => timing.window(),
+                })
+                .or_else(|| {
+                    data.safety_violations().is_empty().then(|| downtime::worst_fault(data))?
+                }),
             counterexample: counterexample(&recording),
         };
         overview.without(&KeyPrefix::of(data))

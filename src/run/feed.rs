@@ -55,12 +55,22 @@ impl Feed {
     }
 
     pub fn publish_leader(&self, sample: &LeaderSample) {
+        self.set_leader(sample);
+        self.publish_claim(sample);
+    }
+
+    pub fn publish_claim(&self, sample: &LeaderSample) {
+        if let Some(node) = &sample.leader {
+            self.publish(|| Event::Leader { node: node.clone(), asked: sample.asked });
+        }
+    }
+
+    pub fn set_leader(&self, sample: &LeaderSample) {
         let mut leaders = self.leaders.lock().unwrap_or_else(PoisonError::into_inner);
         leaders.current.retain(|leader| sample.node.as_ref().is_some_and(|node| node != leader));
         if let Some(node) = &sample.leader {
             leaders.current.insert(node.clone());
             leaders.last = Some(node.clone());
-            self.publish(|| Event::Leader { node: node.clone(), asked: sample.asked });
         }
     }
 

@@ -102,18 +102,7 @@ impl LeaderSampler {
                 Ok(runtime) => runtime,
                 Err(error) => return tracing::warn!("cannot sample the leader: {error}"),
             };
-            let keep = |scope: Scope, sample: LeaderSample| {
-                let recorded = match scope {
-                    Scope::Cluster => {
-                        feed.publish_leader(&sample);
-                        folder.append_leader(&sample)
-                    }
-                    Scope::Shard => folder.append_shard_leader(&sample),
-                };
-                if let Err(error) = recorded {
-                    tracing::warn!("cannot record the leader: {error}");
-                }
-            };
+            let keep = |scope: Scope, sample: LeaderSample| record(&feed, &folder, scope, &sample);
             runtime.block_on(async move {
                 let sampler = Sampler { driver: &*driver, cluster, clock, pauses, keep: &keep };
                 tokio::select! {
@@ -138,12 +127,45 @@ impl Drop for LeaderSampler {
     }
 }
 
+/// Samples each node of a simulated store on this thread.
+#[cfg(test)]
+pub(super) async fn sample_simulated(
+    plan: &RunSpec,
+    driver: &dyn Driver,
+    folder: &RunFolder,
+    clock: Clock,
+) {
+    let keep = |scope, sample| record(&Feed::default(), folder, scope, &sample);
+    let cluster = drivers::cluster(&plan.target);
+    Sampler { driver, cluster, clock, pauses: TRIGGERS, keep: &keep }.run(true, true).await;
+}
+
+fn record(feed: &Feed, folder: &RunFolder, scope: Scope, sample: &LeaderSample) {
+    match scope {
+        Scope::Cluster => feed.publish_leader(sample),
+        Scope::Selected => feed.set_leader(sample),
+        Scope::Promotion => feed.publish_claim(sample),
+        Scope::Shard => {}
+    }
+    let recorded = match scope {
+        Scope::Cluster | Scope::Selected => folder.append_leader(sample),
+        Scope::Shard | Scope::Promotion => folder.append_shard_leader(sample),
+    };
+    if let Err(error) = recorded {
+        tracing::warn!("cannot record the leader: {error}");
+    }
+}
+
 /// What a node claims to lead.
 #[derive(Clone, Copy, PartialEq)]
 enum Scope {
     Cluster,
     /// Several such claims are no split brain.
     Shard,
+    /// A shard, after it had denied leading one.
+    Promotion,
+    /// The shard whose leader a fault would select. That changes without an election.
+    Selected,
 }
 
 struct Sampler<'a> {
@@ -167,13 +189,13 @@ impl Sampler<'_> {
                 1 => {
                     follow_each(Scope::Cluster).await;
                 }
-                count @ 2.. if count < nodes.len() => {
+                count @ 2.. if count < nodes.len() || has_primary => {
                     let leader =
-                        OptionFuture::from(has_primary.then(|| self.follow(Scope::Cluster, None)));
+                        OptionFuture::from(has_primary.then(|| self.follow(Scope::Selected, None)));
                     join(leader, follow_each(Scope::Shard)).await;
                 }
                 // Multi-primary, or shards without replicas: nothing fails over.
-                2.. if !has_primary => return,
+                2.. => return,
                 _ if self.ask(None).await.leader.is_some() => {
                     self.follow(Scope::Cluster, None).await
                 }
@@ -185,11 +207,13 @@ impl Sampler<'_> {
     /// Never returns.
     async fn follow(&self, scope: Scope, node: Option<&Node>) {
         let Pauses(shortest, longest) = self.pauses;
-        let mut fastest = TIMEOUT;
+        let (mut fastest, mut has_denied) = (TIMEOUT, false);
         loop {
             let sample = self.ask(node).await;
             let took = sample.responded.since(sample.asked);
-            (self.keep)(scope, sample);
+            let is_promotion = scope == Scope::Shard && has_denied && sample.leader.is_some();
+            has_denied = sample.leader.is_none() && (has_denied || took < TIMEOUT);
+            (self.keep)(if is_promotion { Scope::Promotion } else { scope }, sample);
             fastest = fastest.min(took);
             // Connections to a paused server pile up in its accept queue.
             let pause = if took >= TIMEOUT { longest } else { fastest * PAUSE_FACTOR };
@@ -274,8 +298,9 @@ mod tests {
             let sampled = |claims| sampled(Scope::Shard, claims, true, has_primary);
             assert_eq!(sampled(&["n1", "n3"]).await, "n1:n1 n2:- n3:n3");
             assert_eq!(sampled(&["n2"]).await, "");
-            assert_eq!(sampled(&["n1", "n2", "n3"]).await, "");
+            assert_eq!(sampled(&["n1", "n2", "n3"]).await.is_empty(), !has_primary);
         }
+        assert_eq!(sampled(Scope::Selected, &["n1", "n3"], true, true).await, "-:n1 -:n1 -:n1");
     }
 
     #[tokio::test(start_paused = true)]
@@ -284,7 +309,7 @@ mod tests {
             |claims, singly, has_primary| sampled(Scope::Cluster, claims, singly, has_primary);
         assert_eq!(sampled(&["n2"], true, false).await, "n1:- n2:n2 n3:-");
         assert_eq!(sampled(&["n2"], false, false).await, "-:n2 -:n2 -:n2");
-        assert_eq!(sampled(&["n1", "n3"], true, true).await, "-:n1 -:n1 -:n1");
+        assert_eq!(sampled(&["n1", "n3"], true, true).await, "");
         assert_eq!(sampled(&["n1", "n3"], true, false).await, "");
         assert_eq!(sampled(&[], true, false).await, "");
     }

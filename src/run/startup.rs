@@ -160,6 +160,7 @@ impl<'a> Startup<'a> {
             clock,
             objects: objects
                 .with_canaries(canaries)
+                .writing_once(plan.decisions.writes_once)
                 .with_targeting(plan.workload.load.key_choice.is_targeted())
                 .into(),
             warm_up_objects: warm_up_objects.into(),

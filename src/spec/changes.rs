@@ -67,6 +67,10 @@ impl RunSpec {
     /// The changes of one workload that are known before the run.
     pub fn changes(&self) -> Vec<Change> {
         let mut all = self.decisions.changes.clone();
+        all.extend(self.decisions.writes_once.then(|| {
+            ChangeKind::Adaptation
+                .with("each `write` takes a new key, so that every lost write is counted".into())
+        }));
         all.extend(self.adaptation().map(|it| ChangeKind::Adaptation.with(it)));
         all.extend(self.emulation().map(|it| ChangeKind::Emulation.with(it)));
         all.extend(self.target.config.omitted.iter().map(|it| match it.reason {

@@ -41,6 +41,12 @@ pub(crate) struct Decisions {
     /// The run continues until it has the evidence for each claim. False in the plans up to 37b4dee.
     #[serde(skip_serializing_if = "Not::not")]
     pub awaits_evidence: bool,
+    /// The target does not declare `primary: false`. False in the plans up to cf0bbec.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub expects_leader: bool,
+    /// Each `write` of a register takes a new key, so that a limit on lost writes can be decided.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub writes_once: bool,
     /// The next fault does not wait for the replicas to agree.
     #[serde(skip_serializing_if = "Not::not")]
     pub fixed_times: bool,

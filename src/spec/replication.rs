@@ -191,6 +191,7 @@ impl WorkloadSpec {
             Some(_) if limits_loss => Patience::AllWrites,
             Some(Kind::AP) => Patience::ExceptConflicts,
             Some(_) if self.ends_nodes() => Patience::AllWrites,
+            Some(_) if self.checks_loss() => Patience::ExceptConflicts,
             _ => Patience::None,
         }
     }
@@ -257,6 +258,7 @@ impl RunSpec {
     pub fn agreement_wait(&self) -> Option<Duration> {
         let is_excused = self.may_diverge(self.workload.weak_verdict().is_some());
         let waits = self.has_canaries()
+            && self.workload.checks_agreement()
             && !self.decisions.fixed_times
             && (!is_excused || !self.diverging_faults().is_empty())
             && hunt::comparison_limit(self).is_none();
@@ -267,8 +269,12 @@ impl RunSpec {
     pub fn has_canaries(&self) -> bool {
         let RunSpec { workload, target, decisions, .. } = self;
         let is_single_object = target.warm_up.is_zero() && workload.keys == 1;
+        // Only a key with a single writer shows a loss that no conflict explains.
+        let excuses_losses = workload.checks_loss()
+            && workload.weak_verdict().is_some()
+            && workload.data_type.copies.is_some();
         decisions.watches_replicas
-            && workload.checks_agreement()
+            && (workload.checks_agreement() || excuses_losses)
             && workload.faults().next().is_some()
             && target.nodes.replicas().len() > 1
             && !target.types.is_keyless(workload.data_type)

@@ -97,6 +97,12 @@ impl LogErrors {
 }
 
 impl TargetSpec {
+    /// Whether its driver repeats a write that the server aborted, which the history does not show.
+    pub(crate) fn retries_conflicts(&self) -> bool {
+        let mut requests = self.driver_config.as_object().into_iter().flat_map(|it| it.values());
+        self.has_driver("http") && requests.any(|it| it.get("outdated").is_some())
+    }
+
     /// Whether the nodes are containers of an engine.
     pub fn has_containers(&self) -> bool {
         self.nodes.all().iter().any(|node| matches!(node.site, Site::Docker { .. }))

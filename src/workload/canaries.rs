@@ -2,13 +2,15 @@
 //!
 //! | key | written | read |
 //! | --- | --- | --- |
+//! | replicated | once, before the fault | at every replica until the fault, so that no rollback explains its loss |
 //! | unread, per node | once | only in the `settle` phase, because reads can repair |
 //! | early, per node | before the fault, and once at its start | at every replica from the heal on |
 //! | own, per node | until the heal | likewise |
 //! | shared | until the heal, by all nodes in turn | likewise |
 //! | deleted, per node | before the fault, and deleted in it, if the workload deletes | before the next fault |
 //!
-//! A canary write follows an acknowledged write of the workload, so a node that is unavailable gets none.
+//! A canary write follows an acknowledged write of the workload, so a node that is unavailable gets none. If no node
+//! gets one, the keys that the workload wrote last before the fault are watched instead.
 //!
 //! Each node makes four such writes per second. The polls count towards neither availability nor latency.
 
@@ -31,6 +33,10 @@ pub const WATCH_MARK: &str = "watch-replicas";
 
 /// The most canary keys of a run. All of them get final reads.
 const MOST_KEYS: usize = 500;
+/// The replicated keys before the first fault, which should reach every shard, and before each later one.
+const REPLICATED: (usize, usize) = (12, 1);
+/// How many of the workload's last keys stand in for the canaries.
+const RECENT: usize = 8;
 /// The most keys that are watched at a time. The newest are kept.
 const MOST_WATCHED: usize = 32;
 /// The most other keys that are compared before the next fault.
@@ -47,7 +53,7 @@ const READ_PAUSE: (Duration, Duration) = (Duration::from_millis(15), Duration::f
 
 /// How many keys to create in advance, for a type whose keys must exist before their first write.
 pub fn keys_for(faults: usize, nodes: usize) -> usize {
-    (faults * (5 * nodes + 1) + nodes).min(MOST_KEYS)
+    (faults * (5 * nodes + 1 + REPLICATED.1) + nodes + REPLICATED.0).min(MOST_KEYS)
 }
 
 pub struct Canaries {
@@ -66,6 +72,12 @@ pub struct Canaries {
     /// `None` between faults.
     fault: Option<FaultKeys>,
     watched: Vec<Watched>,
+    /// How many replicated keys the next fault still lacks, and those that it has.
+    to_replicate: usize,
+    replicated: Vec<Watched>,
+    /// The keys of the workload's latest writes between faults.
+    recent: Vec<Name>,
+    writes_once: bool,
     healed: Instant,
 }
 
@@ -76,6 +88,10 @@ struct Watched {
 }
 
 impl Watched {
+    fn new(key: Name) -> Watched {
+        Watched { key, reads: BTreeMap::new() }
+    }
+
     fn has_agreement(&self, nodes: usize) -> bool {
         self.reads.len() == nodes && agreed(self.reads.values().map(|(copy, _)| copy)).is_some()
     }
@@ -121,8 +137,17 @@ impl Canaries {
             random,
             fault: None,
             watched: Vec::new(),
+            to_replicate: REPLICATED.0,
+            replicated: Vec::new(),
+            recent: Vec::new(),
+            writes_once: false,
             healed,
         }
+    }
+
+    /// Leaves out the keys that are overwritten or deleted, and writes each own key once.
+    pub fn write_once(&mut self) {
+        self.writes_once = true;
     }
 
     /// Sets how many nodes watch the keys.
@@ -133,6 +158,7 @@ impl Canaries {
     /// Call when a fault has taken effect, or has healed while others remain. The sides may have changed, so
     /// every node needs a new unread key.
     pub fn faults_changed(&mut self) {
+        (self.to_replicate, self.replicated) = (self.to_replicate.max(REPLICATED.1), Vec::new());
         for writer in self.fault.get_or_insert_default().writers.values_mut() {
             *writer =
                 Writer { early: writer.early.take(), own: writer.own.take(), ..Writer::default() };
@@ -148,11 +174,13 @@ impl Canaries {
             .chain([shared])
             .flatten()
             .map(|it| it.name(0));
+        let new = Some(Vec::from_iter(new))
+            .filter(|it| !it.is_empty())
+            .unwrap_or_else(|| std::mem::take(&mut self.recent));
         let old = self.watched.drain(..).filter(|it| !it.has_agreement(self.nodes));
         let mut keys: Vec<Name> = old.map(|it| it.key).chain(new).collect();
         keys.drain(..keys.len().saturating_sub(MOST_WATCHED));
-        self.watched =
-            keys.iter().map(|key| Watched { key: key.clone(), reads: BTreeMap::new() }).collect();
+        self.watched = keys.iter().cloned().map(Watched::new).collect();
         self.healed = Instant::now();
         keys
     }
@@ -172,12 +200,20 @@ impl Canaries {
             Some(Keys::fixed(vec![new_key()?]))
         };
         let Some(FaultKeys { shared, turn_ends, writers }) = &mut self.fault else {
-            if let Entry::Vacant(entry) = self.to_overwrite.entry(node.clone()) {
-                return Some(request(&self.write, entry.insert(new_keys()?)));
+            if !self.writes_once {
+                if let Entry::Vacant(entry) = self.to_overwrite.entry(node.clone()) {
+                    return Some(request(&self.write, entry.insert(new_keys()?)));
+                }
+                if let (Some(_), Entry::Vacant(entry)) =
+                    (&self.delete, self.to_delete.entry(node.clone()))
+                {
+                    return Some(request(&self.write, &mut entry.insert((new_keys()?, false)).0));
+                }
             }
-            self.delete.as_ref().filter(|_| !self.to_delete.contains_key(node))?;
-            let (keys, _) = self.to_delete.entry(node.clone()).or_insert((new_keys()?, false));
-            return Some(request(&self.write, keys));
+            self.to_replicate = self.to_replicate.checked_sub(1)?;
+            let write = request(&self.write, &mut new_keys()?);
+            self.replicated.push(Watched::new(write.key.clone()));
+            return Some(write);
         };
         let (writer, now) = (writers.entry(node.clone()).or_default(), Instant::now());
         if writer.not_before.is_some_and(|time| now < time) {
@@ -194,6 +230,7 @@ impl Canaries {
         }
         let keys = match writer.writes % 2 {
             _ if is_attempt => &mut None,
+            _ if self.writes_once && writer.own.is_some() => return None,
             0 => &mut writer.own,
             _ if turn_ends.is_some_and(|time| now < time) => return None,
             _ => {
@@ -232,6 +269,10 @@ impl Canaries {
             self.untouched.insert(key.clone());
         } else {
             self.untouched.remove(key);
+            self.watched.retain(|it| it.key != *key);
+            self.recent.retain(|it| it != key);
+            self.recent.insert(0, key.clone());
+            self.recent.truncate(RECENT);
         }
     }
 
@@ -259,12 +300,19 @@ impl Canaries {
         let is_due = |it: &&Watched| {
             !it.has_agreement(self.nodes) || last_read(it) < Some(self.healed.elapsed() * 2 / 3)
         };
-        let next = self.watched.iter().filter(is_due).min_by_key(|it| last_read(it))?;
+        let next = self
+            .watched
+            .iter()
+            .chain(&self.replicated)
+            .filter(is_due)
+            .min_by_key(|it| last_read(it))?;
         self.fault.is_none().then(|| self.data_type.question(Function::ReplicaRead, &next.key))
     }
 
     fn observe(&mut self, node: &Name, key: &Name, copy: Copy) {
-        if let Some(watched) = self.watched.iter_mut().find(|it| it.key == *key) {
+        if let Some(watched) =
+            self.watched.iter_mut().chain(&mut self.replicated).find(|it| it.key == *key)
+        {
             watched
                 .reads
                 .insert(node.clone(), (copy.canonical(self.data_type), self.healed.elapsed()));
@@ -336,15 +384,28 @@ mod tests {
             }
             tokio::time::advance(WRITE_PAUSE).await;
         }
-        assert_eq!(sent, ["write k1", "write k2", "write k3", "delete k2", "write k1", "write k4"]);
+        assert_eq!(
+            sent,
+            ["write k1", "write k2", "write k3", "write k4", "delete k2", "write k1", "write k5"]
+        );
 
         for key in ["kept", "rewritten"] {
             canaries.writing(&key.into());
         }
         canaries.heal();
         canaries.writing(&"rewritten".into());
-        let expected = [["k1", "k4"], ["k2", "kept"]].map(|keys| keys.map(Name::from).to_vec());
-        assert_eq!(canaries.keys_to_compare(), expected, "k3 stays unread");
+        let expected = [["k1", "k5"], ["k2", "kept"]].map(|keys| keys.map(Name::from).to_vec());
+        assert_eq!(canaries.keys_to_compare(), expected, "k4 stays unread");
+    }
+
+    #[tokio::test]
+    async fn without_a_write_in_the_fault_the_last_keys_before_it_are_watched() {
+        let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 2, 1);
+        ["a", "b", "a"].map(Name::from).iter().for_each(|key| canaries.writing(key));
+        canaries.faults_changed();
+        assert_eq!(canaries.heal(), ["a", "b"].map(Name::from));
+        canaries.writing(&"a".into());
+        assert_eq!(canaries.keys_to_compare()[0], [Name::from("b")]);
     }
 
     #[tokio::test(start_paused = true)]
@@ -373,6 +434,7 @@ mod tests {
         let watched = canaries.heal();
         let unread = |keys: &[Name]| keys.iter().filter(|key| !watched.contains(key)).count();
         assert_eq!((watched.len(), unread(&first), unread(&second)), (5, 1, ATTEMPTS));
+        canaries.to_replicate = 0;
         assert_eq!(fault(&mut canaries).await.concat().len(), 2, "the next early keys");
 
         tokio::time::advance(Duration::from_secs(1)).await;

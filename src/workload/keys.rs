@@ -36,6 +36,8 @@ pub struct Keys {
     lasting_updates: u32,
     /// Whether keys also retire when a fault begins or ends.
     is_auto: bool,
+    /// Whether a write that would overwrite a value takes a new key instead.
+    writes_once: bool,
     /// Values count up from here.
     base: u32,
     heard: Option<Heard>,
@@ -70,6 +72,7 @@ impl Keys {
             lasting: if active > 1 { active.div_ceil(ONE_LASTING_IN) } else { 0 },
             lasting_updates: u32::MAX,
             is_auto: updates == Some(AUTO_WRITES_PER_KEY),
+            writes_once: false,
             base: 0,
             heard,
             spare: None,
@@ -91,6 +94,7 @@ impl Keys {
             updates: u32::MAX,
             lasting_updates: u32::MAX,
             is_auto: false,
+            writes_once: false,
             base: 0,
             heard: None,
             spare: Some(Vec::new()),
@@ -134,6 +138,17 @@ impl Keys {
     /// With `writes-per-key: auto`, retires this key even if it is a lasting one.
     pub(super) fn replace(&mut self, name: &Name) {
         if let Some(slot) = self.slot_of(name).filter(|_| self.is_auto) {
+            self.active[slot] = Key::new(self.fresh());
+        }
+    }
+
+    pub(super) fn write_once(&mut self) {
+        self.writes_once = true;
+    }
+
+    /// Call before a write that ignores the value. Until then, the slot's old key is still read.
+    pub(super) fn before_overwrite(&mut self, slot: usize) {
+        if self.writes_once && self.active[slot].updates > 0 {
             self.active[slot] = Key::new(self.fresh());
         }
     }

@@ -98,6 +98,15 @@ impl Objects {
         Some(self.canaries.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// If so, no write overwrites another, so that the final reads show every loss.
+    pub(crate) fn writing_once(self, writes_once: bool) -> Objects {
+        if writes_once {
+            self.lock().write_once();
+            self.canaries().into_iter().for_each(|mut it| it.write_once());
+        }
+        self
+    }
+
     /// For `key-choice: targeted`.
     pub(crate) fn with_targeting(self, is_targeted: bool) -> Objects {
         let targeting = is_targeted.then(|| Mutex::new(Targeting::new(&self.lock())));

@@ -54,6 +54,10 @@ pub struct Features {
     pub needs_prepared_driver: bool,
     /// A replica read returns a sequence, so replicas with the same elements in another order differ.
     pub is_ordered: bool,
+    /// It can give each `write` a new key.
+    pub can_write_once: bool,
+    /// Its history has subscriptions, whose events can be timed.
+    pub has_watchers: bool,
     /// The operations whose weight `hunt` may double.
     pub favoured_operations: &'static [&'static str],
     /// The `admin` operation that most bugs need. Half of the episodes of `hunt` end in it.
@@ -74,6 +78,8 @@ impl Features {
         reports_isolation: false,
         needs_prepared_driver: false,
         is_ordered: false,
+        can_write_once: false,
+        has_watchers: false,
         favoured_operations: &[],
         provoking_admin_operation: None,
     };

@@ -27,6 +27,7 @@ pub static REGISTER: DataType = DataType {
         "monotonic-writes",
         "monotonic-reads",
         "read-your-writes",
+        "cache",
     ],
     copies: Some(convergence::DataType::Register),
     request,
@@ -68,6 +69,7 @@ impl WorkloadType for Register {
             optional_operations: &["delete"],
             is_generic_load: true,
             live_check: true,
+            can_write_once: true,
             targeted_keys: true,
             consistency_ladder: true,
             favoured_operations: &["read", "write"],
@@ -96,6 +98,9 @@ impl WorkloadType for Register {
 
 /// A cas on a key of which nothing was seen yet becomes a read: there is no value that it could expect.
 fn request(keys: &mut Keys, asked: &Asked<'_>, _random: &mut dyn RngCore) -> Request {
+    if *asked.f == Function::Write {
+        keys.before_overwrite(asked.slot);
+    }
     let (slot, key) = (asked.slot, keys.name(asked.slot));
     let observed = keys.observed(slot).cloned();
     let mut next = || Value::Int(keys.update(slot).into());

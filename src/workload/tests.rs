@@ -77,7 +77,7 @@ async fn judge(data_type: &'static DataType, is_bad: bool, seed: u64) -> Validit
 async fn every_type_holds_on_good_registers_and_is_refuted_on_bad_ones() {
     let on_registers =
         |data_type: &&&DataType| **data_type == &REGISTER || data_type.on_cas.is_some();
-    for data_type in TYPES.iter().filter(on_registers) {
+    for data_type in crate::tier::sample(3, TYPES.iter().filter(on_registers)) {
         for seed in 0..10 {
             let validity = judge(data_type, false, seed).await;
             assert!(validity.is_valid(), "{}, seed {seed}: {validity:?}", data_type.name);

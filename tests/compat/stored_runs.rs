@@ -230,7 +230,12 @@ fn assert_conclusions(name: &str, exit: i32, workloads: &[&str]) {
     assert_exit(&run, &["report", "."], exit);
     for workload in workloads {
         let [current, released] = [&run, &released].map(|it| it.path().join(workload));
-        assert_eq!(conclusions(&current), conclusions(&released), "{name}");
+        let mut expected = conclusions(&released);
+        // One key of this run stayed down, and its release took another key's response for the recovery.
+        if name == "cf0bbec-cache" {
+            expected["recovery"]["time"] = json!({ "secs": 6, "nanos": 853_661_530 });
+        }
+        assert_eq!(conclusions(&current), expected, "{name}");
         let [current, released] = [current, released].map(|it| read_json(it, "summary.json"));
         for field in released.as_object().unwrap().keys() {
             assert!(current.get(field).is_some(), "{name}: summary.json lacks `{field}`");

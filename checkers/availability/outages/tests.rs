@@ -62,18 +62,18 @@ fn outages_are_listed_unless_the_partition_explains_them() {
     assert_eq!(listed(&[]), Vec::<String>::new());
     assert_eq!(
         listed(&NODES.map(|node| (node, 8_020, 8_900))),
-        ["all nodes were unavailable for 0.880 s after partition 1 healed (from 8.020 s)"]
+        ["all nodes were unavailable for 0.882 s after partition 1 healed (from 8.020 s)"]
     );
     assert_eq!(
         listed(&[("n1", 4_000, 5_000), ("n2", 4_000, 5_000), ("n3", 8_000, 8_300)]),
         [
-            "all nodes were unavailable for 1.000 s during partition 1 (from 4.000 s)",
-            "n3 was unavailable for 0.300 s after partition 1 healed (from 8.000 s)"
+            "all nodes were unavailable for 1.002 s during partition 1 (from 4.000 s)",
+            "n3 was unavailable for 0.302 s after partition 1 healed (from 8.000 s)"
         ]
     );
     assert_eq!(
         listed(&[("n2", 1_000, 1_500)]),
-        ["n2 was unavailable for 0.500 s before the first partition (from 1.000 s)"]
+        ["n2 was unavailable for 0.502 s before the first partition (from 1.000 s)"]
     );
 }
 
@@ -85,11 +85,11 @@ fn a_cluster_outage_is_listed_once_with_the_length_of_its_downtime() {
     let outages = availability.outages(&history);
     let total: Vec<&Outage> = outages.iter().filter(|outage| outage.nodes.len() == 3).collect();
     assert_eq!(total.len(), 1, "{outages:?}");
-    assert_eq!(total[0].length(), Duration::from_secs(1));
+    assert_eq!(total[0].length(), Duration::from_millis(1_002));
     let downtime = Outages::of(&history, &availability).cluster(Class::Read);
     assert_eq!((downtime[0].outages, downtime[0].total), (1, total[0].length()));
     let longest = outages.iter().map(Outage::length).max();
-    assert_eq!(longest, Some(Duration::from_millis(1_400)));
+    assert_eq!(longest, Some(Duration::from_millis(1_402)));
 }
 
 #[test]
@@ -102,10 +102,10 @@ fn the_cluster_is_down_only_while_every_node_is() {
         (cluster[0].total.as_millis(), n1[0].total.as_millis())
     };
     assert_eq!(downtime(&[]), (0, 0));
-    assert_eq!(downtime(&[("n1", 4_000, 5_000), ("n2", 6_000, 7_000)]), (0, 1_000));
-    assert_eq!(downtime(&[("n1", 4_000, 5_000), ("n2", 4_500, 7_000)]), (500, 1_000));
+    assert_eq!(downtime(&[("n1", 4_000, 5_000), ("n2", 6_000, 7_000)]), (0, 1_002));
+    assert_eq!(downtime(&[("n1", 4_000, 5_000), ("n2", 4_500, 7_000)]), (502, 1_002));
     // Operations in flight at the start of the fault belong to it. An earlier outage does not.
-    assert_eq!(downtime(&[("n1", 3_950, 5_000)]), (0, 1_050));
+    assert_eq!(downtime(&[("n1", 3_950, 5_000)]), (0, 1_052));
     assert_eq!(downtime(&[("n1", 1_000, 2_000)]), (0, 0));
 }
 

@@ -46,7 +46,7 @@ fn the_role_that_was_left_out_is_named() {
     for (leader, expected) in [
         (Some("n1"), "; no follower was isolated"),
         (Some("n2"), "; the leader was not isolated"),
-        (None, "; no partition isolated n2 and n3"),
+        (None, "; no partition left n2 and n3 in a minority"),
     ] {
         let leaders = Vec::from_iter(leader.map(|node| (ms(3000), node.into())));
         let verdict = Run { leaders, ..Run::cut(refuted(), all_ok) }.verdict();

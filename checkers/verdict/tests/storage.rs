@@ -38,7 +38,9 @@ fn one_front_end_rates_each_side_in_its_own_partition() {
         assert_eq!(verdict.kind, expected, "{}", verdict.sentence);
     }
     let sentence = one_front_end(valid(), &[UP, DOWN]).verdict().sentence;
-    for clause in ["only the majority", "no partition isolated b and c", "one side at a time"] {
+    for clause in
+        ["only the majority", "no partition left b and c in a minority", "one side at a time"]
+    {
         assert!(sentence.contains(clause), "{sentence}");
     }
 }

@@ -65,7 +65,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
     let last_probe = recovery.ok().flatten().map(|it| it.ended);
     let last_events = exits.exits.iter().map(|exit| exit.time).chain(last_probe);
     let teardown = last_events.fold(data.history.end, Time::max);
-    let leaders = leaders::spans(&data.measurements.leaders);
+    let leaders = leaders::spans(&data.measurements.succession());
     let files = LogFile::all(&data.plan.target);
     let violated = data.refuted().into_iter().take(EXCERPTS);
     let collector = |finding: &Finding| {

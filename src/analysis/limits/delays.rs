@@ -2,19 +2,16 @@
 //!
 //! A violated limit is measured again without that time, and is unknown if it could then hold.
 //!
-//! Under overload, the delay is the longest gap between two timer wakeups, or the healthy median latency
-//! minus the lowest if that is more. On a late link, it is the excess of the p99 delay. A delay that
-//! reaches the timeout or the latency bound over all hops also explains failed requests, conflicts,
-//! elections and `messages-per-op`.
+//! Under overload, the delay is the longest gap between two timer wakeups. On a late link, it is the excess
+//! of the p99 delay. A delay that reaches the timeout or the latency bound over all hops also explains failed
+//! requests, conflicts, elections and `messages-per-op`.
 //!
 //! The host is overloaded in any second in which over 10 % of timer wakeups were late or the CPUs were
 //! under 2 % idle.
 
-use std::collections::HashMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Class, Period};
 use splitbrain_checkers::history::{Operation, Time};
 
 use crate::analysis::RunData;
@@ -48,10 +45,12 @@ impl Delays {
             // The backlog outlasts its cause.
             Delay { during: during.start..during.end + length, length, cause }
         };
-        let queueing = queueing(run);
-        let host = run.measurements.overloads.iter().map(|it| {
-            delay(it.from..it.to, it.longest_gap.max(queueing), "the host was overloaded")
-        });
+
+        let host = run
+            .measurements
+            .overloads
+            .iter()
+            .map(|it| delay(it.from..it.to, it.longest_gap, "the host was overloaded"));
         let links = link_excesses(run)
             .map(|(during, excess)| delay(during, excess, "links were slower than requested"));
         let mut all: Vec<Delay> = host.chain(links).collect();
@@ -103,23 +102,6 @@ impl Delays {
         let started = self.all.iter().take_while(|it| it.during.start < interval.end);
         started.filter(|it| interval.start < it.during.end)
     }
-}
-
-/// The median latency before the first fault minus the lowest, of the worst node and class. Timers miss the
-/// queue of a server that lacks CPU time, because the scheduler prefers threads that mostly sleep.
-fn queueing(run: &RunData) -> Duration {
-    let end = run.availability.window(Period::Healthy).map_or(Time(0), |it| it.judged_to);
-    let mut cells: HashMap<_, Vec<Duration>> = HashMap::new();
-    for operation in run.history.operations.iter().filter(|it| it.answered() && it.due() < end) {
-        if let Some((class, latency)) = Class::of(&operation.f).zip(operation.latency()) {
-            cells.entry((&operation.node, class)).or_default().push(latency);
-        }
-    }
-    let spread = |mut latencies: Vec<Duration>| {
-        latencies.sort_unstable();
-        latencies[latencies.len() / 2] - latencies[0]
-    };
-    cells.into_values().map(spread).max().unwrap_or_default()
 }
 
 #[cfg(test)]

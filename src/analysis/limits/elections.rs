@@ -1,5 +1,5 @@
 //! Counts elections from the leader samples. The count is a lower bound, and is open wherever the samples could
-//! have missed one.
+//! have missed one. In a sharded cluster, it is the sum over the shards.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,10 +26,14 @@ const DENIALS: usize = 2;
 const SHOWN: usize = 3;
 
 pub(super) fn elections(run: &RunData) -> Answer {
+    let is_sharded = !run.measurements.shard_leaders.is_empty();
+    if !is_sharded && run.plan.target.traits.sharded == Some(true) {
+        return Err("the leaders of the shards were not observed".into());
+    }
     let start = run.history.operations.first().map_or(run.history.end, |first| first.invoke);
     let first_fault = run.partitions.first().map_or(Time::MAX, |window| window.commanded);
     let period = (first_fault.min(start + MARGIN), run.history.end);
-    count(&run.measurements.leaders, &run.faults, period)
+    count(run.measurements.claims(), &run.faults, period, is_sharded)
 }
 
 /// The samples of one node, or of the whole cluster.
@@ -39,11 +43,18 @@ struct Series<'a> {
     leader: Option<&'a Name>,
     /// Its prompt responses without a leader since then.
     denials: usize,
+    /// Whether it holds a term that was counted, or the first.
+    is_elected: bool,
     responded: Option<Time>,
 }
 
 /// The first leader must be known at `start`. `samples` are in the order of their responses.
-fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, Time)) -> Answer {
+fn count(
+    samples: &[LeaderSample],
+    faults: &[FaultRecord],
+    (start, end): (Time, Time),
+    is_sharded: bool,
+) -> Answer {
     let samples: Vec<&LeaderSample> = samples.iter().filter(|sample| sample.asked <= end).collect();
     let first = samples.iter().find(|it| it.leader.is_some()).ok_or("no leader was observed")?;
     let mut doubts = Vec::new();
@@ -51,15 +62,21 @@ fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, 
         doubts.push(format!("no leader was observed before {}", first.responded));
     }
     let (mut all, mut elected, mut latest) = (BTreeMap::new(), Vec::new(), None);
+    // The shards that lost their leader, less the successors.
+    let mut vacancies = 0;
     for (index, sample) in samples.iter().copied().enumerate() {
         let LeaderSample { asked, responded, node, leader } = sample;
         let series: &mut Series = all.entry(node).or_default();
         if let Some(since) = series.responded.filter(|it| asked.since(*it) > LONGEST_GAP) {
             doubts.push(format!("the leader was not sampled from {since} to {asked}"));
         }
-        series.responded = Some(*responded);
+        let is_initial = series.responded.replace(*responded).is_none() && is_sharded;
         match leader {
-            None if responded.since(*asked) < SLOW => series.denials += 1,
+            None if responded.since(*asked) < SLOW => {
+                series.denials += 1;
+                vacancies +=
+                    i32::from(series.denials == DENIALS && std::mem::take(&mut series.is_elected));
+            }
             None if is_silenced(sample, faults, Duration::ZERO) => {}
             None if is_silenced(sample, faults, STARTUP)
                 && latest.is_some_and(|it| leads_throughout(it, sample, &samples)) => {}
@@ -69,14 +86,21 @@ fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, 
             }
             Some(leader) => {
                 let is_new = series.leader != Some(leader) || series.denials >= DENIALS;
-                if is_new && latest.is_some_and(|it| outlasts(it, leader, &samples[index..])) {
-                    // A restarted node may claim its old role until it hears from the others.
-                    if !is_silenced(sample, faults, MARGIN) {
+                // A restarted node may claim its old role until it hears from the others.
+                let is_back = is_silenced(sample, faults, MARGIN);
+                if is_new
+                    && (is_back || !is_sharded)
+                    && latest.is_some_and(|it| outlasts(it, leader, &samples[index..]))
+                {
+                    if !is_back {
                         doubts.push(format!("{leader} may have been elected at {responded}"));
                     }
                 } else if is_new {
-                    elected.extend(latest.map(|_| format!("{leader} at {responded}")));
-                    latest = Some(leader);
+                    elected.extend(
+                        latest.filter(|_| !is_initial).map(|_| format!("{leader} at {responded}")),
+                    );
+                    vacancies -= i32::from(!is_initial && !is_back);
+                    (latest, series.is_elected) = (Some(leader), true);
                 } else if series.denials > 0 {
                     doubts.push(format!("{leader} may have been elected again at {responded}"));
                 }
@@ -89,7 +113,11 @@ fn count(samples: &[LeaderSample], faults: &[FaultRecord], (start, end): (Time, 
     if !all.values().all(is_current) || !all.values().any(leads) {
         doubts.push("no leader was observed at the end of the run".into());
     }
+    if is_sharded && vacancies > 0 {
+        doubts.push("the leader of another shard may have taken one over".into());
+    }
     let place = match elected.len() {
+        0 if is_sharded => "no shard got a new leader".into(),
         0 => format!("only {} led", first.leader.as_deref().unwrap_or_default()),
         1..=SHOWN => elected.join(", "),
         count => format!("{} and {} more", elected[..SHOWN].join(", "), count - SHOWN),
@@ -143,7 +171,7 @@ mod tests {
     const STEP: Duration = Duration::from_millis(200);
 
     /// A string per node, with a character per step: `L` leads, `-` does not, `?` times out, and a space is
-    /// not asked.
+    /// not asked. More than two nodes have shards.
     fn counted(nodes: &[&str], faults: &[FaultRecord]) -> (usize, Option<String>) {
         let at = |step: usize| Time(0) + STEP * step as u32;
         let mut samples = Vec::new();
@@ -157,7 +185,7 @@ mod tests {
         }
         samples.sort_by_key(|sample| sample.responded);
         let Measured { amount, open, .. } =
-            count(&samples, faults, (at(1), at(nodes[0].len()))).unwrap();
+            count(&samples, faults, (at(1), at(nodes[0].len())), nodes.len() > 2).unwrap();
         ((0..9).find(|count| amount == Amount::count(*count)).unwrap(), open)
     }
 
@@ -191,7 +219,15 @@ mod tests {
                 "{nodes:?}: {open:?}"
             );
         }
-        assert!(count(&[], &[], (Time(0), Time(1))).is_err());
+        assert!(count(&[], &[], (Time(0), Time(1)), false).is_err());
+    }
+
+    #[test]
+    fn the_leaders_of_other_shards_were_not_elected() {
+        assert_eq!(counted(&["LLL-----", "-----LLL", "LLLLLLLL"], &[]), (1, None));
+        assert_eq!(counted(&["LL----LL", "---LL---", "LLLLLLLL"], &[]), (2, None));
+        let (count, open) = counted(&["LLL-----", "--------", "LLLLLLLL"], &[]);
+        assert!(count == 0 && open.is_some_and(|it| it.contains("another shard")));
     }
 
     #[test]

@@ -21,8 +21,8 @@ use crate::support::text;
 const FRESH: Duration = Duration::from_secs(5);
 
 /// The last sample of each node, or of the whole cluster, by that time.
-fn latest(run: &RunData, time: Time) -> Vec<&LeaderSample> {
-    let known = run.measurements.leaders.iter().filter(|sample| sample.responded <= time);
+fn latest(samples: &[LeaderSample], time: Time) -> Vec<&LeaderSample> {
+    let known = samples.iter().filter(|sample| sample.responded <= time);
     known.map(|sample| (&sample.node, sample)).collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
@@ -32,7 +32,7 @@ fn claims<'a>(samples: &[&'a LeaderSample]) -> Vec<&'a Name> {
 
 /// The only node that claimed to lead at that time.
 pub(super) fn at(run: &RunData, time: Time) -> Option<&Name> {
-    let mut samples = latest(run, time);
+    let mut samples = latest(&run.measurements.leaders, time);
     samples.retain(|sample| time.since(sample.responded) <= FRESH);
     match claims(&samples)[..] {
         [leader] => Some(leader),
@@ -45,6 +45,16 @@ pub(super) fn before<'a>(run: &'a RunData, window: &Partition) -> Option<&'a Nam
     let mut nodes = run.availability.nodes.iter();
     let selected = nodes.find(|node| fault_names::isolates_primary(window, node));
     selected.or_else(|| at(run, window.commanded))
+}
+
+/// As [`before`], with the leaders of all shards.
+pub(super) fn all_before<'a>(
+    run: &'a RunData,
+    window: &Partition,
+) -> impl Iterator<Item = &'a Name> + use<'a> {
+    claims(&latest(&run.measurements.shard_leaders, window.commanded))
+        .into_iter()
+        .chain(before(run, window))
 }
 
 /// The result, and the leader or why it is unknown.
@@ -88,7 +98,7 @@ fn at_the_end(run: &RunData) -> Result<&Name, String> {
         return Err(doubt);
     }
     let end = run.history.end;
-    let samples = latest(run, end);
+    let samples = latest(run.measurements.claims(), end);
     let is_silent = |it: &LeaderSample| {
         end.since(it.responded) > MARGIN
             || it.leader.is_none() && it.responded.since(it.asked) >= SLOW

@@ -12,6 +12,7 @@ use crate::analysis::durable::{self, Durability};
 use crate::analysis::evidence::missing_work;
 use crate::spec::expect::Amount;
 use crate::support::text;
+use crate::workload::audit;
 
 /// Lost writes that are closer than this belong to one loss, even if it reaches from one fault to the next.
 const GAP: Duration = Duration::from_secs(1);
@@ -36,18 +37,33 @@ pub(crate) fn lost_writes(run: &RunData) -> Vec<u64> {
 pub(super) fn lost(run: &RunData) -> Answer {
     let found = assess(run);
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
-    let is_lower_bound = found.lost > 0 && run.plan.workload.data_type.can_hide_loss();
-    final_count(found.lost, &(writes + if is_lower_bound { ", at least" } else { "" }), found.open)
+    let bound = if most(run, &found) > found.lost { ", at least" } else { "" };
+    final_count(found.lost, &(writes + bound), found.open)
+}
+
+pub(super) fn most_lost(run: &RunData) -> Amount {
+    Amount::count(most(run, &assess(run)))
+}
+
+/// Without a visible loss, the evidence that `durable` requires stands for all writes.
+fn most(run: &RunData, found: &Durability) -> usize {
+    if found.lost == 0 {
+        0
+    } else {
+        audit::most_lost(run.plan.workload.data_type, &run.history, found.lost)
+    }
 }
 
 pub(super) fn loss_window(run: &RunData) -> Answer {
-    let Durability { lost, lost_writes, open, .. } = assess(run);
+    let found = assess(run);
+    let is_partial = found.lost_writes.len() < most(run, &found);
+    let Durability { lost, lost_writes, open, .. } = found;
     if lost == 0 {
         let place = "no acknowledged write was lost".into();
         return open.map_or(Ok(Measured { amount: Amount::ZERO, place, open: None }), Err);
     }
     let writes = text::count(lost, "lost write", "lost writes");
-    let is_partial = lost_writes.len() < lost || run.plan.workload.data_type.can_hide_loss();
+
     let indices = BTreeSet::from_iter(lost_writes);
     let operations = run.history.operations.iter().filter(|it| indices.contains(&it.index));
     let faults = Vec::from_iter(run.partitions.iter().map(|it| it.commanded..it.heal_commanded));
@@ -55,7 +71,7 @@ pub(super) fn loss_window(run: &RunData) -> Answer {
     else {
         return Err(format!("the final reads show {writes}, but do not identify any"));
     };
-    let hidden = is_partial.then(|| "this type can hide a part of a loss".to_string());
+    let hidden = is_partial.then(|| "later operations can hide a part of the loss".to_string());
     Ok(Measured {
         // A single lost write must violate `loss-window=0`.
         amount: last.since(first).max(Duration::from_nanos(1)).into(),

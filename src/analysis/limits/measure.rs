@@ -12,13 +12,13 @@ use splitbrain_checkers::partition::Proof;
 use super::delays::Delays;
 use super::elections::elections;
 use super::latency::latency;
-use super::loss::{loss_window, lost};
+use super::loss::{loss_window, lost, most_lost};
 use super::outages::{mttr, outage, outages, uptime};
 use super::propagation::propagation;
 use super::recovery::{back, failover};
 use super::scope::Scope;
 use super::shares::{conflicts, errors};
-use super::staleness::{stale, stale_by, versions_behind};
+use super::staleness::{event_delay, stale, stale_by, versions_behind};
 use crate::analysis::{Role, RunData};
 use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity};
 use crate::support::text;
@@ -50,14 +50,20 @@ impl Measured {
 
 /// Computes a metric for a part of the run.
 pub fn measure(figure: &Figure, run: &RunData, part: &Part) -> Answer {
-    measure_in(figure, run, part, LatencyWindow::default(), &Delays::default())
+    measure_in(
+        figure,
+        run,
+        &Scope::new(run, part, figure.quantity),
+        LatencyWindow::default(),
+        &Delays::default(),
+    )
 }
 
 /// As [`measure`], with the window of a latency, and without what the `delays` may have caused.
 pub(super) fn measure_in(
     figure: &Figure,
     run: &RunData,
-    part: &Part,
+    scope: &Scope,
     window: LatencyWindow,
     delays: &Delays,
 ) -> Answer {
@@ -66,7 +72,7 @@ pub(super) fn measure_in(
         true => Measured { amount: Amount::ZERO, ..measured },
         false => measured,
     };
-    let scope = &Scope::new(run, part, figure.quantity);
+
     let measured = match figure.quantity {
         Quantity::Available => available(run, scope, delays),
         Quantity::Failover => failover(run, scope, delays),
@@ -92,6 +98,7 @@ pub(super) fn measure_in(
         Quantity::Mttr => mttr(run, scope, delays),
         Quantity::Errors => errors(run, scope, delays),
         Quantity::Conflicts => conflicts(run, scope, delays),
+        Quantity::EventDelay => event_delay(run, scope, delays),
         Quantity::Leader => Err("the leader is no amount".into()),
     };
     let doubt = || scope.doubt.clone();
@@ -189,6 +196,29 @@ fn held(run: &RunData) -> Result<(&Convergence, Option<String>), String> {
 pub(super) fn lower_bound(figure: &Figure, run: &RunData, delays: &Delays) -> Option<Amount> {
     let answers = &run.replicas.as_ref().filter(|_| figure.quantity == Quantity::Agreed)?.answers;
     Some(delays.discount_within(whole(run), answers.time()?.0).into())
+}
+
+/// The worst that a metric can be, if its measured amount can be too good, and how to narrow the difference.
+pub(super) fn worst_bound(
+    figure: &Figure,
+    run: &RunData,
+    part: &Part,
+) -> Option<(Amount, &'static str)> {
+    use Quantity::{Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack};
+    match figure.quantity {
+        Lost => Some((
+            most_lost(run),
+            "use `type: set`, or run with this limit and `writes-per-key: auto`",
+        )),
+        Failover | Mttr | Outage | Outages | ReadsBack | Uptime | WritesBack => {
+            let mut scope = Scope::new(run, part, figure.quantity);
+            scope.is_widened = true;
+            let measured =
+                measure_in(figure, run, &scope, LatencyWindow::default(), &Delays::default());
+            Some((measured.ok()?.amount, "raise `rate` or use fewer `keys`"))
+        }
+        _ => None,
+    }
 }
 
 fn agreed(run: &RunData, delays: &Delays) -> Answer {

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Availability, Class, Level, Outages, Period};
+use splitbrain_checkers::availability::{Class, Level, Outages, Period};
 use splitbrain_checkers::history::{Name, Time};
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, needs_fault, worst};
 use super::scope::{Scope, isolates};
-use crate::analysis::{Downtime, RunData, downtime};
+use crate::analysis::RunData;
 use crate::spec::expect::Amount;
 use crate::support::text;
 
@@ -24,10 +24,11 @@ const SHORTEST: Duration = Duration::from_millis(100);
 
 /// An outage of one node and class, or a part of one.
 #[derive(Clone)]
-pub(super) struct Outage<'a> {
-    pub node: &'a Name,
-    pub class: Class,
-    pub during: Range<Time>,
+struct Outage<'a> {
+    node: &'a Name,
+    class: Class,
+    during: Range<Time>,
+    is_partial: bool,
     /// The end of the whole outage.
     end: Time,
     /// The last fault that had begun.
@@ -48,7 +49,8 @@ impl<'a> Outage<'a> {
                 && it.commanded <= start + run.availability.latency_bound
         });
         let note = if is_early { ", including requests in flight at the fault" } else { "" };
-        format!("{} at {} from {start}{note}", self.class, self.node)
+        let some = if self.is_partial { "some " } else { "" };
+        format!("{some}{} at {} from {start}{note}", self.class, self.node)
     }
 
     /// The parts outside these periods.
@@ -78,44 +80,37 @@ impl<'a> Outage<'a> {
     }
 }
 
-/// Every outage of the covered nodes and classes, by node, class and time.
-pub(super) fn of_each_node<'a>(run: &'a RunData, scope: &Scope) -> Vec<Outage<'a>> {
-    let mut all = Vec::new();
-    for node in &run.availability.nodes {
-        let mut classes = run.availability.classes.clone();
-        classes.retain(|class| scope.ever_covers(node, *class));
-        if classes.is_empty() {
-            continue;
-        }
-        // The list of several nodes shortens similar outages to what they share, and the rows hide some.
-        let (nodes, rows) = (vec![node.clone()], Vec::new());
-        let alone = Availability { nodes, classes, rows, ..run.availability.clone() };
-        for outage in Outages::new(&run.history, &run.partitions, &alone).list() {
-            let (during, end) = (outage.from..outage.to, outage.to);
-            let of = |class| Outage { node, class, during: during.clone(), end, fault: None };
-            all.extend(outage.classes.into_iter().map(of));
-        }
-    }
-    all.sort_by_key(|it| (it.node, it.class, it.during.start));
-    all
+fn cells(run: &RunData) -> impl Iterator<Item = (&Name, Class)> {
+    let classes = &run.availability.classes;
+    run.availability
+        .nodes
+        .iter()
+        .flat_map(move |node| classes.iter().map(move |class| (node, *class)))
 }
 
 /// The covered parts of all outages, one per fault. A node that a partition isolates is expected to be unavailable,
 /// but the majority is not.
-fn covered<'a>(run: &'a RunData, scope: &Scope) -> Result<Vec<Outage<'a>>, String> {
-    let mut cells = run.history.operations.iter().filter_map(|it| it.node.as_ref().zip(it.class()));
-    if !cells.any(|(node, class)| scope.ever_covers(node, class)) {
+fn covered<'a>(run: &'a RunData, scope: &Scope, all: &Outages) -> Result<Vec<Outage<'a>>, String> {
+    let mut used = run.history.operations.iter().filter_map(|it| it.node.as_ref().zip(it.class()));
+    if !used.any(|(node, class)| scope.ever_covers(node, class)) {
         return Err("no operation matches this limit".into());
     }
     let unexplained = |outage: Outage<'a>| {
-        let (node, class) = (outage.node, outage.class);
+        let Outage { node, class, is_partial, .. } = outage;
         let isolations = run.partitions.iter().enumerate().filter(|&(partition, window)| {
             let row = run.availability.row(Period::Cut { partition }, node, class);
-            row.is_some_and(|row| row.level == Level::Unavailable) && isolates(run, window, node)
+            row.is_some_and(|row| row.level == Level::Unavailable || is_partial)
+                && isolates(run, window, node)
         });
         outage.without(isolations.map(|(_, window)| window.began..window.heal_commanded))
     };
-    let parts = of_each_node(run, scope).into_iter().flat_map(unexplained);
+    let outages = cells(run).flat_map(|(node, class)| {
+        all.spans(node, class).into_iter().map(move |it| {
+            let (during, is_partial) = (it.from..it.to, it.is_partial());
+            Outage { node, class, during, is_partial, end: it.to, fault: None }
+        })
+    });
+    let parts = outages.flat_map(unexplained);
     let parts = parts.flat_map(|outage| outage.by_fault(run));
     Ok(parts.filter(|it| scope.covers(it.fault.unwrap_or(0), it.node, it.class)).collect())
 }
@@ -134,8 +129,9 @@ fn joined<'a>(parts: &[Outage<'a>]) -> Vec<Outage<'a>> {
 }
 
 pub(super) fn outage(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
-    let outages = joined(&covered(run, scope)?);
-    let open = ongoing(run, scope).or_else(|| cut_short(run, &outages));
+    let all = scope.outages(run);
+    let outages = joined(&covered(run, scope, &all)?);
+    let open = ongoing(&all, scope).or_else(|| cut_short(run, &outages));
     Ok(match outages.iter().max_by_key(|it| it.length(delays)) {
         Some(it) => Measured { amount: it.length(delays).into(), place: it.place(run), open },
         None => Measured { amount: Amount::ZERO, place: "no outage".into(), open },
@@ -144,20 +140,22 @@ pub(super) fn outage(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
 
 /// The most outages of which no two overlap. Simultaneous ones count once, and a long one hides no short ones.
 pub(super) fn outages(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
-    let mut outages = joined(&covered(run, scope)?);
+    let all = scope.outages(run);
+    let mut outages = joined(&covered(run, scope, &all)?);
     outages.retain(|it| it.length(delays) >= SHORTEST);
     outages.sort_by_key(|it| it.during.end);
     outages.dedup_by(|next, kept| next.during.start < kept.during.end);
     let place = outages.first().map_or("no outage".into(), |it| {
         format!("the first of {} at {} from {}", it.class, it.node, it.during.start)
     });
-    Ok(Measured { amount: Amount::count(outages.len()), place, open: ongoing(run, scope) })
+    Ok(Measured { amount: Amount::count(outages.len()), place, open: ongoing(&all, scope) })
 }
 
 /// The mean is over faults, because brief outages would lower one over outages.
 pub(super) fn mttr(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     needs_fault(run)?;
-    let running = covered(run, scope)?.into_iter().flat_map(|part| {
+    let outages = scope.outages(run);
+    let running = covered(run, scope, &outages)?.into_iter().flat_map(|part| {
         let node = part.node;
         let stops = run.faults.iter().filter(move |fault| fault.silences(node));
         part.without(stops.map(|fault| fault.began..fault.heal_commanded))
@@ -175,27 +173,33 @@ pub(super) fn mttr(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     Ok(Measured {
         amount: (total / faults.len().max(1) as u32).into(),
         place: format!("{} of {all} caused an outage", faults.len()),
-        open: ongoing(run, scope).or_else(|| cut_short(run, &joined(&running))),
+        open: ongoing(&outages, scope).or_else(|| cut_short(run, &joined(&running))),
     })
 }
 
+/// A node has no row for the window of a fault that stopped it.
 pub(super) fn uptime(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
-    let mut covered = run.availability.clone();
-    covered.rows.retain(|row| scope.covers_in(row.period, &row.node, row.class));
-    let all = downtime(&covered, |window| delays.added(window.from..window.to));
-    let open = ongoing(run, scope);
-    let measured = all.into_iter().map(|Downtime { node, class, down, of }| {
-        let milliseconds = |time: Duration| time.as_millis() as usize;
-        let amount = Amount::share(milliseconds(of - down.min(of)), milliseconds(of).max(1));
+    let (availability, outages) = (&run.availability, scope.outages(run));
+    let measured = cells(run).filter_map(|(node, class)| {
+        let counts = |period| {
+            scope.covers_in(period, node, class) && availability.row(period, node, class).is_some()
+        };
+        let (mut down, mut all) = (Duration::ZERO, Duration::ZERO);
+        for window in availability.windows.iter().filter(|it| counts(it.period)) {
+            let (time, _) = outages.within(node, class, window.from..window.to);
+            down += time.saturating_sub(delays.added(window.from..window.to));
+            all += window.to.since(window.from);
+        }
+        let amount =
+            Amount::share((all - down).as_millis() as usize, all.as_millis().max(1) as usize);
         let place = format!("{class} were down at {node} for {}", text::duration(down));
-        Ok(Measured { amount, place, open: open.clone() })
+        (!all.is_zero()).then(|| Ok(Measured { amount, place, open: ongoing(&outages, scope) }))
     });
     worst(measured, Less)
 }
 
 /// Describes an outage that had not ended when clients stopped.
-fn ongoing(run: &RunData, scope: &Scope) -> Option<String> {
-    let outages = run.outages();
+fn ongoing(outages: &Outages, scope: &Scope) -> Option<String> {
     let (node, class) =
         outages.ongoing().find(|(node, class)| scope.covers_at_the_end(node, *class))?;
     Some(format!("{class} at {node} were still down at the end; add a longer `healthy` phase"))

@@ -5,14 +5,14 @@ use std::cell::LazyCell;
 use std::cmp::Ordering::Greater;
 use std::time::Duration;
 
-use splitbrain_checkers::availability::{Class, FirstSuccess, Period, Recovery};
+use splitbrain_checkers::availability::{Class, FirstSuccess, Outages, Period, Recovery};
+use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
 use super::delays::Delays;
 use super::leader;
 use super::measure::{Answer, Measured, needs_fault, worst};
-use super::outages::of_each_node;
-use super::scope::{Scope, has_partition};
+use super::scope::{Scope, has_partition, may_depose};
 use crate::analysis::RunData;
 use crate::analysis::window::{faults_of, is_silenced};
 
@@ -28,7 +28,7 @@ fn until_served(
     recovery: &Recovery,
     since: Since,
     earlier: Duration,
-    delays: &Delays,
+    (outages, delays): (&Outages, &Delays),
 ) -> Answer {
     let &Recovery { ref node, class, partition, after_cut, after_heal } = recovery;
     let (success, period, when) = match since {
@@ -39,7 +39,12 @@ fn until_served(
     let (from, to) = run.availability.window(period).map(|it| (it.from, it.to)).unwrap_or_default();
     let amount = |time| delays.discount(from - earlier, earlier + time).into();
     match success {
-        FirstSuccess::After { time } => Ok(Measured { amount: amount(time), place, open: None }),
+        FirstSuccess::After { time } => {
+            // A widened outage can outlast the measured recovery.
+            let lasting = outages.spans(node, class).into_iter().rfind(|it| it.from <= from + time);
+            let time = lasting.map_or(time, |it| it.to.min(to).since(from).max(time));
+            Ok(Measured { amount: amount(time), place, open: None })
+        }
         FirstSuccess::NotExercised => Err(format!("there were no {place}")),
         FirstSuccess::Never { .. } => {
             let open = format!("{class} at {node} had not recovered by then");
@@ -50,14 +55,17 @@ fn until_served(
 
 pub(super) fn back(run: &RunData, scope: &Scope, class: Class, delays: &Delays) -> Answer {
     needs_fault(run)?;
-    let all = run.availability.recoveries.iter();
+    let (all, outages) = (run.availability.recoveries.iter(), scope.outages(run));
     let covered = all.filter(|it| it.class == class && scope.covers(it.partition, &it.node, class));
-    worst(covered.map(|it| until_served(run, it, Since::Heal, Duration::ZERO, delays)), Greater)
+    worst(
+        covered.map(|it| until_served(run, it, Since::Heal, Duration::ZERO, (&outages, delays))),
+        Greater,
+    )
 }
 
 pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     needs_fault(run)?;
-    let outages = LazyCell::new(|| of_each_node(run, scope));
+    let outages = scope.outages(run);
     let after_restarts =
         LazyCell::new(|| run.availability.failovers(&run.history, &run.partitions));
     let covered = run.availability.recoveries.iter().filter(|it| {
@@ -67,7 +75,7 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
     let times = covered.map(|recovery| {
         let window = &run.partitions[recovery.partition];
         if has_partition(run, window) || !stops_a_node(run, window) {
-            return until_served(run, recovery, Since::Start, Duration::ZERO, delays);
+            return until_served(run, recovery, Since::Start, Duration::ZERO, (&outages, delays));
         }
         // A restart heals as soon as it is in effect, so its failover follows the heal.
         let is_same = |it: &&Recovery| {
@@ -83,28 +91,34 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
                 false => (recovery, Since::Start, window.began),
             };
         // The fault is in effect only when the server has exited, and service may stop during its shutdown.
-        let own =
-            outages.iter().filter(|it| (it.node, it.class) == (&recovery.node, recovery.class));
-        let earlier =
-            own.map(|it| it.during.end.min(start).since(it.during.start.max(window.commanded)));
-        until_served(run, recovery, since, earlier.sum(), delays)
+        let own = outages.spans(&recovery.node, recovery.class).into_iter();
+        let earlier = own.map(|it| it.to.min(start).since(it.from.max(window.commanded)));
+        until_served(run, recovery, since, earlier.sum(), (&outages, delays))
     });
     let measured = worst(times, Greater)?;
-    let spared = || spares_the_leader(run).then(|| "no fault was seen to stop the leader".into());
-    Ok(Measured { open: measured.open.or_else(spared), ..measured })
+    Ok(Measured {
+        open: measured.open.or_else(|| spared_leader(run).map(String::from)),
+        ..measured
+    })
 }
 
 fn stops_a_node(run: &RunData, window: &Partition) -> bool {
     faults_of(&run.faults, window).any(|fault| fault.nodes.iter().any(|node| fault.silences(node)))
 }
 
-/// Whether the cluster has one leader, and no fault gave it a reason to fail over.
-fn spares_the_leader(run: &RunData) -> bool {
-    let has_leader = run.measurements.leaders.iter().any(|sample| sample.leader.is_some())
-        && run.measurements.shard_leaders.is_empty();
-    let may_depose = |window: &Partition| {
-        has_partition(run, window)
-            || leader::before(run, window).is_some_and(|it| is_silenced(&run.faults, window, it))
-    };
-    has_leader && !run.partitions.iter().any(may_depose)
+/// Why the run may have had no failover. Faults that hit every replica have hit the leader too.
+fn spared_leader(run: &RunData) -> Option<&'static str> {
+    let hits_leader =
+        |window| leader::all_before(run, window).any(|it| may_depose(run, window, it));
+    let is_hit = |node: &Name| run.partitions.iter().any(|window| may_depose(run, window, node));
+    if run.partitions.iter().any(hits_leader) || run.plan.target.nodes.replicas().iter().all(is_hit)
+    {
+        return None;
+    }
+    match run.measurements.claims().iter().any(|sample| sample.leader.is_some()) {
+        true => Some("no fault was seen to stop or isolate a leader"),
+        false => run.plan.decisions.expects_leader.then_some(
+            "the target reports no leader; add `primary`, hit each node in turn, or declare `primary: false`",
+        ),
+    }
 }

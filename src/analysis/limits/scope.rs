@@ -5,7 +5,7 @@
 //!
 //! `majority` leaves out stopped nodes, except in `reads-back` and `writes-back`.
 
-use splitbrain_checkers::availability::{Class, Period};
+use splitbrain_checkers::availability::{Class, Outages, Period};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 
@@ -25,6 +25,8 @@ pub(super) struct Scope {
     pub is_narrowed: bool,
     /// Why nodes may be missing.
     pub doubt: Option<String>,
+    /// Whether each outage is as long as the history allows.
+    pub is_widened: bool,
 }
 
 impl Scope {
@@ -65,7 +67,11 @@ impl Scope {
             windows => windows.iter().map(|window| select(Some(window))).collect(),
         };
         let is_narrowed = !part.nodes.is_empty() || part.side.is_some();
-        Scope { nodes, classes: part.classes.clone(), is_narrowed, doubt }
+        Scope { nodes, classes: part.classes.clone(), is_narrowed, doubt, is_widened: false }
+    }
+
+    pub fn outages<'a>(&self, run: &'a RunData) -> Outages<'a> {
+        if self.is_widened { run.outages().widened() } else { run.outages() }
     }
 
     pub fn covers(&self, episode: usize, node: &Name, class: Class) -> bool {
@@ -132,6 +138,15 @@ fn partial_partitions<'a>(
     window: &'a Partition,
 ) -> impl Iterator<Item = &'a FaultRecord> {
     faults_of(&run.faults, window).filter(|fault| fault.fault == PARTITION.name)
+}
+
+/// Whether the window gave the cluster a reason to replace this node as a leader.
+pub(super) fn may_depose(run: &RunData, window: &Partition, node: &Name) -> bool {
+    is_silenced(&run.faults, window, node)
+        || isolates(run, window, node)
+        || window.components.len() < 2
+            && window.cut.iter().any(|link| link.from == *node || link.to == *node)
+        || partial_partitions(run, window).any(|it| it.nodes.contains(node))
 }
 
 fn touches(run: &RunData, window: &Partition, node: &Name) -> bool {

@@ -77,5 +77,9 @@ pub(super) fn conflicts(run: &RunData, scope: &Scope, delays: &Delays) -> Answer
         Response::Mismatch => it.f == Function::Cas,
         response => response == Response::Conflict,
     };
-    share(run, &writes, "writes", conflicted, delays)
+    let mut measured = share(run, &writes, "writes", conflicted, delays)?;
+    if run.plan.target.retries_conflicts() {
+        measured.place += "; attempts that the driver retried as `outdated` are not counted";
+    }
+    Ok(measured)
 }

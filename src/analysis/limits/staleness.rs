@@ -1,4 +1,4 @@
-//! The metrics `stale`, `stale-by` and `versions-behind`.
+//! The metrics `stale`, `stale-by`, `versions-behind` and `event-delay`.
 
 use std::collections::BTreeSet;
 
@@ -6,6 +6,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Operation, Outcome, Value};
 use splitbrain_checkers::keys::split_by_key;
 use splitbrain_checkers::staleness::{StaleRead, Staleness, stale_reads};
+use splitbrain_checkers::watch;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured};
@@ -81,6 +82,22 @@ pub(super) fn versions_behind(run: &RunData, scope: &Scope, delays: &Delays) -> 
     let all = reads(run, scope)?;
     let behind = |read: &StaleRead| Amount::count(stale_count(read.behind, read, delays));
     Ok(stalest(&all, all.most_behind.as_ref(), behind))
+}
+
+pub(super) fn event_delay(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
+    let mut all = watch::delays(&run.history)?;
+    all.retain(|it| {
+        it.node.is_some_and(|node| scope.covers(episode_at(run, it.from), node, Class::Write))
+    });
+    let length = |it: &watch::Delay| delays.discount(it.from, it.length);
+    let longest = all.iter().max_by_key(|it| length(it)).ok_or("no watcher awaited an event")?;
+    let node = longest.node.map_or("", |it| it);
+    let is_open = all.iter().any(|it| it.is_ongoing) || !all.iter().any(|it| it.is_delivered);
+    Ok(Measured {
+        amount: length(longest).into(),
+        place: format!("revision {} at {node}, acknowledged at {}", longest.revision, longest.from),
+        open: is_open.then(|| "some events never arrived".into()),
+    })
 }
 
 fn stalest(

@@ -3,11 +3,14 @@
 //! Undecided agreement is excused only if no run could decide it: each key is on one node or, under a weak
 //! verdict, the driver rejects replica reads or a fault may leave a node down.
 
+use std::collections::HashSet;
+
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Reason, Source, Status, headline};
-use crate::analysis::replicas::{Cause, Replicas};
+use crate::analysis::limits::lost_writes;
+use crate::analysis::replicas::{Cause, Events};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::spec::{Assumed, Check, WEAK_VERDICTS};
 
@@ -75,21 +78,26 @@ impl<'d> Excuses<'d> {
         excuse.or(undecided.map(|kind| format!("{kind} was expected"))).ok_or(reason)
     }
 
-    /// AP excuses conflicts and recorded rollbacks. The other weak verdicts also excuse rollbacks that were not
-    /// recorded. In a run that ends nodes, a rollback cannot be distinguished from a loss in a crash.
+    /// Conflicts and rollbacks are excused. AP assumes no rollback where it can identify conflicts. In a run that
+    /// ends nodes, a rollback cannot be distinguished from a loss in a crash.
     fn of_loss(&self, result: &CheckResult) -> Ruling {
         let mut reason = self.reason(&CheckResult { anomaly: None, ..result.clone() });
         let Some(weak) = self.weak.clone() else { return Err(reason) };
         let tests_crashes =
             result.role() == Role::Durability && self.data.plan.workload.ends_nodes();
-        match self.data.replicas.as_ref().and_then(Replicas::worst_loss) {
+        let knows_conflicts = self.is_ap && self.data.replicas.is_some();
+        match self.data.worst_loss() {
             Some(Cause::Resurrection) => Err(reason),
             Some(Cause::Conflict) if self.is_ap => Ok(weak),
-            Some(Cause::Unexplained) if self.is_ap => {
+            Some(Cause::AssumedRollback | Cause::Unexplained) if knows_conflicts => {
                 reason.message += ", more than conflicts explain";
                 Err(reason)
             }
             _ if tests_crashes => Err(reason),
+            Some(Cause::Unexplained) => {
+                reason.message += ", more than conflicts and rollbacks explain";
+                Err(reason)
+            }
             _ => Ok(weak),
         }
     }
@@ -135,5 +143,26 @@ impl<'d> Excuses<'d> {
             _ => (Status::Fail, headline::violation(self.data, result)),
         };
         Reason { source: Source::Check, name: result.check.clone(), status, message }
+    }
+}
+
+impl RunData {
+    /// The least excusable cause of a loss. A type without replica reads shows no conflicts.
+    pub(crate) fn worst_loss(&self) -> Option<Cause> {
+        if let Some(replicas) = &self.replicas {
+            return replicas.worst_loss();
+        }
+        self.result(Role::Durability).filter(|it| it.validity.is_invalid())?;
+        let samples = [&self.measurements.leaders[..], &self.measurements.shard_leaders];
+        let events = Events::of(&self.plan, &self.partitions, &self.faults, samples);
+        let (lost, all) =
+            (HashSet::<u64>::from_iter(lost_writes(self)), self.history.operations.iter());
+        let cause = |write| events.rollback(write, |_| true);
+        // If the lost writes cannot be identified, they may be any.
+        all.clone()
+            .filter(|it| lost.contains(&it.index))
+            .map(cause)
+            .max()
+            .or_else(|| all.map(cause).min())
     }
 }

@@ -43,9 +43,11 @@ pub fn of(
     data_type: &DataType,
 ) -> Vec<Conflicts> {
     let lost: HashSet<u64> = finals.lost.iter().map(|it| it.write).collect();
+    let writers =
+        BTreeSet::from_iter(polls.values().flat_map(|log| &log.writes).flat_map(|it| &it.node));
     let of_window = |(fault, window): (usize, &Partition)| {
         let empty = |nodes: &Vec<Name>| SideWrites {
-            nodes: nodes.clone(),
+            nodes: nodes.iter().filter(|it| writers.contains(it)).cloned().collect(),
             acknowledged: 0,
             lost: 0,
             won: 0,

@@ -31,8 +31,8 @@ fn unexplained(plan: &RunSpec, history: &History, losses: &[Loss]) -> Option<Wit
             ". The deleting node had written or returned that value"
         }
         Cause::Resurrection => ". Every replica had applied the remove",
-        Cause::Unexplained if plan.workload.weak_verdict().is_some() => {
-            ". No conflicting write or recorded leader change explains the loss"
+        Cause::AssumedRollback | Cause::Unexplained if plan.workload.weak_verdict().is_some() => {
+            ". No conflicting write or recorded rollback explains the loss"
         }
         _ => return None,
     };

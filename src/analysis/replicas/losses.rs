@@ -11,6 +11,7 @@ use splitbrain_checkers::convergence::{Breach, Convergence, DataType, KeyState, 
 use splitbrain_checkers::history::{Name, Operation, Time, Value};
 
 use super::conflicts::{final_values, written};
+use super::members;
 use super::polls::{KeyLog, Polls};
 pub use events::Events;
 use sets::SetLog;
@@ -22,6 +23,8 @@ pub enum Cause {
     /// A conflict only if the store replaces whole objects. It is one unless a crash may be the cause instead.
     Replacement,
     Rollback,
+    /// The target reports no leader, but a fault may have replaced one.
+    AssumedRollback,
     Unexplained,
     /// A delete was undone, and not even an unrecorded failover is accepted as the reason.
     Resurrection,
@@ -61,19 +64,26 @@ pub fn of(
         let known = losses.len();
         let loss = |write, cause| Loss { key: state.key.clone(), write, cause };
         let losers = log.writes.iter().filter(|write| gone.contains(&write.index));
+        let rollback =
+            |write: &Operation| match !events.forwards_reads && was_replicated(log, state, write) {
+                true => Cause::Unexplained,
+                false => events.rollback(write, |node| holds(state, node)),
+            };
         match data_type {
             // The replicas of a diverged counter may have all updates between them.
             DataType::Counter if state.status != KeyStatus::Agreed => {}
             DataType::Counter => losses.push(loss(None, counters::cause(log, state, events))),
             DataType::Set => {
                 let set = SetLog::new(log, state, gone);
-                losses.extend(losers.map(|it| loss(Some(it.index), set.cause(it, events))));
+                losses.extend(
+                    losers.map(|it| loss(Some(it.index), set.cause(it, rollback(it), events))),
+                );
             }
             DataType::Register | DataType::Siblings => {
                 let held = final_values(state);
                 let mut winners = log.writes.clone();
                 winners.retain(|write| held.contains(written(write)));
-                let cause = |loser| of_register(log, &winners, loser, events);
+                let cause = |loser| of_register(log, &winners, loser, rollback(loser), events);
                 losses.extend(losers.map(|it| loss(Some(it.index), cause(it))));
             }
         }
@@ -102,6 +112,7 @@ fn of_register(
     log: &KeyLog<'_>,
     winners: &[&Operation],
     loser: &Operation,
+    rollback: Cause,
     events: &Events<'_>,
 ) -> Cause {
     for winner in winners {
@@ -116,10 +127,23 @@ fn of_register(
             return Cause::Conflict;
         }
     }
-    if events.may_roll_back(loser) {
-        return Cause::Rollback;
-    }
-    if loser.is_delete() { Cause::Resurrection } else { Cause::Unexplained }
+    if loser.is_delete() && rollback != Cause::Rollback { Cause::Resurrection } else { rollback }
+}
+
+/// Whether every replica returned the written value or the added element, so that any successor had it.
+fn was_replicated(log: &KeyLog<'_>, state: &KeyState, write: &Operation) -> bool {
+    let returned = |node| {
+        log.polls.iter().any(|it| {
+            Some(it.node) == node && members(&it.operation.output).contains(written(write))
+        })
+    };
+    !matches!(write.f.as_str(), "delete" | "remove")
+        && state.cells.len() > 1
+        && replicas(state).all(returned)
+}
+
+fn holds(state: &KeyState, node: &Name) -> bool {
+    state.cells.iter().any(|cell| cell.node == *node)
 }
 
 fn replicas(state: &KeyState) -> impl Iterator<Item = Option<&Name>> {

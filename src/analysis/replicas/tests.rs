@@ -28,7 +28,11 @@ fn assess(data_type: &str, lines: &str) -> Replicas {
 }
 
 fn compared(data_type: &str, lines: &str) -> (Replicas, (Convergence, Finding)) {
-    compared_with(data_type, lines, &[], &[])
+    compared_with(data_type, lines, &[], &steady_leader())
+}
+
+fn steady_leader() -> [LeaderSpan; 1] {
+    [LeaderSpan { node: "n1".into(), from: Time(0), to: Time(SETTLE) }]
 }
 
 fn compared_with(

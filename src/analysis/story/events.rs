@@ -184,6 +184,15 @@ impl Record<'_> {
         }
         let clauses = groups.iter().map(|(nodes, counts)| match *counts {
             [0, 0] => format!("{} had served nothing", self.list(nodes)),
+            // A driver may send the requests of a stopped node's clients elsewhere.
+            [reads, writes] if nodes.iter().any(|it| self.state(it, from) != Liveness::Up) => {
+                format!(
+                    "the clients of {} had completed {} and {}",
+                    self.list(nodes),
+                    text::count(reads, "read", "reads"),
+                    text::count(writes, "write", "writes")
+                )
+            }
             [reads, writes] => format!(
                 "{} had served {} and {}",
                 self.list(nodes),

@@ -3,23 +3,48 @@
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Availability, Outage, Outages};
-use splitbrain_checkers::history::Time;
+use splitbrain_checkers::history::{Operation, Time};
 
 use super::faults::{Fault, LAG};
 use super::record::Record;
 use super::{Event, EventKind};
+use crate::analysis::{CheckResult, Role, ServerFailure};
 use crate::spec::expect::Quantity;
 use crate::support::text::{self, seconds};
 
-/// The outages of a run, including those that a fault explains.
-pub(super) struct Downtimes(Vec<Outage>);
+/// Fewer failures in a row may be chance.
+const LASTING: usize = 3;
+
+/// The last success of a node that never recovered, if it had stopped serving before any fault.
+pub(super) fn hang_before_faults<'a>(
+    record: &Record<'_>,
+    result: &'a CheckResult,
+) -> Option<&'a Operation> {
+    let witness = result
+        .validity
+        .witness()
+        .filter(|_| result.role() == Role::Server(ServerFailure::NoRecovery))?;
+    let (last, fault) = (witness.operations.first()?, record.first_disturbance()?);
+    let later = record
+        .run
+        .history
+        .operations
+        .iter()
+        .filter(|it| last.invoke < it.invoke && it.invoke + LAG < fault);
+    (later.filter(|it| (&it.node, it.class()) == (&last.node, last.class())).count() >= LASTING)
+        .then_some(last)
+}
+
+/// The outages of a run, including those that a fault explains: of whole nodes, and of some of a node's requests.
+pub(super) struct Downtimes(Vec<Outage>, Vec<Outage>);
 
 impl Downtimes {
     pub fn of(record: &Record<'_>) -> Downtimes {
         let run = record.run;
         // The list leaves out the fault windows in which the rows rate a node unavailable.
         let unrated = Availability { rows: Vec::new(), ..run.availability.clone() };
-        Downtimes(Outages::new(&run.history, &run.partitions, &unrated).list())
+        let outages = Outages::new(&run.history, &run.partitions, &unrated);
+        Downtimes(outages.list(), outages.partial())
     }
 
     /// The longest one between the start of a fault and that of the next, and its length without the time in
@@ -37,15 +62,15 @@ impl Downtimes {
             };
             it.to.min(next).since(it.from.max(from))
         };
-        let outages = self.0.iter().map(|it| (it, unexplained(it)));
+        let outages = self.0.iter().chain(&self.1).map(|it| (it, unexplained(it)));
         outages.filter(|(_, length)| !length.is_zero()).max_by_key(|(_, length)| *length)
     }
 
     /// `no node served reads for 3.10 s or writes for ≥ 52.0 s`.
     pub fn event(&self, record: &Record<'_>, fault: &Fault<'_>) -> Option<Event> {
         let (outage, availability) = (self.after(record, fault)?.0, &record.run.availability);
-        let alike = self
-            .0
+        let is_partial = self.1.contains(outage);
+        let alike = if is_partial { &self.1 } else { &self.0 }
             .iter()
             .filter(|it| it.nodes == outage.nodes && it.from < outage.to && outage.from < it.to);
         let mut parts: Vec<(Vec<String>, String)> = Vec::new();
@@ -62,6 +87,11 @@ impl Downtimes {
             parts.iter().map(|(classes, length)| format!("{} for {length}", classes.join(" or ")));
         let parts = Vec::from_iter(parts);
         let mut text = match outage.nodes.len() == availability.nodes.len() {
+            _ if is_partial => format!(
+                "{} did not serve some {}",
+                record.list(&outage.nodes),
+                parts.join(" and some ")
+            ),
             true => format!("no node served {}", parts.join(" or ")),
             false => format!("{} served no {}", record.list(&outage.nodes), parts.join(" and no ")),
         };
@@ -73,7 +103,15 @@ impl Downtimes {
             text += "; no failover was observed during the fault";
         }
         // A fault also fails the operations in flight.
-        let event = Event::new(EventKind::Operations, outage.from.max(fault.began), text);
+        let event = Event::new(
+            EventKind::Operations,
+            outage.from.max(if outage.from + LAG < fault.began {
+                fault.commanded
+            } else {
+                fault.began
+            }),
+            text,
+        );
         Some(Event { until: Some(outage.to), nodes: outage.nodes.clone(), ..event })
     }
 }

@@ -9,10 +9,12 @@ use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time, Val
 
 use super::Liveness;
 use super::faults::Fault;
+use super::outage::hang_before_faults;
 use super::record::{Record, is_at};
 use super::subject::{Subject, Symptom};
 use super::values::{is_disputed, is_removal, last_seen, shows};
 use crate::analysis::describe::{is_read, is_transaction, is_write};
+use crate::analysis::replicas::Cause;
 use crate::analysis::violations::{Proof, Violation, end};
 use crate::analysis::{CheckResult, LeaderSpan, Role};
 
@@ -108,10 +110,12 @@ impl<'r> Evidence<'r> {
                 missing = Some(missed).filter(|_| rollback.is_none());
             }
             Symptom::Lost { write } => {
-                rollback = failovers
-                    .iter()
-                    .copied()
-                    .find(|it| it.fault.commanded <= subject.time && rolls_back(record, it, write));
+                let mut losses = record.run.replicas.iter().flat_map(|it| &it.losses);
+                let is_ruled_out = losses
+                    .any(|it| it.write == Some(write.index) && it.cause == Cause::Unexplained);
+                let mut earlier =
+                    failovers.iter().copied().filter(|it| it.fault.commanded <= subject.time);
+                rollback = earlier.find(|it| !is_ruled_out && rolls_back(record, it, write));
                 missing = Some(write).filter(|_| rollback.is_none());
             }
             _ => {}
@@ -359,7 +363,11 @@ fn diverges(record: &Record<'_>, subject: &Subject<'_>) -> bool {
 
 /// The time of the check's first violation, if no fault preceded it.
 pub(super) fn violated_before_faults(record: &Record<'_>, name: &str) -> Option<Time> {
-    let role = record.run.result_named(name).map(|it| it.role());
+    let result = record.run.result_named(name);
+    if let Some(last) = result.and_then(|it| hang_before_faults(record, it)) {
+        return last.complete;
+    }
+    let role = result.map(|it| it.role());
     let proves = |violation: &&Violation| match &violation.proof {
         Proof::Stale { .. } => role == Some(Role::LINEARIZABILITY),
         Proof::Witness { check, last, .. } => {

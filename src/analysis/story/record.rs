@@ -36,7 +36,7 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     pub fn of(run: &'a RunData) -> Record<'a> {
-        Record::with_samples(run, &run.measurements.leaders)
+        Record::with_samples(run, &run.measurements.succession())
     }
 
     /// The record with only these samples of who led.

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Time;
 
 use super::faults::{Fault, LAG};
 use super::order::with_concurrency;
-use super::outage::Downtimes;
+use super::outage::{Downtimes, hang_before_faults};
 use super::patterns::{Evidence, violated_before_faults};
 use super::record::Record;
 use super::subject::Subject;
@@ -90,20 +90,21 @@ pub(super) fn of_violation<'r>(
     events
 }
 
+/// A fault can have its `effect` before the injection is complete.
+fn injection(record: &Record<'_>, fault: &Fault<'_>, clues: &str, effect: Time) -> Event {
+    let event = record.fault(fault, clues);
+    match effect < event.time {
+        true => Event { time: fault.commanded, bounds: fault.commanded..fault.commanded, ..event },
+        false => event,
+    }
+}
+
 /// The steps of the first suspects. The latest of them counts the others.
 fn injections(record: &Record<'_>, faults: &[Fault<'_>], violated: Time) -> Vec<Event> {
     let clues = describe::clues(record.run);
-    let injection = |fault: &Fault<'_>| {
-        let event = record.fault(fault, &clues);
-        // A fault can have its effect before the injection is complete.
-        match violated < event.time {
-            true => {
-                Event { time: fault.commanded, bounds: fault.commanded..fault.commanded, ..event }
-            }
-            false => event,
-        }
-    };
-    let mut events = Vec::from_iter(faults.iter().take(FAULTS).map(injection));
+    let mut events = Vec::from_iter(
+        faults.iter().take(FAULTS).map(|it| injection(record, it, &clues, violated)),
+    );
     let others = faults.len() - events.len();
     if let Some(latest) = events.iter_mut().max_by_key(|it| it.time).filter(|_| others > 0) {
         let others = text::count(others, "other fault", "other faults");
@@ -132,6 +133,13 @@ fn early_violation(
     evidence: &Evidence<'_>,
 ) -> Option<Event> {
     record.first_disturbance().filter(|it| *it < subject.time)?;
+    if let Some(last) = subject.result.and_then(|it| hang_before_faults(record, it)) {
+        let event = record.operation(subject, last);
+        return Some(Event {
+            text: format!("{}, its last success of that kind", event.text),
+            ..event
+        });
+    }
     let mut checks = record.run.safety_violations();
     checks.retain(|it| {
         let fails = record.run.result_named(&it.check).is_some()
@@ -159,7 +167,12 @@ pub(super) fn of_course(record: &Record<'_>) -> Vec<Event> {
             let has_clients = record.run.plan.workload.clients > 0 && !fault.is_brief();
             let outage = downtimes.as_ref().and_then(|it| it.event(record, fault));
             let service = || has_clients.then(|| record.service(fault.began, fault.ended));
-            events.push(record.fault(fault, ""));
+            events.push(injection(
+                record,
+                fault,
+                "",
+                outage.as_ref().map_or(Time::MAX, |it| it.time),
+            ));
             events.extend(record.election_after(fault).map(|it| record.election(it)));
             events.extend(outage.or_else(service));
             events.extend(record.heal(fault));

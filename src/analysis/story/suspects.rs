@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
 
 use super::faults::{Fault, LAG};
+use super::outage::hang_before_faults;
 use super::record::{Record, is_at};
 use super::stall::Stall;
 use super::subject::Subject;
@@ -44,7 +45,8 @@ impl<'r> Suspects<'r> {
 /// A failure has no values. A process depends on the faults that are in effect, on the last one of its
 /// node, and on those that can have changed its files. The user's command depends on all.
 fn of_failure<'r>(record: &Record<'r>, subject: &Subject<'_>) -> Suspects<'r> {
-    let (time, failed) = (subject.time, subject.failed_nodes(record));
+    let hang = subject.result.and_then(|it| hang_before_faults(record, it));
+    let (time, failed) = (hang.map_or(subject.time, end), subject.failed_nodes(record));
     let nodes =
         if failed.is_empty() { record.run.plan.target.nodes.all_names() } else { failed.clone() };
     let mut faults = record.faults.clone();

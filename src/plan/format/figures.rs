@@ -69,7 +69,7 @@ const fn row(index: usize) -> Figure {
         Internal::P95 => Quantity::P95,
         Internal::P99 => Quantity::P99,
         Internal::Stale => Quantity::Stale,
-        Internal::StaleBy => Quantity::StaleBy,
+        Internal::StaleBy | Internal::EventDelay => Quantity::StaleBy,
         Internal::VersionsBehind => Quantity::VersionsBehind,
         Internal::Agreed
         | Internal::MessagesPerOp

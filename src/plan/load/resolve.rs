@@ -11,9 +11,9 @@ use crate::spec::command::UserCommand;
 use crate::spec::{Adaptation, Check, Decisions, RunSpec, expect};
 
 pub fn resolve(
-    Context { line, mut request, seed, .. }: Context,
+    Context { line, mut request, seed, is_built_in, .. }: Context,
     Inputs { workload, recipe, written, features, original, changes, member, mut mistakes, .. }: Inputs,
-    Configured { cluster, target, origin, .. }: Configured,
+    Configured { cluster, target, origin, unasked }: Configured,
     command: Option<UserCommand>,
 ) -> Result<Loaded, Mistakes> {
     let rotates = workload.as_ref().is_some_and(|read| read.value.unrotated.is_some());
@@ -56,6 +56,9 @@ pub fn resolve(
     plan.decisions = decisions::decide(&plan, features.as_deref(), built_in);
     plan.decisions.watches_replicas = true;
     plan.decisions.awaits_evidence = true;
+    plan.decisions.expects_leader =
+        unasked.is_some_and(|(recipe, settings)| !recipe.is_leaderless(&settings));
+    plan.decisions.writes_once = decisions::writes_once(&plan, is_built_in);
     let promised = recipe.promises.level(&plan.target.settings);
     plan.decisions.promised_isolation = promised.filter(|it| !plan.levels_beyond(*it).is_empty());
     let is_timed = is_finding || plan.request.time.is_some() || !may_await_recovery;

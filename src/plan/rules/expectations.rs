@@ -181,11 +181,23 @@ fn unsupported(
     let is_grow_only = matches!(workload.data_type.copies, Some(DataType::Set))
         && !removes
         && !workload.data_type.features().is_ordered;
+    let has_watchers = workload.data_type.features().has_watchers;
     let needs_leader = limit.needs_leader(cluster.database().unwrap_or_default());
     match limit.figure.quantity {
         _ if needs_leader && cluster.no_primary => Some((
             format!("{} has no known leader", cluster.description),
             "use a target that reports its leader, or remove the limit",
+        )),
+        Quantity::EventDelay if !has_watchers => {
+            Some(("the workload has no watchers".into(), "use `type: watch`"))
+        }
+        _ if limit.needs() == Needs::Linearizable && !workload.data_type.is_one_copy => Some((
+            format!("`type: {}` has no stale reads", workload.data_type.name),
+            if has_watchers {
+                "limit the delay of its events, as in `event-delay<5s`"
+            } else {
+                "use `type: register`"
+            },
         )),
         Quantity::Conflicts if !conflicts && !unclear.operations => Some((
             "the workload has neither `cas` nor transactions".into(),

@@ -3,13 +3,21 @@
 mod networks;
 
 use splitbrain_checkers::history::Name;
+use splitbrain_checkers::register::CACHE;
 
 use super::{Cluster, Problems, Subject, nodes};
 use crate::faults::{self, Capabilities, FaultSpec, InvalidOption, KINDS, NodeState};
+use crate::spec::{Check, WorkloadSpec};
 use crate::support::names::instead_of;
 
 /// `place` is the number of the fault's phase and its position there.
-pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, problems: &mut Problems) {
+pub fn check(
+    place: (usize, usize),
+    fault: &FaultSpec,
+    workload: &WorkloadSpec,
+    cluster: &Cluster,
+    problems: &mut Problems,
+) {
     let subject = Subject::Fault(place.0, place.1);
     let name = &fault.fault;
     let Some(known) = fault.kind() else {
@@ -41,14 +49,19 @@ pub fn check(place: (usize, usize), fault: &FaultSpec, cluster: &Cluster, proble
         let message = format!("`{name}` cannot affect `{node}`: it has no clients");
         return problems.add(subject, message, "a node with the role `clients`");
     }
-    if cluster.forgets && known.leaves == NodeState::Ended && hits_server {
+    let allows_misses = workload.checks.contains(&Check::Model(CACHE.name));
+    if cluster.forgets && !allows_misses && known.leaves == NodeState::Ended && hits_server {
         let target = &cluster.description;
         let mut message =
             format!("{target} keeps its data only in memory, so `{name}` always loses it");
         if cluster.may_keep_data {
             message += ". If it persists its data, use `--set keeps-data=true`";
         }
-        problems.add(subject.clone(), message, "use `pause`, `partition` or another target");
+        problems.add(
+            subject.clone(),
+            message,
+            "use `pause`, `partition` or another target, or allow misses with `check: [cache]`",
+        );
     }
     let needs = known.needs(&fault.options);
     if needs.members && !cluster.members {

@@ -191,7 +191,7 @@ pub fn problems(workload: &WorkloadSpec, unclear: Unclear, cluster: &Cluster) ->
     }
     for (number, phase) in workload.phases.iter().enumerate() {
         for (position, fault) in phase.faults().iter().enumerate() {
-            faults::check((number, position), fault, cluster, &mut problems);
+            faults::check((number, position), fault, workload, cluster, &mut problems);
             timing::check((number, position), fault, workload, cluster, &mut problems);
         }
     }

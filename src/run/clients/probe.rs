@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_checkers::history::{Function, NOT_HELD, Name, Value};
 use splitbrain_targets::driver::{Driver, Reply, Request};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -63,6 +63,11 @@ impl Beside {
                         return Err("a read returned a mismatch".into());
                     }
                     Reply::Ok(_) | Reply::Mismatch => return Ok(()),
+                    Reply::Fail(error)
+                        if error == NOT_HELD && request.f == Function::ReplicaRead =>
+                    {
+                        return Ok(());
+                    }
                     Reply::Broken(error) => return Err(error),
                     Reply::Fail(error) | Reply::Info(error) => error,
                 };

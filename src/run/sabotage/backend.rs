@@ -18,6 +18,7 @@ use crate::backend::{Backend, Enter, Handles};
 use crate::faults::Capabilities;
 use crate::faults::partition::Partitioner;
 use crate::plan::{self, Able, Registry};
+use crate::run::leaders::sample_simulated;
 use crate::run::live::fail_fast::FailFast;
 use crate::run::{Run, or_crash};
 use crate::spec::{NodeSpec, RunRequest, RunSpec};
@@ -72,6 +73,17 @@ pub async fn play(
     driver: Arc<dyn Driver>,
     firewall: Arc<dyn Partitioner>,
 ) -> Result<Recording, HarnessFault> {
+    play_sampled(plan, processes, driver, firewall, false).await
+}
+
+/// As [`play`], and records who leads if `samples_leaders`.
+pub async fn play_sampled(
+    plan: &RunSpec,
+    processes: &Processes,
+    driver: Arc<dyn Driver>,
+    firewall: Arc<dyn Partitioner>,
+    samples_leaders: bool,
+) -> Result<Recording, HarnessFault> {
     let results = tempfile::tempdir().unwrap();
     let folder = RunFolder::for_run(results.path(), plan).unwrap();
     let mut record = RunRecord {
@@ -92,7 +104,7 @@ pub async fn play(
         started: Instant::now(),
         expanded: &Expanded::of(&plan.target).unwrap(),
         folder: &folder,
-        drivers: vec![driver; plan.views().len()],
+        drivers: vec![driver.clone(); plan.views().len()],
         addresses: Default::default(),
         sweeper: None,
         progress: &Progress::Quiet,
@@ -103,7 +115,13 @@ pub async fn play(
     };
     let backend = Box::new(Simulated { processes: processes.clone(), firewall });
     let played = Box::pin(run.play_on(backend, faults, faulted));
-    record.ending = Some(LocalSet::new().run_until(played).await?);
+    let tasks = LocalSet::new();
+    tokio::select! {
+        biased;
+        ending = tasks.run_until(played) => record.ending = Some(ending?),
+        () = sample_simulated(plan, &*driver, &folder, processes.clock()), if samples_leaders => unreachable!(),
+    }
+    drop(tasks);
     folder.write_record(&record).unwrap();
     Ok(Recording { folder, results })
 }

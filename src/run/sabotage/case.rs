@@ -8,7 +8,7 @@ use rand::seq::IndexedRandom;
 use splitbrain_checkers::verdict::Kind;
 
 use super::backend::Recording;
-use crate::analysis::{Outcome, Status, judge_run};
+use crate::analysis::{Outcome, RunData, Status, judge_run};
 use crate::store::probes::Fact;
 use crate::support::error::HarnessFault;
 
@@ -22,6 +22,11 @@ pub trait Case: Debug {
     fn is_noisy(&self) -> bool;
 
     async fn play(&self, seed: u64) -> Result<Recording, HarnessFault>;
+
+    /// The metrics that differ from what the store recorded, and the limits that are needlessly unknown.
+    fn compare_figures(&self, _data: &RunData) -> [Vec<String>; 2] {
+        Default::default()
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,13 +52,14 @@ pub struct Score {
 impl Score {
     pub async fn add(&mut self, case: &impl Case, seed: u64) {
         let recording = case.play(seed).await;
-        let outcome = match &recording {
-            Ok(recording) => judge(recording),
-            Err(error) => Outcome::without_history(&error.to_string()),
+        let (outcome, [figures, limits]) = match recording.as_ref().map(judge) {
+            Ok(data) => (data.outcome.clone(), case.compare_figures(&data)),
+            Err(error) => (Outcome::without_history(&error.to_string()), Default::default()),
         };
         let truth = case.truth();
         let Outcome { status, headline, .. } = &outcome;
         let line = format!("seed {seed}: {truth:?}, and got {status:?}: {headline}\n    {case:?}");
+        let line = [&[line][..], &figures, &limits].concat().join("\n    ");
         println!("{line}");
         let is_right = match (truth, outcome.status) {
             (Truth::Broken(names), Status::Fail) => (outcome.reasons.iter())
@@ -65,12 +71,12 @@ impl Score {
         };
         let has_verdict = case.verdict().is_none_or(|kind| outcome.cap == Some(kind));
         self.runs += 1;
-        if is_right && has_verdict {
-            return;
+        if is_right && has_verdict && figures.is_empty() {
+            return self.needless_unknowns.extend((!limits.is_empty()).then_some(line));
         }
         let is_undecided = (is_right || outcome.status == Status::Unknown && recording.is_ok())
             && (has_verdict || outcome.cap.is_none());
-        if is_undecided && case.is_noisy() {
+        if is_undecided && case.is_noisy() && figures.is_empty() {
             self.needless_unknowns.push(line);
         } else {
             let kept = recording.ok().map(|it| it.results.keep());
@@ -96,7 +102,7 @@ pub async fn assert_truth(cases: impl IntoIterator<Item = impl Case>) {
     score.assert(0);
 }
 
-fn judge(Recording { folder, .. }: &Recording) -> Outcome {
+fn judge(Recording { folder, .. }: &Recording) -> RunData {
     let (data, summary) = judge_run(folder, folder.spec().unwrap()).unwrap();
     let stored = crate::analysis::recovery::replay(folder);
     let probes = folder.probes().unwrap();
@@ -108,7 +114,7 @@ fn judge(Recording { folder, .. }: &Recording) -> Outcome {
         let again = judge_run(folder, data.plan.clone()).unwrap().0;
         assert_eq!(again.outcome, data.outcome, "a stored conclusion decides the outcome");
     }
-    data.outcome
+    data
 }
 
 pub fn pick<T: Copy>(random: &mut impl Rng, choices: &[T]) -> T {

@@ -8,6 +8,7 @@ mod commands;
 mod crashes;
 mod eventual;
 mod feed;
+mod figures;
 mod gossip;
 mod harness;
 mod new_type;
@@ -15,6 +16,7 @@ mod probes;
 mod process;
 mod responses;
 mod seeds;
+mod shards;
 mod store;
 mod stories;
 mod verdicts;
@@ -166,7 +168,7 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
         // A stale response also denies a `cas` that took effect, or drops a dequeued item.
         ServesStaleData => ["set", "counter", "lock"].contains(&data_type.name),
         LosesEverything | LosesTail | LosesOneWrite => {
-            fault != Fault::Kill || !data_type.stores_data()
+            matches!(fault, Fault::Partition | Fault::Pause) || !data_type.stores_data()
         }
         // Both sides of a partition may grant a lock with any token.
         InventsAValue | DiscardsWrites => data_type.is_held(),
@@ -180,7 +182,10 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
         // The store has one copy, so no conflict explains its losses.
         let needs_conflict =
             kind == Kind::AP && data_type.copies.is_some() && sabotage != ServesStaleData;
-        let is_excused = is_implied && WEAK_VERDICTS.contains(&kind) && !needs_conflict;
+        // Nor does a rollback explain the loss of what both replicas have returned.
+        let was_replicated = sabotage == LosesEverything && data.plan.has_canaries();
+        let is_excused =
+            is_implied && WEAK_VERDICTS.contains(&kind) && !needs_conflict && !was_replicated;
         let must_pass = sabotage.must_pass(data_type.name) || is_excused;
         ((outcome.status == Status::Pass) != must_pass).then_some((kind, outcome))
     })

@@ -8,6 +8,7 @@ use rand_chacha::ChaCha8Rng;
 use super::case::Score;
 use super::crashes::CrashCase;
 use super::eventual::ApCase;
+use super::figures::ShardCase;
 use super::verdicts::CapCase;
 
 async fn assert_no_wrong_outcome(seeds: Range<u64>) {
@@ -17,11 +18,12 @@ async fn assert_no_wrong_outcome(seeds: Range<u64>) {
         // A CAP verdict takes ten times as many operations.
         match seed % 10 {
             0 => score.add(&CapCase::draw(random), seed).await,
-            1..=4 => score.add(&ApCase::draw(random), seed).await,
+            1..=3 => score.add(&ApCase::draw(random), seed).await,
+            4..=5 => score.add(&ShardCase::draw(random), seed).await,
             _ => score.add(&CrashCase::draw(random), seed).await,
         }
     }
-    score.assert(seeds.count().div_ceil(10));
+    score.assert(seeds.count().div_ceil(20));
 }
 
 /// `SPLITBRAIN_SEEDS=17..18` selects other seeds.

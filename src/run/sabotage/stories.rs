@@ -169,7 +169,8 @@ async fn assert_stories(runs: usize) -> usize {
 
 #[tokio::test(start_paused = true)]
 async fn a_story_names_the_fault_that_triggered_the_bug() {
-    assert!(assert_stories(BUGS.len()).await > BUGS.len() / 2);
+    let runs = crate::tier::size(3, BUGS.len());
+    assert!(assert_stories(runs).await > runs / 2);
 }
 
 #[tokio::test(start_paused = true)]

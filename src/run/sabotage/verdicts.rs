@@ -193,11 +193,14 @@ async fn a_run_that_cannot_get_a_verdict_waits_for_no_failover() {
     let (plan, least) = (attached_plan(design, 1, ""), Duration::from_secs(12));
     let mut unrated = plan.clone();
     unrated.workload.phases[1].set_lengths(least, least + Duration::from_secs(1));
-    for (plan, existing, reason, longest) in [
-        (&plan, unhealthy, "before the first partition", 40),
-        (&plan, Existing { leaks: true, ..sound }, "is unverified", 12),
-        (&unrated, sound, "too few", 12),
-    ] {
+    for (plan, existing, reason, longest) in tier::sample(
+        3,
+        [
+            (&plan, unhealthy, "before the first partition", 40),
+            (&plan, Existing { leaks: true, ..sound }, "is unverified", 12),
+            (&unrated, sound, "too few", 12),
+        ],
+    ) {
         let data = run_on(plan, design, Some(existing)).await;
         assert_eq!(data.outcome.status, Status::Unknown, "{:?}", data.outcome);
         assert!(data.verdict.reason.contains(reason), "{}", data.verdict.reason);
@@ -216,7 +219,7 @@ async fn a_final_verdict_waits_for_no_steady_state() {
         ..Design::default()
     };
     for (has_stale_reads, verdict, lengths) in
-        [(true, Kind::Neither, 12..20), (false, Kind::Inconclusive, 40..41)]
+        tier::sample(2, [(true, Kind::Neither, 12..20), (false, Kind::Inconclusive, 40..41)])
     {
         let design = Design { has_stale_reads, ..overloaded };
         let mut plan = plan(design, 1, "");
@@ -238,7 +241,7 @@ async fn a_final_verdict_waits_for_a_failover_only_if_the_run_can_pass() {
         stale_reads_end: Some(Duration::from_secs(4)),
         ..Design::default()
     };
-    for (expected, length) in [(None, 12..35), (Some(Kind::Neither), 40..70)] {
+    for (expected, length) in tier::sample(2, [(None, 12..35), (Some(Kind::Neither), 40..70)]) {
         let mut plan = plan(design, 1, "");
         plan.workload.expect.extend(expected.map(Expectation::Verdict));
         let data = run(&plan, design).await;
@@ -252,11 +255,14 @@ async fn a_leader_that_serves_alone_is_cp_only_after_the_wait_or_a_declaration()
     let (design, short) = (Design::default(), Duration::from_secs(40));
     let mut bounded = plan(design, 1, "");
     bounded.workload.phases[3].set_lengths(short, short);
-    for (plan, status, reason, length) in [
-        (plan(design, 1, ""), Status::Pass, "no failover within 90 s", 90..96),
-        (plan(design, 1, NO_FAILOVER), Status::Pass, "the target declares no failover", 12..35),
-        (bounded, Status::Unknown, "`--max-partition 3m`, or add `--failover=false`", 40..41),
-    ] {
+    for (plan, status, reason, length) in tier::sample(
+        3,
+        [
+            (plan(design, 1, ""), Status::Pass, "no failover within 90 s", 90..96),
+            (plan(design, 1, NO_FAILOVER), Status::Pass, "the target declares no failover", 12..35),
+            (bounded, Status::Unknown, "`--max-partition 3m`, or add `--failover=false`", 40..41),
+        ],
+    ) {
         let data = run(&plan, design).await;
         assert_eq!(data.outcome.status, status, "{:?}", data.outcome);
         assert!(data.verdict.reason.contains(reason), "{}", data.verdict.reason);
@@ -273,15 +279,18 @@ async fn background_errors_in_the_final_reads_do_not_prevent_a_pass() {
 
 #[tokio::test(start_paused = true)]
 async fn recovery_is_judged_under_load_whether_or_not_a_healthy_phase_follows() {
-    for (damage, has_healthy_phase, expected) in [
-        (None, true, None),
-        (None, false, None),
-        (Some(Damage::DeadConnections), true, Some("n3 served only")),
-        (Some(Damage::DeadConnections), false, Some("n3 served only")),
-        (Some(Damage::UnreadableKey), true, Some("stopped serving some reads (k1)")),
-        (Some(Damage::UnreadableReplica), true, Some("n3 stopped serving")),
-        (Some(Damage::RetryStorm), true, Some("the load")),
-    ] {
+    for (damage, has_healthy_phase, expected) in tier::sample(
+        4,
+        [
+            (None, true, None),
+            (None, false, None),
+            (Some(Damage::DeadConnections), true, Some("n3 served only")),
+            (Some(Damage::DeadConnections), false, Some("n3 served only")),
+            (Some(Damage::UnreadableKey), true, Some("stopped serving some reads (k1)")),
+            (Some(Damage::UnreadableReplica), true, Some("n3 stopped serving")),
+            (Some(Damage::RetryStorm), true, Some("the load")),
+        ],
+    ) {
         let design = Design { damage, catch_up: Duration::from_secs(10), ..Design::default() };
         let mut plan = plan(design, 1, "");
         plan.workload.retain_phases(|number| {

@@ -50,6 +50,7 @@ pub enum Quantity {
     Conflicts,
     Leader,
     LossWindow,
+    EventDelay,
 }
 
 impl Quantity {
@@ -88,7 +89,7 @@ pub fn may_conflict(function: &Function) -> bool {
 }
 
 /// Add new ones at the end: the first 15 are the released table.
-pub const FIGURES: [Figure; 25] = [
+pub const FIGURES: [Figure; 26] = [
     Figure {
         quantity: Quantity::Available,
         name: "available",
@@ -338,5 +339,15 @@ pub const FIGURES: [Figure; 25] = [
         worse: Greater,
         about: "longest time from the first to the last acknowledged write that a fault lost",
         example: "loss-window<1s",
+    },
+    Figure {
+        quantity: Quantity::EventDelay,
+        name: "event-delay",
+        unit: Unit::Duration,
+        takes: Takes::Nodes(Class::Write),
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "longest time from a write's acknowledgement until a watcher gets its event or an error",
+        example: "event-delay<5s",
     },
 ];

@@ -80,7 +80,8 @@ pub fn canonical<'a>(word: &str, known: &[&'a str]) -> Option<&'a str> {
 /// The aliases that [`canonical`] replaces with this name.
 pub fn aliases(name: &str, known: &[&str]) -> Vec<&'static str> {
     let entries = scopes(known).flat_map(|scope| &scope.entries);
-    let all = entries.flat_map(|entry| entry.aliases.split_whitespace());
+    let own = entries.filter(|entry| entry.names(known).contains(&name));
+    let all = own.flat_map(|entry| entry.aliases.split_whitespace());
     all.filter(|alias| *alias != name && canonical(alias, known) == Some(name)).collect()
 }
 

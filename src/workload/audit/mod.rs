@@ -20,6 +20,7 @@
 //! Locks store nothing.
 
 pub mod appends;
+mod bound;
 pub mod grants;
 pub mod queues;
 pub mod registers;
@@ -36,6 +37,7 @@ use splitbrain_targets::driver::Request;
 
 use super::final_reads::settle_start;
 use super::{DataType, WorkloadType, steps};
+pub(crate) use bound::most_lost;
 
 /// The operations on one key, each list in the order of invocation.
 #[derive(Debug, Clone, Default)]

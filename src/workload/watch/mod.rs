@@ -87,6 +87,7 @@ impl WorkloadType for Watch {
     fn features(&self) -> &Features {
         &Features {
             default_keys: Some(DEFAULT_PREFIXES),
+            has_watchers: true,
             // Most watch bugs need a compaction while watchers catch up.
             provoking_admin_operation: Some("compact"),
             ..Features::NONE

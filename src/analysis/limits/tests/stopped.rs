@@ -161,6 +161,21 @@ fn failover_is_unknown_if_only_a_follower_was_stopped() {
     // A store without a leader has none to spare.
     run.measurements.leaders.clear();
     assert_results(&run, &[("failover<1s", Valid)]);
+    run.plan.decisions.expects_leader = true;
+    assert_results(&run, &[("failover<1s", Unknown)]);
+}
+
+#[test]
+fn a_partition_must_isolate_the_leader_or_each_node_for_a_failover() {
+    let faults = [
+        ("isolate", "n2", 3_000..7_000),
+        ("isolate", "n3", 10_000..14_000),
+        ("isolate", "n1", 17_000..21_000),
+    ];
+    assert_results(&run(&faults[..2], |_| "n1", |_, _, _| false), &[("failover<1s", Unknown)]);
+    let mut each = run(&faults, |_| "", |_, _, _| false);
+    each.plan.decisions.expects_leader = true;
+    assert_results(&each, &[("failover<1s", Valid)]);
 }
 
 #[test]

@@ -6,8 +6,12 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::partition::Partition;
 
+use super::Cause;
 use crate::analysis::LeaderSpan;
+use crate::analysis::diagnosis::leaders::spans;
 use crate::faults::{self, FaultRecord, NodeState};
+use crate::spec::RunSpec;
+use crate::store::LeaderSample;
 
 #[derive(Default)]
 pub struct Events<'r> {
@@ -17,11 +21,43 @@ pub struct Events<'r> {
     /// Each clock fault, and when the true time has caught up with its timestamps.
     clock_faults: Vec<(Range<Time>, Time)>,
     leaders: Vec<LeaderSpan>,
-    /// Each leader that was replaced, and when it may have acknowledged writes.
-    terms: Vec<(Name, Range<Time>)>,
+    terms: Vec<Term>,
+    /// Until when a leader that the last fault replaced may have acknowledged writes.
+    last_term_ends: Option<Time>,
+    /// Whether `leaders` are those of all shards, or of only one of several.
+    has_all_shards: bool,
+    has_one_shard: bool,
+    /// Whether a replica read may return another node's data.
+    pub(super) forwards_reads: bool,
+}
+
+/// When a leader that was replaced may have acknowledged writes.
+struct Term {
+    leader: Name,
+    during: Range<Time>,
+    successors: Vec<Name>,
 }
 
 impl<'r> Events<'r> {
+    /// The samples are those of the cluster's leader, and of the shards' leaders.
+    pub fn of(
+        plan: &RunSpec,
+        windows: &'r [Partition],
+        faults: &[FaultRecord],
+        samples: [&[LeaderSample]; 2],
+    ) -> Events<'r> {
+        let has_all_shards = !samples[1].is_empty();
+        let has_one_shard = !has_all_shards && plan.target.traits.sharded == Some(true);
+        let leaders = spans(samples[usize::from(has_all_shards)]);
+        let events = Events::new(windows, faults, &leaders, plan.workload.tcp_backoff());
+        Events {
+            has_all_shards,
+            has_one_shard,
+            forwards_reads: !plan.inspects_replicas(),
+            ..events
+        }
+    }
+
     /// `backoff` is how long after a heal a deposed leader may take to hear of its successor.
     pub fn new(
         windows: &'r [Partition],
@@ -39,14 +75,17 @@ impl<'r> Events<'r> {
                     && other.to > span.to
                     && other.from.max(span.from) > first_fault
             });
-            let Some(replaced) = successors.map(|it| it.from.max(span.to)).min() else { continue };
+            let Some(replaced) = successors.clone().map(|it| it.from.max(span.to)).min() else {
+                continue;
+            };
             // Samples lag behind an election, and a deposed leader may not notice until after the heal.
             let from = starts().rfind(|start| *start <= span.from).unwrap_or_default();
             let window = windows.iter().rfind(|window| window.commanded <= replaced);
             let healed = window.map_or(replaced, |it| it.healed.unwrap_or(it.heal_commanded));
             let next_fault = starts().find(|start| *start > replaced).unwrap_or(Time::MAX);
             let to = next_fault.min(healed.max(replaced) + backoff);
-            terms.push((span.node.clone(), from..to));
+            let successors = successors.map(|it| it.node.clone()).collect();
+            terms.push(Term { leader: span.node.clone(), during: from..to, successors });
         }
         let clock_faults = faults.iter().filter(|fault| fault.fault == "clock").map(|fault| {
             let offset =
@@ -65,6 +104,8 @@ impl<'r> Events<'r> {
             clock_faults: clock_faults.collect(),
             leaders: leaders.to_vec(),
             terms,
+            last_term_ends: windows.last().map(|it| it.heal_commanded + backoff),
+            ..Events::default()
         }
     }
 
@@ -89,11 +130,29 @@ impl<'r> Events<'r> {
         })
     }
 
-    /// Whether a leader that was later replaced may have acknowledged the write.
-    pub(super) fn may_roll_back(&self, write: &Operation) -> bool {
-        self.terms.iter().any(|(leader, term)| {
-            term.contains(&write.invoke) && self.separating(write, leader).is_none()
-        })
+    /// The cause of a loss that is no conflict, of a write that may not have reached every replica. It is a rollback
+    /// if a replaced leader may have acknowledged it. `holds` says which nodes hold its key.
+    pub fn rollback(&self, write: &Operation, holds: impl Fn(&Name) -> bool) -> Cause {
+        let explains = |Term { leader, during, successors }: &Term| {
+            during.contains(&write.invoke)
+                && self.separating(write, leader).is_none()
+                && (!self.has_all_shards || holds(leader) && successors.iter().any(&holds))
+        };
+        // A replica that leads another shard can take this one over without a new claim.
+        let leading = self
+            .leaders
+            .iter()
+            .filter(|it| (it.from..=it.to).contains(&write.invoke) && holds(&it.node));
+        let is_hidden = self.leaders.is_empty()
+            || self.has_one_shard
+            || self.has_all_shards && leading.count() > 1;
+        match self.terms.iter().any(explains) {
+            true => Cause::Rollback,
+            false if is_hidden && Some(write.invoke) < self.last_term_ends => {
+                Cause::AssumedRollback
+            }
+            false => Cause::Unexplained,
+        }
     }
 
     /// Whether the write was acknowledged during a partition whose other side had elected a leader.

@@ -61,11 +61,11 @@ impl<'h> SetLog<'h> {
         SetLog { state, reads, winners, drops_elements, returned, seen }
     }
 
-    pub fn cause(&self, loser: &'h Operation, events: &Events<'_>) -> Cause {
-        let may_roll_back = events.may_roll_back(loser);
+    /// `rollback` is the cause if there was no conflict.
+    pub fn cause(&self, loser: &'h Operation, rollback: Cause, events: &Events<'_>) -> Cause {
         // A node may forward its clients' reads, and one that replaces whole sets can lack an
         // element without having applied its remove.
-        let trusts_clients = !may_roll_back && !self.drops_elements;
+        let trusts_clients = rollback != Cause::Rollback && !self.drops_elements;
         if is_remove(loser) && self.is_applied_everywhere(loser, trusts_clients) {
             return Cause::Resurrection;
         }
@@ -80,7 +80,7 @@ impl<'h> SetLog<'h> {
         if self.winners.iter().any(overwrites) {
             return Cause::Replacement;
         }
-        if may_roll_back { Cause::Rollback } else { Cause::Unexplained }
+        rollback
     }
 
     fn conflict(&self, winner: &'h Operation, loser: &'h Operation) -> bool {

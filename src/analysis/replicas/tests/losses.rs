@@ -45,7 +45,8 @@ fn a_clock_fault_reorders_writes_but_drops_none() {
         let clock =
             FaultRecord { fault: "clock".into(), commanded, healed, ..cost::tests::slow(0, 0) };
         let lines = format!("1 write@k 1 10..11\n3 read@k -> 1 20..21\n{node} write@k 2 120..121");
-        let (replicas, _) = compared_with("register", &ending_in(&lines, state), &[clock], &[]);
+        let (replicas, _) =
+            compared_with("register", &ending_in(&lines, state), &[clock], &steady_leader());
         assert_eq!(replicas.worst_loss(), Some(expected), "n{node}, {from}, {state}");
     }
 }
@@ -133,6 +134,33 @@ fn only_the_writes_that_reached_a_replaced_leader_are_rolled_back() {
 }
 
 #[test]
+fn no_rollback_explains_the_loss_of_what_every_replica_had() {
+    let leaders = [("n3", 1, 90), ("n1", 150, 900)].map(|(node, from, to)| LeaderSpan {
+        node: node.into(),
+        from: Time(from),
+        to: Time(to),
+    });
+    for (data_type, f, state) in
+        [("register", "write", "1"), ("set", "add", "[1]"), ("counter", "add", "1")]
+    {
+        for (read, leaders, expected) in [
+            ("read", &leaders[..], Rollback),
+            ("read", &[], Cause::AssumedRollback),
+            ("replica-read", &leaders, Unexplained),
+            ("replica-read", &[], Unexplained),
+        ] {
+            let lines =
+                ending_in(&format!("3 {f}@k 1 10..11{}", everywhere(read, state, 20)), "nil");
+            assert_eq!(
+                compared_with(data_type, &lines, &[], leaders).0.worst_loss(),
+                Some(expected),
+                "{data_type}"
+            );
+        }
+    }
+}
+
+#[test]
 fn an_update_of_a_set_or_counter_is_lost_only_to_a_concurrent_one() {
     for (data_type, more, state, expected) in [
         ("set", "3 add@k 2 120..121", "[1]", Unexplained),
@@ -180,7 +208,7 @@ fn each_verdict_excuses_its_own_losses_and_the_headline_counts_them() {
     data.plan.workload.data_type = crate::workload::find("set").unwrap();
     for (more, statuses) in [
         (concurrent.to_string(), [Pass; 3]),
-        ("1 add@k 2 35..36".into(), [Fail, Pass, Pass]),
+        ("1 add@k 2 35..36".into(), [Fail; 3]),
         (everywhere("read", "[2]", 50) + concurrent, [Fail; 3]),
     ] {
         let (replicas, (finals, convergent)) =

@@ -255,6 +255,18 @@ fn a_crash_follows_no_fault_that_was_over_on_another_node() {
 }
 
 #[test]
+fn a_node_that_hung_before_the_first_fault_needs_none() {
+    let operations = "1 write 1 20..21; 1 write 2 30..40; 1 write 3 41..50; 1 write 4 51..60; 1 write 5 300..310";
+    for (start, faults) in [(200, &[][..]), (25, &[25])] {
+        let mut scene = Scene::in_tenths(operations).has("pause", &["n1"], start..220);
+        scene.0.history.operations[1..].iter_mut().for_each(|it| it.outcome = Outcome::Info);
+        let scene = scene.violates("recovers", &[0, 4]);
+        assert_eq!(scene.faults(), faults, "{:#?}", scene.texts());
+        assert_eq!(needs_no_fault(&scene.0, "recovers"), faults.is_empty());
+    }
+}
+
+#[test]
 fn a_failed_run_tells_its_outage_and_that_it_had_not_ended() {
     let mut run = synthetic::consistent();
     let start = run.partitions[1].began + Duration::from_secs(2);

@@ -70,12 +70,20 @@ impl Case<'_> {
         })
     }
 
-    pub(super) fn cannot_time_a_loss(&self) -> Option<String> {
-        let data_type = self.plan.workload.data_type;
-        let allows_some = self.limit.bound > Amount::ZERO;
-        (self.is(&[Quantity::LossWindow]) && allows_some && data_type.can_hide_loss()).then(|| {
+    pub(super) fn cannot_bound_a_loss(&self) -> Option<String> {
+        let (data_type, limit) = (self.plan.workload.data_type, self.limit);
+        let allows_some = limit.is_upper() && limit.allows(Amount::count(1));
+        let is_hidden = data_type.can_hide_loss() && !self.plan.decisions.writes_once;
+        let effect = match limit.figure.quantity {
+            Quantity::LossWindow => "passes only if nothing is lost",
+            Quantity::Lost if data_type.properties().overwrites => {
+                "counts every overwritten write as possibly lost once any is lost"
+            }
+            _ => return None,
+        };
+        (allows_some && is_hidden).then(|| {
             format!(
-                "passes only if nothing is lost: `type: {}` can hide a part of a loss. Use `type: set`",
+                "{effect}: `type: {}` can hide a part of a loss. Use `type: set`",
                 data_type.name
             )
         })

@@ -60,16 +60,15 @@ impl Case<'_> {
         })
     }
 
-    /// The faults stop some nodes by name or at random.
+    /// The faults hit some nodes by name or at random.
     pub(super) fn may_miss_the_leader(&self) -> Option<String> {
-        let is_stopped =
-            |node: &Name| self.hits.iter().any(|hit| hit.stops() && hit.nodes.contains(node));
-        let is_aimed = |hit: &Hit| hit.is_partition() || (hit.stops() && hit.leader.is_some());
-        let may_miss = !self.hits.iter().any(is_aimed)
-            && !self.plan.target.nodes.database_names().iter().all(is_stopped);
+        let hits = || self.hits.iter().filter(|hit| hit.stops() || hit.is_partition());
+        let is_hit = |node: &Name| hits().any(|hit| hit.nodes.contains(node));
+        let may_miss = self.plan.decisions.expects_leader
+            && hits().all(|hit| hit.leader.is_none())
+            && !self.plan.target.nodes.replicas().iter().all(is_hit);
         (self.is(&[Quantity::Failover]) && may_miss).then(|| {
-            "is unknown if the store has a leader and no fault happens to stop it. `kill: leader` selects it"
-                .into()
+            "is unknown unless a fault is seen to hit the leader. `kill: leader` selects it".into()
         })
     }
 }

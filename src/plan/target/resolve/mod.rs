@@ -39,6 +39,11 @@ const DEFAULT_WARM_UP: Duration = Duration::from_secs(1);
 const DEFAULT_FAILOVER_ALLOWANCE: Duration = Duration::from_secs(5);
 
 impl Recipe {
+    /// Whether it has `primary: false`. Asking a driver that finds no leader sets that too.
+    pub(crate) fn is_leaderless(&self, settings: &Settings) -> bool {
+        self.effective(settings).primary == Some(false)
+    }
+
     /// What `targets install` installs: the recipe's `needs`, and those of particular settings that have
     /// a source and do not compete with another build for their name.
     pub(crate) fn installable_needs(&self) -> Vec<Need> {

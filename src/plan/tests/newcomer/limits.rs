@@ -29,10 +29,10 @@ fn planned(phases: &str, fields: &str, target: &str) -> RunSpec {
 
 #[test]
 fn the_flag_the_file_and_the_schema_accept_every_listed_metric() {
-    use Quantity::{MessagesPerOp, PropagationMax, PropagationP50};
-    let general = FIGURES
-        .iter()
-        .filter(|it| !matches!(it.quantity, MessagesPerOp | PropagationMax | PropagationP50));
+    use Quantity::{EventDelay, MessagesPerOp, PropagationMax, PropagationP50};
+    let general = FIGURES.iter().filter(|it| {
+        !matches!(it.quantity, EventDelay | MessagesPerOp | PropagationMax | PropagationP50)
+    });
     let listed = general.map(|it| it.example).chain(ALIASES.iter().map(|it| it.example));
     let schema = schema(Kind::Workload, &[]);
     for limit in listed.chain(["staleness<1%", "lost_writes=0", "median<5ms", "leader!=initial"]) {
@@ -151,7 +151,7 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
         (KILL, "expect: lost<1s", "cannot matter", "expect: lost=0s"),
         (
             KILL,
-            "check: eventual\nexpect: lost<1s",
+            "keys: 5\ncheck: eventual\nexpect: lost<1s",
             "`type: set`",
             "check: eventual\nexpect: lost<9",
         ),
@@ -197,6 +197,16 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
         );
         assert_eq!(lines(clear), [""; 0], "{clear}");
     }
+}
+
+#[test]
+fn the_advice_for_a_silent_watch_and_a_restarted_cache_works() {
+    let watch = |limit| plan(&file(ISOLATE, limit).replace("register", "watch"), "etcd", &[]);
+    assert!(watch("expect: stale-by<5s").unwrap_err().to_string().contains("event-delay<5s"));
+    assert!(watch("expect: event-delay<5s").is_ok());
+    let cache = |check| plan(&file("{ restart: n1, for: 1s }", check), "memcached", &[]);
+    assert!(cache("").unwrap_err().to_string().contains("[cache]"));
+    cache("check: [cache]").unwrap();
 }
 
 #[test]

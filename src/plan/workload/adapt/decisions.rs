@@ -6,7 +6,9 @@ use super::{REMOVE, audit, faults_needing_leader};
 use crate::document::source::Source;
 use crate::plan::workload::{Draft, fault_flag, maelstrom};
 use crate::plan::yaml::fields::Reader;
+use crate::spec::expect::{self, Amount, Needs};
 use crate::spec::{Adaptation, Check, Decisions, RunSpec, WorkloadSpec};
+use crate::workload::AUTO_WRITES_PER_KEY;
 
 /// A property of a workload as it was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,4 +105,16 @@ fn flags_have_roles(plan: &RunSpec) -> bool {
     let faults: Vec<_> = plan.request.fault.iter().map(|text| (text.clone(), 0..0)).collect();
     fault_flag::put(&Reader::new(&Source::new("--fault", "")), &faults, &mut draft, false);
     has_roles(&draft.workload)
+}
+
+/// Whether a limit allows some lost writes, and the user has left the choice of registers to the run. Staleness
+/// shows only on keys that are overwritten.
+pub fn writes_once(plan: &RunSpec, is_built_in: bool) -> bool {
+    let workload = &plan.workload;
+    let limits = || expect::limits(&workload.expect);
+    workload.data_type.features().can_write_once
+        && workload.writes_per_key.is_some_and(|it| it == AUTO_WRITES_PER_KEY || is_built_in)
+        && limits()
+            .any(|it| it.figure.quantity.is_loss() && it.is_upper() && it.allows(Amount::count(1)))
+        && limits().all(|it| it.needs() != Needs::Linearizable)
 }

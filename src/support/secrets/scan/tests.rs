@@ -162,7 +162,7 @@ fn any_part_of_a_text_has_valid_places() {
     let text = "ö=\"pw\\ö'; password: '''é\n token=${A:-ü} <a key='pw' value=\"ß\"> a://ä:ö@ü -p\\\"é\n\
         mysql -pö curl -u ä:ü password = |\r\n  é\r\n`pw`=[ö] \\'é\\' AUTH ö";
     let borders = Vec::from_iter(text.char_indices().map(|(at, _)| at));
-    for (index, &start) in borders.iter().enumerate() {
+    for (index, &start) in crate::tier::sample(8, borders.iter().enumerate()) {
         for part in borders[index..].iter().map(|&end| &text[start..end]) {
             for dialect in [Dialect::Shell, Dialect::Settings, Dialect::Program] {
                 assert!(find(part, dialect).into_iter().all(|it| part.get(it.range).is_some()));

@@ -1,0 +1,72 @@
+//! An upper bound of the lost writes, for the types in which later operations can hide a loss.
+
+use std::collections::HashMap;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::convergence::DataType::Register;
+use splitbrain_checkers::history::{History, Operation, Outcome, Value};
+
+use super::{DataType, Trail, trails};
+
+/// `lost` writes are missing from the final reads.
+pub(crate) fn most_lost(data_type: &DataType, history: &History, lost: usize) -> usize {
+    let writes = || history.operations.iter().filter(|it| it.class() == Some(Class::Write));
+    let count = |outcome| writes().filter(|it| it.outcome == outcome).count();
+    let is_unit = |it: &Operation| {
+        matches!((it.f.as_str(), &it.input), ("enqueue" | "dequeue", _) | ("add", Value::Int(1)))
+    };
+    let most = if !data_type.can_hide_loss() {
+        lost
+    } else if data_type.copies == Some(Register) {
+        count(Outcome::Ok) - trails(data_type, history).iter().map(survivors).sum::<usize>()
+    } else if writes().all(is_unit) {
+        // Each indeterminate operation can make up for one loss.
+        lost + count(Outcome::Info)
+    } else {
+        count(Outcome::Ok)
+    };
+    most.max(lost)
+}
+
+/// The acknowledged writes of a register's final values, and of those that a chain of compare-and-sets replaced.
+fn survivors(trail: &Trail<'_>) -> usize {
+    let effective = trail.workload.iter().filter(|it| it.outcome != Outcome::Fail);
+    let mut writers: HashMap<_, _> =
+        effective.filter_map(|it| Some((it.written()?, *it))).collect();
+    let (mut values, mut count) = (Vec::from_iter(trail.finals.iter().map(|it| &it.output)), 0);
+    while let Some(value) = values.pop() {
+        let Some(write) = writers.remove(value) else { continue };
+        count += usize::from(write.outcome == Outcome::Ok);
+        values.extend(write.input.as_pair().map(|(replaced, _)| replaced));
+    }
+    count
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::notation;
+
+    use super::*;
+
+    #[test]
+    fn an_overwritten_write_and_an_indeterminate_increment_can_hide_a_loss() {
+        for (name, lines, most) in [
+            (
+                "register",
+                "0 write@k 1 0..1; 0 write@k 2 2..3; 0 write@k 3 4..5; 0 replica-read@k -> 2 6..7",
+                2,
+            ),
+            (
+                "register",
+                "0 write@k 1 0..1; 0 cas@k [1 2] 2..3; 0 write@k 3 4..5; 0 replica-read@k -> 2 6..7",
+                1,
+            ),
+            ("counter", "0 add@k 1 0..1; 0 add@k 1 2..3; 0 add@k 1 4..5; 0 add@k 1 6..", 2),
+            ("pn-counter", "0 add@k 1 0..1; 0 add@k -1 2..3; 0 add@k 1 4..5", 3),
+            ("set", "0 add@k 1 0..1; 0 add@k 2 2..3; 0 add@k 3 6..", 1),
+        ] {
+            let history = notation::history(&lines.replace("; ", "\n"));
+            assert_eq!(most_lost(DataType::find(name).unwrap(), &history, 1), most, "{lines}");
+        }
+    }
+}
