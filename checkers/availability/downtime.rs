@@ -56,16 +56,26 @@ impl<'a> Outages<'a> {
     pub(super) fn among(requests: &ByCell<'_>, availability: &'a Availability) -> Outages<'a> {
         let mut cells = Vec::new();
         for node in &availability.nodes {
-            for &class in &availability.classes {
-                let Some(requests) = requests.get(&(node, class)) else { continue };
-                cells.push((node, class, spans::all(requests, availability.clients_stopped())));
+            let classes = availability
+                .classes
+                .iter()
+                .filter_map(|class| Some((*class, requests.get(&(node, *class))?)));
+            let own =
+                Vec::from_iter(classes.map(|(class, it)| {
+                    (class, it, spans::all(it, availability.clients_stopped()))
+                }));
+            for (class, requests, spans) in &own {
+                let others = own.iter().flat_map(|(.., other)| spans::unobserved(requests, other));
+                let mut spans = Vec::from_iter(spans.iter().cloned().chain(others));
+                spans.sort_by_key(|span| span.from);
+                cells.push((node, *class, spans));
             }
         }
         Outages { availability, cells }
     }
 
     /// The longest outages that the history allows, for an upper bound. Each starts with the last request that was
-    /// served, or with its fault. Dense failures on keys that were not asked for again count as an outage too.
+    /// served, or with its fault. Those that had too few requests to be proven count too.
     #[must_use]
     pub fn widened(mut self) -> Outages<'a> {
         let faults = self.fault_starts();
@@ -78,6 +88,14 @@ impl<'a> Outages<'a> {
             }
             spans.sort_by_key(|span| span.from);
         }
+        self
+    }
+
+    /// The shortest outages that the history allows, for a lower bound. Each ends with its last request.
+    #[must_use]
+    pub fn narrowed(mut self) -> Outages<'a> {
+        let spans = self.cells.iter_mut().flat_map(|(.., spans)| spans);
+        spans.filter(|it| it.extent != Extent::Brief).for_each(|it| it.to = it.surely_until);
         self
     }
 

@@ -14,7 +14,8 @@ use crate::history::{Name, Time};
 
 /// This many failures in a row are those of the node, and say nothing about their keys.
 const OF_THE_NODE: usize = 10;
-/// The repeated failures that prove an outage, and the failures that make one suspected.
+/// The repeated failures that prove an outage, and the failures that make one suspected. Two suffice for that at a
+/// node without other errors.
 const EVIDENCE: usize = 5;
 /// The failures on each side of a gap that give their mean distance.
 const NEIGHBOURS: usize = 10;
@@ -58,8 +59,9 @@ pub(super) fn spans(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
         let (first, last, distance) = (group[0], group[group.len() - 1], mean_distance(group)?);
         let served =
             group.iter().filter_map(|it| it.next_served).filter(|it| last.request.due < *it).min();
-        let ending = |distances: usize| {
-            let assumed = responses[requests.len().min(last.position + distances * distance)];
+        let reach = if extent == Extent::Suspected { DENSE } else { IMPROBABLE * distance };
+        let ending = |further: usize| {
+            let assumed = responses[requests.len().min(last.position + further)];
             Span::new(
                 [first.request, last.request],
                 served.into_iter().chain(assumed).min(),
@@ -69,20 +71,24 @@ pub(super) fn spans(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
         };
         let before =
             group.iter().filter_map(|it| it.last_served).filter(|it| *it <= first.request.due);
-        let earliest = before
-            .fold(requests[first.position.saturating_sub(IMPROBABLE * distance)].due, Time::max);
+        let earliest = before.fold(requests[first.position.saturating_sub(reach)].due, Time::max);
         let has_failures = group.iter().any(|it| it.request.response.is_none());
         let is_partial = requests[first.position..last.position].iter().any(Request::is_normal);
         (is_partial && last.request.due.since(first.request.due) >= SHORTEST).then(|| Span {
-            widest: earliest..ending(IMPROBABLE).to,
+            widest: earliest..ending(reach).to,
             has_failures,
-            ..ending(PROBABLE)
+            ..ending(reach.min(PROBABLE * distance))
         })
     };
     let all = Vec::from_iter(&failures);
     let repeated = Vec::from_iter(failures.iter().filter(|it| !it.is_single()));
     let proven = groups(&repeated).into_iter().map(trimmed).filter(|it| is_proven(it, &failures));
-    let suspected = unrefuted(&all).filter(|it| it.len() >= EVIDENCE);
+    let has_lone_errors =
+        unrefuted(&all).any(|it| matches!(it, [only] if only.request.response.is_none()));
+    let is_telling = |it: &&Failure| {
+        !has_lone_errors && it.request.key.is_some() && it.request.response.is_none()
+    };
+    let suspected = unrefuted(&all).filter(|it| it.len() >= EVIDENCE || it.iter().all(is_telling));
     let proven = proven.filter_map(|it| span(it, Extent::Partial));
     proven.chain(suspected.filter_map(|it| span(it, Extent::Suspected))).collect()
 }

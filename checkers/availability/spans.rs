@@ -2,8 +2,8 @@
 //!
 //! A span runs from the scheduled time of the first request that was not served [normally](super::requests) to the
 //! arrival of the next response, at the node or for a [group of keys](super::groups). It is an outage if it lasted
-//! 100 ms, and either several requests fell into it or one waited throughout. Responses for less than 100 ms do not
-//! end an outage if as many failures follow them.
+//! 100 ms, and either a request waited throughout or more failed than scattered errors explain. Responses for less
+//! than 100 ms do not end an outage if as many failures follow them.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -16,6 +16,8 @@ use crate::history::Time;
 pub(super) const SHORTEST: Duration = Duration::from_millis(100);
 /// A node that fails this many requests for each that it serves is down as a whole.
 const FAILURES_PER_RESPONSE: usize = 10;
+/// Scattered errors explain failures in a row that are more likely than this.
+const CHANCE: f64 = 1e-4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Extent {
@@ -25,7 +27,7 @@ pub(super) enum Extent {
     Partial,
     /// Failures that are too brief for an outage.
     Brief,
-    /// Failures on keys that are too rarely used to tell whether they stayed down.
+    /// Too few requests to tell whether it was an outage.
     Suspected,
 }
 
@@ -39,6 +41,8 @@ pub struct Span {
     pub to: Time,
     /// The earliest start and the latest end that the requests allow.
     pub(super) widest: Range<Time>,
+    /// The earliest end that they allow.
+    pub(super) surely_until: Time,
     /// When the result of its first request became known.
     pub(super) known: Time,
     pub(super) response: Option<Time>,
@@ -61,6 +65,7 @@ impl Span {
             from,
             to,
             widest: from..to,
+            surely_until: last.known.min(to),
             known: first.known,
             response,
             has_failures: true,
@@ -83,29 +88,47 @@ impl Span {
         }
         self.widest =
             self.widest.start.min(other.widest.start)..self.widest.end.max(other.widest.end);
+        self.surely_until = self.surely_until.max(other.surely_until);
         self.has_failures |= other.has_failures;
         self.extent = self.extent.max(other.extent);
     }
 }
 
-/// The spans of every extent, ordered by their starts. They can overlap.
+/// The spans of every extent. They can overlap.
 pub(super) fn all(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
     let mut spans = of_node(requests, stop);
     spans.extend(groups::spans(requests, stop));
-    spans.sort_by_key(|span| span.from);
+    // The final reads can end an outage, but their own errors are left to the check of the recovery.
+    spans.retain(|span| span.from < stop);
+
     spans
 }
 
-/// The disjoint outages among [`all`] spans.
+/// The outages of the node's other class in which this class got no request, as when all clients were waiting.
+pub(super) fn unobserved(requests: &[Request<'_>], other: &[Span]) -> Vec<Span> {
+    let is_unobserved = |span: &&Span| {
+        let next = requests.get(requests.partition_point(|it| it.due < span.from));
+        !span.is_partial() && next.is_none_or(|it| span.surely_until <= it.due)
+    };
+    other
+        .iter()
+        .filter(is_unobserved)
+        .map(|it| Span { extent: Extent::Suspected, ..it.clone() })
+        .collect()
+}
+
+/// The disjoint outages among spans that are ordered by their starts.
 pub(super) fn outages(all: &[Span]) -> Vec<Span> {
     let mut outages: Vec<Span> = Vec::new();
     for span in all.iter().filter(|it| it.extent <= Extent::Partial) {
         // Keys that stay down after an outage of the node need not be asked for at once.
         let start = if span.is_partial() { span.widest.start } else { span.from };
-        match outages.last_mut() {
-            Some(last) if start <= last.to => last.absorb(span),
-            _ => outages.push(span.clone()),
-        }
+        let mut joined = outages.split_off(outages.partition_point(|it| it.to < start));
+        joined.push(span.clone());
+        outages.extend(joined.into_iter().reduce(|mut first, next| {
+            first.absorb(&next);
+            first
+        }));
     }
     outages
 }
@@ -165,13 +188,20 @@ fn of_node(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
             _ => runs.push((span, first..next)),
         }
     }
+    let is_scattered =
+        |it: &&[Request]| it[0].is_normal() && it[1].response.is_none() && it[2].is_normal();
+    let errors = requests.windows(3).filter(is_scattered).count() as f64 / requests.len() as f64;
     for (span, run) in runs {
         let has_waited = requests[run.start].is_late && span.known <= span.to;
         if (run.len() > 1 || has_waited) && until_next(&span, run.end).since(span.from) >= SHORTEST
         {
             let served = requests[run.clone()].iter().filter(|it| it.is_normal()).count();
-            let is_whole = served * FAILURES_PER_RESPONSE <= run.len() - served;
-            spans.push(if is_whole { span } else { Span { extent: Extent::Partial, ..span } });
+            let extent = match run.len() - served {
+                failed if !has_waited && errors.powf(failed as f64) > CHANCE => Extent::Suspected,
+                failed if failed < served * FAILURES_PER_RESPONSE => Extent::Partial,
+                _ => Extent::Whole,
+            };
+            spans.push(Span { extent, ..span });
         }
     }
     spans

@@ -168,7 +168,9 @@ impl Cells {
             Served::Everyone
         } else if has_served_side && self.iter().any(is_down) || self.division == Division::Clean {
             Served::OneSide
-        } else if self.sides.iter().all(|side| self.of_side(side).any(is_down)) {
+        } else if self.sides.iter().all(|side| self.of_side(side).any(is_down))
+            || self.division == Division::Halted
+        {
             Served::Nobody
         } else {
             Served::Undecided
@@ -191,6 +193,7 @@ impl Cells {
         match self.writing_sides()[..] {
             [side] if self.majority.as_ref() != Some(side) => true,
             [] | [_] => self.majority.is_some() && self.served() == Served::Nobody,
+            _ if self.division == Division::Halted => self.majority.is_some(),
             ref sides => {
                 self.division == Division::Clean
                     && sides.iter().any(|it| matches!(&it[..], [node] if self.isolates(node)))

@@ -10,7 +10,7 @@
 //!   kept in step, so CAP says nothing.
 //! - Every node served, linearizable all the same: Gilbert and Lynch say that this cannot be if
 //!   clients really looked across a real cut. So the harness is at fault: inconclusive.
-//! - No side served, each halted, in some partition: C, halts.
+//! - No side served, each halted, or some keys written on no side, in some partition: C, halts.
 //! - Some side served and some cell elsewhere unavailable, or each key served on one side only, in each
 //!   partition: CP.
 //! - Acknowledged writes that were gone after the heal, or values of nobody, contradict it: no
@@ -43,7 +43,7 @@ pub enum Served {
     Everyone,
     /// At least one whole side, and some cell elsewhere was unavailable. Or each key on one side only.
     OneSide,
-    /// No side: each has an unavailable cell.
+    /// No side: each has an unavailable cell, or some keys accepted no write anywhere.
     Nobody,
     /// Partial cells decide between these.
     Undecided,

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::cells::Cells;
 use super::classify::Served;
 use super::probes::{Pair, Probes, Sides, Writers, probes};
+use super::shards::Division;
 use super::storage::join_sides;
 use super::{Context, Evidence, Inputs};
 use crate::abbreviate;
@@ -227,7 +228,9 @@ fn came_back(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
         asked >= ENOUGH_TO_BE_BACK && answered * 2 >= asked
     };
     let back = |side: &&Vec<Name>| cells.of_side(side).all(again);
-    let side = (cells.served() == Served::Nobody).then(|| cells.sides().iter().find(back))??;
+    // Beside a halted shard, a side serves most requests anyway.
+    let side = (cells.served() == Served::Nobody && cells.division != Division::Halted)
+        .then(|| cells.sides().iter().find(back))??;
     Some(format!(
         "no side was available within the {} s allowed for failover, but {} recovered before the \
          heal; use a longer partition",

@@ -2,6 +2,7 @@
 
 use super::cells::Cells;
 use super::exercise::{Exercise, Exercised};
+use super::shards::Division;
 use super::{Context, Failover, Inputs, Kind};
 use crate::availability::Level;
 use crate::history::Name;
@@ -36,7 +37,10 @@ impl<'a> Scope<'a> {
             self.without_failover(kind).filter(|(it, _)| failover.may_follow(it))?;
         let state = match cells.sides().iter().find(|side| cells.is_served(side)) {
             Some(side) => format!("{} kept serving alone", list(side)),
-            None if cells.writing_sides().len() > 1 => "each side kept serving its own keys".into(),
+            None if cells.division == Division::Halted => "no side served some keys".into(),
+            None if cells.division == Division::Clean => {
+                "each side kept serving its own keys".into()
+            }
             None => "no side served".into(),
         };
         Some(format!(

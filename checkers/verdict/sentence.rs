@@ -15,14 +15,18 @@ use crate::words::{count, list, thousands};
 
 /// The verdict without its subject: the behaviour, a colon and a short reason.
 pub(super) fn sentence(is_single: bool, partitions: &[Exercised], decision: &Decision) -> String {
+    let has = |division| exercised(partitions).any(|(_, cells)| cells.division == division);
     let (behaviour, reason) = match decision.kind {
-        Kind::CP if exercised(partitions).any(|(_, cells)| cells.division == Division::Clean) => {
+        Kind::CP if has(Division::Clean) => {
             ("behaved CP", "linearizable; each key stayed available on one side only")
         }
         Kind::CP if only_majorities_served(partitions) => {
             ("behaved CP", "linearizable; only the majority side stayed available")
         }
         Kind::CP => ("behaved CP", "linearizable; one side stayed available, another did not"),
+        Kind::CHalts if has(Division::Halted) => {
+            ("behaved C, halts", "linearizable; some keys accepted no write on any side")
+        }
         Kind::CHalts => ("behaved C, halts", "linearizable; a partition left no side available"),
         Kind::AP => ("behaved AP", "not linearizable; every node stayed available"),
         Kind::Mixed => (
@@ -171,6 +175,8 @@ fn example(partitions: &[Exercised], wanted: Served) -> Option<String> {
     let mut parts = Vec::new();
     if cells.division == Division::Clean {
         parts.push("each side served its own keys".into());
+    } else if cells.division == Division::Halted {
+        parts.push("some keys accepted no write".into());
     } else if !served.is_empty() {
         parts.push(format!("{} stayed available", list(&served)));
     }

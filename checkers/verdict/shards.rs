@@ -11,7 +11,9 @@ use crate::partition::Partition;
 pub(super) enum Division {
     /// Each key was available on one side, and the other sides accepted no write of it.
     Clean,
-    /// More operations may show that.
+    /// Some keys accepted no write on any side, while the others were available.
+    Halted,
+    /// More operations may show one of these.
     TooFew,
     None,
 }
@@ -38,25 +40,34 @@ pub(super) fn division(
                 .count(rule.is_served_within(operation, standard.latency_bound));
         }
     }
-    let (mut owners, mut own, mut foreign) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let (mut owners, [mut own, mut foreign, mut unowned]) =
+        (BTreeSet::new(), [const { Vec::<Answered>::new() }; 3]);
     // A key that a side never tried to write may belong to that side.
     for counts in keys.values().filter(|it| it.iter().all(|[_, writes]| writes.attempted > 0)) {
         let owner = (0..sides.len()).max_by_key(|side| counts[*side][1].answered).unwrap_or(0);
-        owners.extend((counts[owner][1].answered > 0).then_some(owner));
+        if counts[owner][1].answered == 0 {
+            unowned.extend(counts.iter().map(|[_, writes]| *writes));
+            continue;
+        }
+        owners.insert(owner);
         own.extend(counts[owner]);
         foreign.extend((0..sides.len()).filter(|it| *it != owner).map(|it| counts[it][1]));
     }
-    if owners.len() < 2 {
-        return Division::None;
-    }
-    let [own, foreign]: [Answered; 2] = [own, foreign].map(|it| it.into_iter().sum());
-    let is_available =
-        standard.nodes.iter().any(|it| standard.level(it, Class::Write, own) == Level::Available);
-    match foreign.level() {
-        Level::Unavailable if is_available => Division::Clean,
-        _ if own.attempted < ENOUGH_FOR_AVAILABLE && !foreign.surely_not_unavailable() => {
-            Division::TooFew
-        }
-        _ => Division::None,
+    let [own, foreign, unowned]: [Answered; 3] =
+        [own, foreign, unowned].map(|it| it.into_iter().sum());
+    let is_available = |served| {
+        standard.nodes.iter().any(|it| standard.level(it, Class::Write, served) == Level::Available)
+    };
+    let is_exclusive = foreign.level() == Level::Unavailable;
+    if is_available(own) && unowned.level() == Level::Unavailable {
+        Division::Halted
+    } else if owners.len() < 2 || foreign.surely_not_unavailable() {
+        Division::None
+    } else if is_exclusive && is_available([own, unowned].into_iter().sum()) {
+        Division::Clean
+    } else if own.attempted < ENOUGH_FOR_AVAILABLE || is_exclusive && is_available(own) {
+        Division::TooFew
+    } else {
+        Division::None
     }
 }

@@ -8,7 +8,7 @@ use super::response::Response;
 use crate::history::{History, Name, Operation, Outcome, Time};
 use crate::keys;
 
-/// A watcher that pauses for longer between two `receive`s delays the event itself.
+/// A watcher that pauses for longer, and then finds events, has delayed them itself.
 const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
 /// The wait of one subscription for the events of one write.
@@ -27,7 +27,8 @@ pub struct Delay<'h> {
     pub is_ongoing: bool,
 }
 
-/// The waits of each subscription for the writes that were acknowledged while it was open. O(n log n) in their number.
+/// The waits of each subscription for the writes that were acknowledged while it was open, and had replayed the older ones.
+/// Each takes a pass over its `receive`s.
 ///
 /// # Errors
 /// A sentence that names the first malformed operation.
@@ -45,25 +46,28 @@ pub fn delays(history: &History) -> Result<Vec<Delay<'_>>, String> {
         for subscription in &prefix.subscriptions {
             let (watch, own) = (subscription.watch, &by_process[&subscription.watch.process]);
             let (polls, is_open) = polls(&own[own.partition_point(|it| it.index <= watch.index)..]);
-            let (Some(opened), Some(last)) = (watch.complete, polls.last()) else { continue };
             let first = subscription.from.unwrap_or(subscription.created.saturating_add(1));
+            let replayed =
+                polls.iter().find(|it| !it.has_events || it.reached >= Some(subscription.created));
+            let opened = if first > subscription.created {
+                watch.complete
+            } else {
+                replayed.map(|it| it.end)
+            };
+            let (Some(opened), Some(last)) = (opened, polls.last()) else { continue };
             let during = writes[writes.partition_point(|it| it.0 < opened)..].iter();
             for &(from, revision) in
                 during.take_while(|it| it.0 <= last.end).filter(|it| first <= it.1)
             {
-                let (missed, later) =
-                    polls.split_at(polls.partition_point(|it| it.reached < Some(revision)));
-                let idle = missed.last().map_or(from, |it| it.end.max(from));
-                let rest = later.first().map(|it| {
-                    it.start.since(idle).min(LONGEST_PAUSE) + it.end.since(it.start.max(idle))
-                });
+                let delivery = polls.partition_point(|it| it.reached < Some(revision));
+                let until = &polls[..polls.len().min(delivery + 1)];
                 all.push(Delay {
                     node: watch.node.as_ref(),
                     revision,
                     from,
-                    length: idle.since(from) + rest.unwrap_or_default(),
-                    is_delivered: rest.is_some(),
-                    is_ongoing: rest.is_none() && is_open,
+                    length: wait(from, &until[until.partition_point(|it| it.end <= from)..]),
+                    is_delivered: delivery < polls.len(),
+                    is_ongoing: delivery == polls.len() && is_open,
                 });
             }
         }
@@ -76,6 +80,17 @@ struct Poll {
     start: Time,
     end: Time,
     reached: Option<i64>,
+    has_events: bool,
+}
+
+/// The time until the end of these polls, without the watcher's own delays.
+fn wait(mut from: Time, polls: &[Poll]) -> Duration {
+    let step = |poll: &Poll| {
+        let own =
+            if poll.has_events { poll.start.since(from + LONGEST_PAUSE) } else { Duration::ZERO };
+        poll.end.since(std::mem::replace(&mut from, poll.end)) - own
+    };
+    polls.iter().map(step).sum()
 }
 
 /// Those of the subscription with which a watcher's `operations` begin, and whether it never ended.
@@ -86,7 +101,7 @@ fn polls(operations: &[&Operation]) -> (Vec<Poll>, bool) {
         if operation.f.as_str() != "receive" {
             return (polls, false);
         }
-        let mut has_ended = operation.outcome != Outcome::Ok;
+        let (mut has_ended, before) = (operation.outcome != Outcome::Ok, reached);
         for response in Response::parse_all(&operation.output).unwrap_or_default() {
             match response {
                 Response::Events(events) => {
@@ -96,7 +111,7 @@ fn polls(operations: &[&Operation]) -> (Vec<Poll>, bool) {
                 Response::Compacted(_) | Response::Closed => has_ended = true,
             }
         }
-        polls.push(Poll { start: operation.invoke, end, reached });
+        polls.push(Poll { start: operation.invoke, end, reached, has_events: reached > before });
         if has_ended {
             return (polls, false);
         }

@@ -112,7 +112,7 @@ fn a_steadily_slow_shard_and_random_errors_are_no_outage() {
         // Its responses do pause once, when it becomes slow.
         |_, [measured, _]| measured <= 300,
     );
-    assert_all(|store| (store.down, store.errors) = (0..0, 0.1), |_, [measured, _]| measured < 200);
+    assert_all(|store| (store.down, store.errors) = (0..0, 0.1), |_, [measured, _]| measured < 300);
 }
 
 #[test]
@@ -121,4 +121,27 @@ fn a_shard_of_rarely_used_keys_is_in_the_upper_bound() {
         |store| (store.keys, store.shards, store.errors) = (1_000_000, 3, 0.0),
         |store, [_, most]| store.down.end - store.down.start <= most,
     );
+}
+
+#[test]
+fn frequent_stalls_are_downtime_for_reads_and_possibly_for_unsent_writes() {
+    for (stall, period) in [(400, 500), (900, 1_000), (400, 1_000)] {
+        let mut run = Synthetic::new();
+        for due in (0..END).step_by(20) {
+            let wait =
+                if (5_000..15_000).contains(&due) { stall - (due % period).min(stall) } else { 0 };
+            run.read("n1", &format!("k{}", due % 7), Value::Nil, (due, due + wait + 1), Ends::Ok);
+        }
+        run.write("n1", "k0", 1, (0, 1), Ends::Ok);
+        let history = run.finish();
+        let (availability, _) = check(&history, &[], &names(&["n1"]), &Settings::default());
+        let outages = || Outages::of(&history, &availability);
+        for (outages, class) in [(outages(), Class::Read), (outages().widened(), Class::Write)] {
+            let (down, _) = outages.within("n1", class, Default::default()..history.end);
+            assert!(
+                (down.as_millis() as u64).abs_diff(10_000 * stall / period) < 600,
+                "{stall}: {down:?}"
+            );
+        }
+    }
 }

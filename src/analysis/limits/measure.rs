@@ -16,7 +16,7 @@ use super::loss::{loss_window, lost, most_lost};
 use super::outages::{mttr, outage, outages, uptime};
 use super::propagation::propagation;
 use super::recovery::{back, failover};
-use super::scope::Scope;
+use super::scope::{Estimate, Scope};
 use super::shares::{conflicts, errors};
 use super::staleness::{event_delay, stale, stale_by, versions_behind};
 use crate::analysis::{Role, RunData};
@@ -198,26 +198,28 @@ pub(super) fn lower_bound(figure: &Figure, run: &RunData, delays: &Delays) -> Op
     Some(delays.discount_within(whole(run), answers.time()?.0).into())
 }
 
-/// The worst that a metric can be, if its measured amount can be too good, and how to narrow the difference.
-pub(super) fn worst_bound(
-    figure: &Figure,
-    run: &RunData,
-    part: &Part,
-) -> Option<(Amount, &'static str)> {
+/// The other values that the history allows for a metric, and how to narrow the difference.
+pub(super) fn bounds(figure: &Figure, run: &RunData, part: &Part) -> (Vec<Amount>, &'static str) {
     use Quantity::{Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack};
+    let estimated = |estimate| {
+        let mut scope = Scope::new(run, part, figure.quantity);
+        scope.estimate = estimate;
+        Some(
+            measure_in(figure, run, &scope, LatencyWindow::default(), &Delays::default())
+                .ok()?
+                .amount,
+        )
+    };
     match figure.quantity {
-        Lost => Some((
-            most_lost(run),
+        Lost => (
+            vec![most_lost(run)],
             "use `type: set`, or run with this limit and `writes-per-key: auto`",
-        )),
-        Failover | Mttr | Outage | Outages | ReadsBack | Uptime | WritesBack => {
-            let mut scope = Scope::new(run, part, figure.quantity);
-            scope.is_widened = true;
-            let measured =
-                measure_in(figure, run, &scope, LatencyWindow::default(), &Delays::default());
-            Some((measured.ok()?.amount, "raise `rate` or use fewer `keys`"))
-        }
-        _ => None,
+        ),
+        Failover | Mttr | Outage | Outages | ReadsBack | Uptime | WritesBack => (
+            [Estimate::Shortest, Estimate::Longest].into_iter().filter_map(estimated).collect(),
+            "raise `rate` or use fewer `keys`",
+        ),
+        _ => (Vec::new(), ""),
     }
 }
 

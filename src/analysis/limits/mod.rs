@@ -23,7 +23,7 @@ use crate::spec::expect::{Amount, Limit, Quantity};
 use delays::Delays;
 pub(crate) use loss::lost_writes;
 pub use measure::{Measured, measure};
-use measure::{doubt, lower_bound, measure_in, worst_bound};
+use measure::{bounds, doubt, lower_bound, measure_in};
 use scope::Scope;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -73,14 +73,10 @@ fn compare(limit: &Limit, run: &RunData) -> (Held, String) {
                 _ => (with(amount), open),
             };
             let objection = match result {
-                Held::Valid => worst_bound(limit.figure, run, &limit.part)
-                    .filter(|(worst, _)| {
-                        worst.cmp(&amount) == limit.figure.worse && !limit.allows(*worst)
-                    })
-                    .map(|(worst, advice)| {
-                        format!("it can be {}; {advice}", worst.show(limit.figure.unit))
-                    }),
-                Held::Invalid => excuse(limit, run, &scope, amount),
+                Held::Valid => imprecision(limit, run, amount),
+                Held::Invalid => {
+                    excuse(limit, run, &scope, amount).or_else(|| imprecision(limit, run, amount))
+                }
                 Held::Unknown => None,
             };
             let (result, open) = objection.map_or((result, open), |why| (Held::Unknown, Some(why)));
@@ -91,6 +87,13 @@ fn compare(limit: &Limit, run: &RunData) -> (Held, String) {
             }
         }
     }
+}
+
+/// A value on the other side of the limit that the history allows too.
+fn imprecision(limit: &Limit, run: &RunData, amount: Amount) -> Option<String> {
+    let (all, advice) = bounds(limit.figure, run, &limit.part);
+    let other = all.into_iter().find(|it| limit.allows(*it) != limit.allows(amount))?;
+    Some(format!("it can be {}; {advice}", other.show(limit.figure.unit)))
 }
 
 /// Why this violating amount may not be the system's fault.

@@ -6,13 +6,13 @@ use std::cmp::Ordering::Greater;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Class, FirstSuccess, Outages, Period, Recovery};
-use splitbrain_checkers::history::Name;
+use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 
 use super::delays::Delays;
 use super::leader;
 use super::measure::{Answer, Measured, needs_fault, worst};
-use super::scope::{Scope, has_partition, may_depose};
+use super::scope::{Estimate, Scope, has_partition, may_depose};
 use crate::analysis::RunData;
 use crate::analysis::window::{faults_of, is_silenced};
 
@@ -28,7 +28,7 @@ fn until_served(
     recovery: &Recovery,
     since: Since,
     earlier: Duration,
-    (outages, delays): (&Outages, &Delays),
+    (outages, estimate, delays): (&Outages, Estimate, &Delays),
 ) -> Answer {
     let &Recovery { ref node, class, partition, after_cut, after_heal } = recovery;
     let (success, period, when) = match since {
@@ -40,9 +40,16 @@ fn until_served(
     let amount = |time| delays.discount(from - earlier, earlier + time).into();
     match success {
         FirstSuccess::After { time } => {
-            // A widened outage can outlast the measured recovery.
-            let lasting = outages.spans(node, class).into_iter().rfind(|it| it.from <= from + time);
-            let time = lasting.map_or(time, |it| it.to.min(to).since(from).max(time));
+            let last = outages
+                .spans(node, class)
+                .into_iter()
+                .rfind(|it| it.from <= from + time && from < it.to);
+            let time = match (estimate, last.map(|it| it.to.min(to).since(from))) {
+                (Estimate::Longest, Some(end)) => time.max(end),
+                (Estimate::Shortest, Some(end)) => time.min(end),
+                (Estimate::Shortest, None) => time.saturating_sub(idle(run, recovery, from)),
+                _ => time,
+            };
             Ok(Measured { amount: amount(time), place, open: None })
         }
         FirstSuccess::NotExercised => Err(format!("there were no {place}")),
@@ -53,12 +60,23 @@ fn until_served(
     }
 }
 
+/// The time until the node's first request that was answered.
+fn idle(run: &RunData, Recovery { node, class, .. }: &Recovery, from: Time) -> Duration {
+    let all = &run.history.operations;
+    let mut later = all[all.partition_point(|it| it.invoke < from)..].iter();
+    let first = later
+        .find(|it| (it.node.as_ref(), it.class()) == (Some(node), Some(*class)) && it.answered());
+    first.map_or(Duration::ZERO, |it| it.due().since(from))
+}
+
 pub(super) fn back(run: &RunData, scope: &Scope, class: Class, delays: &Delays) -> Answer {
     needs_fault(run)?;
     let (all, outages) = (run.availability.recoveries.iter(), scope.outages(run));
     let covered = all.filter(|it| it.class == class && scope.covers(it.partition, &it.node, class));
     worst(
-        covered.map(|it| until_served(run, it, Since::Heal, Duration::ZERO, (&outages, delays))),
+        covered.map(|it| {
+            until_served(run, it, Since::Heal, Duration::ZERO, (&outages, scope.estimate, delays))
+        }),
         Greater,
     )
 }
@@ -75,7 +93,13 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
     let times = covered.map(|recovery| {
         let window = &run.partitions[recovery.partition];
         if has_partition(run, window) || !stops_a_node(run, window) {
-            return until_served(run, recovery, Since::Start, Duration::ZERO, (&outages, delays));
+            return until_served(
+                run,
+                recovery,
+                Since::Start,
+                Duration::ZERO,
+                (&outages, scope.estimate, delays),
+            );
         }
         // A restart heals as soon as it is in effect, so its failover follows the heal.
         let is_same = |it: &&Recovery| {
@@ -93,7 +117,7 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
         // The fault is in effect only when the server has exited, and service may stop during its shutdown.
         let own = outages.spans(&recovery.node, recovery.class).into_iter();
         let earlier = own.map(|it| it.to.min(start).since(it.from.max(window.commanded)));
-        until_served(run, recovery, since, earlier.sum(), (&outages, delays))
+        until_served(run, recovery, since, earlier.sum(), (&outages, scope.estimate, delays))
     });
     let measured = worst(times, Greater)?;
     Ok(Measured {

@@ -25,8 +25,15 @@ pub(super) struct Scope {
     pub is_narrowed: bool,
     /// Why nodes may be missing.
     pub doubt: Option<String>,
-    /// Whether each outage is as long as the history allows.
-    pub is_widened: bool,
+    pub estimate: Estimate,
+}
+
+/// How long outages are taken to be, within what the history allows.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Estimate {
+    Shortest,
+    Measured,
+    Longest,
 }
 
 impl Scope {
@@ -67,11 +74,21 @@ impl Scope {
             windows => windows.iter().map(|window| select(Some(window))).collect(),
         };
         let is_narrowed = !part.nodes.is_empty() || part.side.is_some();
-        Scope { nodes, classes: part.classes.clone(), is_narrowed, doubt, is_widened: false }
+        Scope {
+            nodes,
+            classes: part.classes.clone(),
+            is_narrowed,
+            doubt,
+            estimate: Estimate::Measured,
+        }
     }
 
     pub fn outages<'a>(&self, run: &'a RunData) -> Outages<'a> {
-        if self.is_widened { run.outages().widened() } else { run.outages() }
+        match self.estimate {
+            Estimate::Shortest => run.outages().narrowed(),
+            Estimate::Measured => run.outages(),
+            Estimate::Longest => run.outages().widened(),
+        }
     }
 
     pub fn covers(&self, episode: usize, node: &Name, class: Class) -> bool {

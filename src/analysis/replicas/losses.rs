@@ -64,11 +64,14 @@ pub fn of(
         let known = losses.len();
         let loss = |write, cause| Loss { key: state.key.clone(), write, cause };
         let losers = log.writes.iter().filter(|write| gone.contains(&write.index));
-        let rollback =
-            |write: &Operation| match !events.forwards_reads && was_replicated(log, state, write) {
-                true => Cause::Unexplained,
-                false => events.rollback(write, |node| holds(state, node)),
-            };
+        let replicated =
+            if events.forwards_reads { HashSet::new() } else { replicated(log, state) };
+        let rollback = |write: &Operation| match !matches!(write.f.as_str(), "delete" | "remove")
+            && replicated.contains(written(write))
+        {
+            true => Cause::Unexplained,
+            false => events.rollback(write, |node| holds(state, node)),
+        };
         match data_type {
             // The replicas of a diverged counter may have all updates between them.
             DataType::Counter if state.status != KeyStatus::Agreed => {}
@@ -130,16 +133,15 @@ fn of_register(
     if loser.is_delete() && rollback != Cause::Rollback { Cause::Resurrection } else { rollback }
 }
 
-/// Whether every replica returned the written value or the added element, so that any successor had it.
-fn was_replicated(log: &KeyLog<'_>, state: &KeyState, write: &Operation) -> bool {
-    let returned = |node| {
-        log.polls.iter().any(|it| {
-            Some(it.node) == node && members(&it.operation.output).contains(written(write))
-        })
+/// The values or elements that each of several replicas returned, so that any successor had them.
+fn replicated<'h>(log: &KeyLog<'h>, state: &KeyState) -> HashSet<&'h Value> {
+    let returned = |node: Option<&Name>| -> HashSet<&Value> {
+        let own = log.polls.iter().filter(|it| Some(it.node) == node);
+        let states = BTreeMap::from_iter(own.map(|it| (it.state, &it.operation.output)));
+        states.into_values().flat_map(members).collect()
     };
-    !matches!(write.f.as_str(), "delete" | "remove")
-        && state.cells.len() > 1
-        && replicas(state).all(returned)
+    let common = replicas(state).map(returned).reduce(|all, own| &all & &own);
+    common.filter(|_| state.cells.len() > 1).unwrap_or_default()
 }
 
 fn holds(state: &KeyState, node: &Name) -> bool {

@@ -26,6 +26,8 @@ const FAULT: Duration = Duration::from_secs(5);
 const ISOLATION: &str = "partition: { isolate: NODE }";
 /// It leaves a shard on each side.
 const HALVES: &str = "partition: [[n1, n2], [n3, n4, n5, n6]]";
+/// No side has two replicas of the first shard.
+const SPLIT_SHARD: &str = "partition: [[n1], [n2], [n3, n4, n5, n6]]";
 
 #[derive(Debug, Default)]
 pub struct ShardCase {
@@ -74,14 +76,16 @@ impl ShardCase {
     }
 
     fn workload(&self) -> String {
+        // A partition that is far too short for a verdict is not extended.
+        let length = if self.verdict().is_some() { 2 * FAULT } else { FAULT };
         let phase = |node| {
             format!(
-                "{{ {}, for: {FAULT:?} }}, {{ healthy: 4s }}, ",
+                "{{ {}, for: {length:?} }}, {{ healthy: 4s }}, ",
                 self.fault.replace("NODE", node)
             )
         };
         let claim = match self.store.lag.is_zero() && self.store.flaw.is_none() {
-            _ if self.fault == HALVES => "expect: [CP]",
+            _ if self.verdict().is_some() => "check: [linearizable, available]",
             true => "check: [linearizable, convergent]",
             false => "check: [linearizable, convergent]\nassume: neither",
         };
@@ -119,7 +123,9 @@ impl ShardCase {
             ("mttr(n6)", "s", total / count, step, shows_shards),
             ("outages(n6)", "", count, 0.0, shows_shards),
             ("failover(n6)", "s", longest, step, shows_shards && shows_leaders),
+            ("reads-back(n6)", "s", most(&mut late.clone()), step, shows_shards),
             ("writes-back(n6)", "s", most(&mut { late }), step, shows_shards),
+            ("errors(n6)", "%", 100.0 * (1.0 - log.requests.share().unwrap()), 1.0, true),
             (
                 "uptime(n6)",
                 "%",
@@ -151,6 +157,7 @@ impl Figure {
     fn limit(&self, most: f64) -> Limit {
         let Figure { metric, unit, .. } = self;
         let text = match *unit {
+            "%" if metric.starts_with("errors") => format!("{metric}<={most:.2}%"),
             "%" => format!("{metric}>={:.2}%", (100.0 - most).clamp(0.01, 100.0)),
             "s" => format!("{metric}<={:.0}ms", most * 1e3),
             _ => format!("{metric}<={}", most.floor()),
@@ -191,7 +198,10 @@ impl Case for ShardCase {
     }
 
     fn verdict(&self) -> Option<Kind> {
-        (self.fault == HALVES).then_some(Kind::CP)
+        [(HALVES, Kind::CP), (SPLIT_SHARD, Kind::CHalts)]
+            .iter()
+            .find(|it| it.0 == self.fault)
+            .map(|it| it.1)
     }
 
     fn is_noisy(&self) -> bool {
@@ -216,13 +226,17 @@ impl Case for ShardCase {
             recording = backend::play_sampled(&plan, &processes, store.clone(), firewall, !self.hides_leaders) => recording,
             () = store.run(&mut log) => unreachable!(),
         };
-        self.log.replace(log);
+        self.log.replace(Log { requests: *store.requests.lock().unwrap(), ..log });
         recording
     }
 
     fn compare_figures(&self, data: &RunData) -> [Vec<String>; 2] {
         let log = self.log.take();
-        let figures = if log.outages.is_empty() { Vec::new() } else { self.figures(&log, data) };
+        let figures = if log.outages.is_empty() || self.verdict().is_some() {
+            Vec::new()
+        } else {
+            self.figures(&log, data)
+        };
 
         let compared = Vec::from_iter(figures.iter().map(|it| it.compare(data)));
         [0, 1].map(|kind| compared.iter().filter_map(|it| it[kind].clone()).collect())
@@ -261,8 +275,13 @@ async fn a_weak_verdict_excuses_neither_an_erased_shard_nor_a_loss_without_an_el
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_store_that_serves_each_shard_on_one_side_is_cp() {
+async fn a_sharded_store_is_cp_only_if_each_shard_is_served_on_one_side() {
     let store = Sharding { shards: 2, ..Sharding::default() };
-    assert_truth([ShardCase { store, fault: HALVES, victims: &[""], ..ShardCase::default() }])
-        .await;
+    assert_truth([HALVES, SPLIT_SHARD].map(|fault| ShardCase {
+        store,
+        fault,
+        victims: &[""],
+        ..ShardCase::default()
+    }))
+    .await;
 }

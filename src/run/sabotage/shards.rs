@@ -9,6 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use splitbrain_checkers::availability::Answered;
 use splitbrain_checkers::history::{Function, NOT_HELD, Name, Time, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use tokio::time::sleep;
@@ -53,6 +54,7 @@ pub struct Log {
     pub elections: usize,
     /// For each election, when the dropped writes were applied.
     pub dropped: Vec<Vec<Time>>,
+    pub requests: Answered,
 }
 
 struct Shard {
@@ -68,6 +70,8 @@ pub struct ShardedStore {
     processes: Processes,
     shards: Arc<Mutex<Vec<Shard>>>,
     random: Arc<Mutex<ChaCha8Rng>>,
+    /// The clients' requests at the last node, and how many of them it served.
+    pub requests: Arc<Mutex<Answered>>,
 }
 
 impl ShardedStore {
@@ -80,7 +84,13 @@ impl ShardedStore {
         };
         let shards = Arc::new(Mutex::new((0..design.shards).map(shard).collect()));
         let random = Arc::new(Mutex::new(ChaCha8Rng::seed_from_u64(seed)));
-        ShardedStore { design, processes: processes.clone(), shards, random }
+        ShardedStore {
+            design,
+            processes: processes.clone(),
+            shards,
+            random,
+            requests: Arc::default(),
+        }
     }
 
     /// Elects leaders. Never returns.
@@ -166,9 +176,17 @@ impl Client for Connection {
         if let Err(refusal) = store.processes.accept(*node, LATENCY + store.design.delay).await {
             return refusal;
         }
+        let counts = *node == NODES - 1
+            && request.f != Function::ReplicaRead
+            && !request.key.contains("warm-up");
+        store.requests.lock().unwrap().attempted += usize::from(counts);
         loop {
             match store.serve(*node, request) {
-                Some(reply) => return reply,
+                Some(reply) => {
+                    store.requests.lock().unwrap().answered +=
+                        usize::from(counts && matches!(reply, Reply::Ok(_)));
+                    return reply;
+                }
                 None if store.design.waits => sleep(5 * TICK).await,
                 None => return Reply::Fail("no leader".into()),
             }

@@ -179,6 +179,23 @@ fn a_partition_must_isolate_the_leader_or_each_node_for_a_failover() {
 }
 
 #[test]
+fn a_time_without_requests_neither_meets_nor_violates_a_limit() {
+    let mut run = failover("kill", 6_800);
+    let is_idle = |it: &Operation| {
+        [at(6_000)..at(8_000), at(13_000)..at(16_000)].iter().any(|idle| idle.contains(&it.invoke))
+    };
+    run.history.operations.retain(|it| !is_idle(it));
+    let cases = [
+        ("outage(n2)<900ms", Invalid),
+        ("outage(n2)<2s", Unknown),
+        ("failover<2s", Unknown),
+        ("writes-back(n2)<1s", Unknown),
+        ("outage(n2)<4s", Valid),
+    ];
+    assert_results(&rated(run), &cases);
+}
+
+#[test]
 fn a_limit_covers_a_role_or_the_untouched_nodes() {
     let mut run = failover("kill", 6_800);
     let cases = [

@@ -273,7 +273,8 @@ fn a_failed_run_tells_its_outage_and_that_it_had_not_ended() {
     for it in run.history.operations.iter_mut().filter(|it| start <= it.invoke) {
         (it.outcome, it.error) = (Outcome::Fail, Some("503".into()));
     }
-    run.partition_records.clone_from(&run.partitions);
+    run.availability.windows[4].to = run.history.end;
+run.partition_records.clone_from(&run.partitions);
     run.outcome.status = Status::Fail;
     let outage = Scene(run.clone()).step("no node served");
     assert!(outage.text.contains("writes for ≥ "), "{outage:?}");
@@ -368,6 +369,7 @@ fn an_outage_that_precedes_its_fault_says_why() {
         (it.outcome, it.error) = (Outcome::Fail, Some("503".into()));
     }
     run.availability.latency_bound = second;
+    run.availability.windows[4].to = run.history.end;
     let limit = limits::judge(&"outage(writes)<1s".parse().unwrap(), &run);
     assert!(limit.measured.contains("including requests in flight"), "{limit:?}");
 }
