@@ -260,7 +260,6 @@ pub fn check(
     for row in availability.rows.iter_mut().filter(|it| matches!(it.period, Period::Cut { .. })) {
         row.level = standard.level(&row.node, row.class, row.answered);
     }
-
     let finding = finding::finding(history, partitions, &availability);
     (availability, finding)
 }

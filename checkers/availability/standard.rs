@@ -135,7 +135,6 @@ impl Standard {
     ) -> Vec<Cell> {
         let Range { start: from, end: to } = self.judged(partition);
         let judged = Vec::from_iter(operations.iter().filter(|it| (from..to).contains(&it.due())));
-
         let is_served = |it: &&Operation| rule.is_served_within(it, self.latency_bound);
         let cell = |(node, class): (&Name, Class)| {
             let own = || judged.iter().rev().filter(|it| is_of(it, node, class));

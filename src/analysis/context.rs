@@ -10,7 +10,6 @@ use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::partition::Partition;
 
 use super::checks::{CheckDef, Role, available};
-
 use super::evidence::Gaps;
 use super::replicas::{self, Events, Replicas};
 use super::{ClusterOutcome, CommandRun, Recorded, cap, recovery, window};

@@ -18,7 +18,6 @@ mod course;
 mod data;
 pub(crate) mod describe;
 mod diagnosis;
-
 mod error_counts;
 mod evidence;
 pub(crate) mod exits;
@@ -97,7 +96,6 @@ pub use course::{Course, Shares};
 pub use data::*;
 pub(crate) use diagnosis::{Delivery, Exchange, find_word};
 pub use diagnosis::{Diagnosis, LeaderSpan, Messages, RowKind, SevereLines, fold};
-
 pub use isolation::{Isolation, Level};
 pub(crate) use key_prefix::KeyPrefix;
 pub use limits::{Held, LimitView};

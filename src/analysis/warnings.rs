@@ -10,7 +10,6 @@ use super::overlaps::Overlaps;
 use super::replicas::{Cause, Replicas};
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
-
 use crate::faults::fault_names;
 use crate::support::text;
 
@@ -129,7 +128,6 @@ fn of_replicas(data: &RunData) -> Vec<String> {
     if let Some(unwritten) = unwritten_reads.as_ref().filter(|_| has_passed) {
         warnings.push(format!("the history has {unwritten}. Only the final values were checked."));
     }
-
     if let Some(gap) = blind_spot.as_ref().filter(|_| holds) {
         warnings.push(format!("{gap}. Put `settle` directly after that fault."));
     }

@@ -63,7 +63,6 @@ pub(super) fn loss_window(run: &RunData) -> Answer {
         return open.map_or(Ok(Measured { amount: Amount::ZERO, place, open: None }), Err);
     }
     let writes = text::count(lost, "lost write", "lost writes");
-
     let indices = BTreeSet::from_iter(lost_writes);
     let operations = run.history.operations.iter().filter(|it| indices.contains(&it.index));
     let faults = Vec::from_iter(run.partitions.iter().map(|it| it.commanded..it.heal_commanded));

@@ -72,7 +72,6 @@ pub(super) fn measure_in(
         true => Measured { amount: Amount::ZERO, ..measured },
         false => measured,
     };
-
     let measured = match figure.quantity {
         Quantity::Available => available(run, scope, delays),
         Quantity::Failover => failover(run, scope, delays),
@@ -192,23 +191,18 @@ fn held(run: &RunData) -> Result<(&Convergence, Option<String>), String> {
     Ok((held, open))
 }
 
-/// The least that a metric can be, if its measured amount is an upper bound.
-pub(super) fn lower_bound(figure: &Figure, run: &RunData, delays: &Delays) -> Option<Amount> {
-    let answers = &run.replicas.as_ref().filter(|_| figure.quantity == Quantity::Agreed)?.answers;
-    Some(delays.discount_within(whole(run), answers.time()?.0).into())
-}
-
 /// The other values that the history allows for a metric, and how to narrow the difference.
-pub(super) fn bounds(figure: &Figure, run: &RunData, part: &Part) -> (Vec<Amount>, &'static str) {
-    use Quantity::{Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack};
+pub(super) fn bounds(
+    figure: &Figure,
+    run: &RunData,
+    part: &Part,
+    delays: &Delays,
+) -> (Vec<Amount>, &'static str) {
+    use Quantity::{Agreed, Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack};
     let estimated = |estimate| {
         let mut scope = Scope::new(run, part, figure.quantity);
         scope.estimate = estimate;
-        Some(
-            measure_in(figure, run, &scope, LatencyWindow::default(), &Delays::default())
-                .ok()?
-                .amount,
-        )
+        Some(measure_in(figure, run, &scope, LatencyWindow::default(), delays).ok()?.amount)
     };
     match figure.quantity {
         Lost => (
@@ -219,6 +213,11 @@ pub(super) fn bounds(figure: &Figure, run: &RunData, part: &Part) -> (Vec<Amount
             [Estimate::Shortest, Estimate::Longest].into_iter().filter_map(estimated).collect(),
             "raise `rate` or use fewer `keys`",
         ),
+        Agreed => {
+            let times = run.replicas.iter().filter_map(|it| it.answers.time());
+            let least = times.map(|(least, _)| delays.discount_within(whole(run), least).into());
+            (least.collect(), "the polls give only an upper bound")
+        }
         _ => (Vec::new(), ""),
     }
 }

@@ -23,7 +23,7 @@ use crate::spec::expect::{Amount, Limit, Quantity};
 use delays::Delays;
 pub(crate) use loss::lost_writes;
 pub use measure::{Measured, measure};
-use measure::{bounds, doubt, lower_bound, measure_in};
+use measure::{bounds, doubt, measure_in};
 use scope::Scope;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -65,17 +65,11 @@ fn compare(limit: &Limit, run: &RunData) -> (Held, String) {
             let lowered =
                 || run.plan.lowered_rate().filter(|_| limit.figure.quantity.depends_on_load());
             let open = open.or_else(|| doubt(run)).or_else(lowered);
-            let with = |amount: Amount| held(limit, amount.cmp(&limit.bound), open.is_some());
-            let (result, open) = match lower_bound(limit.figure, run, &no_delays) {
-                Some(least) if with(least) != with(amount) => {
-                    (Held::Unknown, open.or(Some("that is an upper bound".into())))
-                }
-                _ => (with(amount), open),
-            };
+            let result = held(limit, amount.cmp(&limit.bound), open.is_some());
             let objection = match result {
                 Held::Valid => imprecision(limit, run, amount),
                 Held::Invalid => {
-                    excuse(limit, run, &scope, amount).or_else(|| imprecision(limit, run, amount))
+                    imprecision(limit, run, amount).or_else(|| excuse(limit, run, &scope, amount))
                 }
                 Held::Unknown => None,
             };
@@ -91,7 +85,7 @@ fn compare(limit: &Limit, run: &RunData) -> (Held, String) {
 
 /// A value on the other side of the limit that the history allows too.
 fn imprecision(limit: &Limit, run: &RunData, amount: Amount) -> Option<String> {
-    let (all, advice) = bounds(limit.figure, run, &limit.part);
+    let (all, advice) = bounds(limit.figure, run, &limit.part, &Delays::default());
     let other = all.into_iter().find(|it| limit.allows(*it) != limit.allows(amount))?;
     Some(format!("it can be {}; {advice}", other.show(limit.figure.unit)))
 }
@@ -100,12 +94,11 @@ fn imprecision(limit: &Limit, run: &RunData, amount: Amount) -> Option<String> {
 fn excuse(limit: &Limit, run: &RunData, scope: &Scope, amount: Amount) -> Option<String> {
     let delays = Delays::of(run);
     let cause = delays.cause()?;
-    let best = match lower_bound(limit.figure, run, &delays) {
-        Some(least) => least,
-        None => measure_in(limit.figure, run, scope, limit.window(), &delays).ok()?.amount,
-    };
-    let best = best.cmp(&limit.bound);
-    let could_hold = best != amount.cmp(&limit.bound) && held(limit, best, true) != Held::Invalid;
+    let (mut all, _) = bounds(limit.figure, run, &limit.part, &delays);
+    all.push(measure_in(limit.figure, run, scope, limit.window(), &delays).ok()?.amount);
+    let mut others =
+        all.iter().map(|it| it.cmp(&limit.bound)).filter(|it| *it != amount.cmp(&limit.bound));
+    let could_hold = others.any(|it| held(limit, it, true) != Held::Invalid);
     could_hold.then(|| format!("{cause}, which can explain it; rerun on an idle host"))
 }
 

@@ -35,8 +35,11 @@ pub(super) fn hang_before_faults<'a>(
         .then_some(last)
 }
 
-/// The outages of a run, including those that a fault explains: of whole nodes, and of some of a node's requests.
-pub(super) struct Downtimes(Vec<Outage>, Vec<Outage>);
+/// The outages of a run, including those that a fault explains.
+pub(super) struct Downtimes {
+    whole: Vec<Outage>,
+    partial: Vec<Outage>,
+}
 
 impl Downtimes {
     pub fn of(record: &Record<'_>) -> Downtimes {
@@ -44,7 +47,7 @@ impl Downtimes {
         // The list leaves out the fault windows in which the rows rate a node unavailable.
         let unrated = Availability { rows: Vec::new(), ..run.availability.clone() };
         let outages = Outages::new(&run.history, &run.partitions, &unrated);
-        Downtimes(outages.list(), outages.partial())
+        Downtimes { whole: outages.list(), partial: outages.partial() }
     }
 
     /// The longest one between the start of a fault and that of the next, and its length without the time in
@@ -62,15 +65,15 @@ impl Downtimes {
             };
             it.to.min(next).since(it.from.max(from))
         };
-        let outages = self.0.iter().chain(&self.1).map(|it| (it, unexplained(it)));
+        let outages = self.whole.iter().chain(&self.partial).map(|it| (it, unexplained(it)));
         outages.filter(|(_, length)| !length.is_zero()).max_by_key(|(_, length)| *length)
     }
 
     /// `no node served reads for 3.10 s or writes for ≥ 52.0 s`.
     pub fn event(&self, record: &Record<'_>, fault: &Fault<'_>) -> Option<Event> {
         let (outage, availability) = (self.after(record, fault)?.0, &record.run.availability);
-        let is_partial = self.1.contains(outage);
-        let alike = if is_partial { &self.1 } else { &self.0 }
+        let is_partial = self.partial.contains(outage);
+        let alike = if is_partial { &self.partial } else { &self.whole }
             .iter()
             .filter(|it| it.nodes == outage.nodes && it.from < outage.to && outage.from < it.to);
         let mut parts: Vec<(Vec<String>, String)> = Vec::new();

@@ -274,7 +274,7 @@ fn a_failed_run_tells_its_outage_and_that_it_had_not_ended() {
         (it.outcome, it.error) = (Outcome::Fail, Some("503".into()));
     }
     run.availability.windows[4].to = run.history.end;
-run.partition_records.clone_from(&run.partitions);
+    run.partition_records.clone_from(&run.partitions);
     run.outcome.status = Status::Fail;
     let outage = Scene(run.clone()).step("no node served");
     assert!(outage.text.contains("writes for ≥ "), "{outage:?}");

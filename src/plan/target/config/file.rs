@@ -215,7 +215,6 @@ impl Recipe {
             && let Some(renamed) = dialects::rename_standbys(&value)
         {
             let label = file.label(statement, None);
-
             statement.value = renamed.clone().into();
             statement.text = file.syntax.statement(&statement.name, &statement.value).text;
             self.config.renamed.push(Omitted { label, reason: Omission::Renamed(renamed) });

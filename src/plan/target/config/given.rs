@@ -31,7 +31,6 @@ pub struct Given {
     pub(super) renamed: Vec<Omitted>,
     /// The labels of the options to which a later field, file or flag gives another value.
     pub(super) overridden: Vec<String>,
-
     /// The files as a plan stores them, by origin.
     pub(super) stored: Vec<(usize, ServerInput)>,
     /// Each file that was read, without its reserved options.
