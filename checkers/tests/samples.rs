@@ -47,6 +47,7 @@ fn every_format_has_a_valid_and_an_invalid_history() {
 const MODELS: &[(&str, &str, &str, &str, &str)] = &[
     ("register staleness", "nil", "0 write 1; 0 write 2", "1 read -> 2", "1 read -> 1"),
     ("cas-register", "nil", "0 write 1; 0 cas [1 2]", "1 cas [2 3]", "1 cas [1 3]"),
+    ("cache", "nil", "0 write 1; 0 write 2; 1 read -> nil", "1 read -> 2", "1 read -> 1"),
     (
         "ladder sequential causal-convergence causal causal-memory pram monotonic-reads",
         "nil",

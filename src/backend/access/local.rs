@@ -44,7 +44,8 @@ mod tests {
             Ok(output) => assert_eq!(output.text().unwrap(), "0\n"),
             Err(error) => {
                 assert!(!geteuid().is_root(), "{error}");
-                assert!(error.to_string().contains("sudo -v"), "{error}");
+                let advice = ["sudo -v", "run splitbrain as root"];
+                assert!(advice.iter().any(|it| error.to_string().contains(it)), "{error}");
             }
         }
     }

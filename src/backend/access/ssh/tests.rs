@@ -35,7 +35,12 @@ impl Sshd {
             crate::tier::skip("the package openssh-server is not installed");
             return None;
         }
-        let turn = fs::File::open(PROGRAM).unwrap();
+        let shell = User::from_uid(geteuid()).unwrap().map(|user| user.shell);
+        if shell.is_none_or(|it| it.ends_with("nologin") || it.ends_with("false")) {
+            crate::tier::skip("this user has no login shell");
+            return None;
+        }
+let turn = fs::File::open(PROGRAM).unwrap();
         turn.lock().unwrap();
         let made_roots_folder = geteuid().is_root() && fs::create_dir(ROOTS_FOLDER).is_ok();
         let folder = tempfile::tempdir().unwrap();
