@@ -26,6 +26,7 @@ use std::fs;
 
 use futures::stream::{self, StreamExt};
 use serde_json::json;
+use splitbrain_checkers::history::{self, Operation};
 use splitbrain_checkers::verdict::Kind;
 
 use crate::analysis::{Outcome, RunData, Status, violated_model, warnings};
@@ -166,6 +167,9 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
     let data_type = data.plan.workload.data_type;
     let is_implied = match sabotage {
         // A stale response also denies a `cas` that took effect, or drops a dequeued item.
+        ServesStaleData if data_type.name == "register" => {
+            !shows_denied_write(&data.history.operations)
+        }
         ServesStaleData => ["set", "counter", "lock"].contains(&data_type.name),
         LosesEverything | LosesTail | LosesOneWrite => {
             matches!(fault, Fault::Partition | Fault::Pause) || !data_type.stores_data()
@@ -189,6 +193,19 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
         let must_pass = sabotage.must_pass(data_type.name) || is_excused;
         ((outcome.status == Status::Pass) != must_pass).then_some((kind, outcome))
     })
+}
+
+/// Whether an operation found the value of a write that had been refused.
+fn shows_denied_write(all: &[Operation]) -> bool {
+    all.iter().filter(|it| it.outcome == history::Outcome::Fail && it.written().is_some()).any(
+        |write| {
+            let mut own =
+                all.iter().filter(|it| it.outcome == history::Outcome::Ok && it.key == write.key);
+            own.any(|it| {
+                Some(it.input.as_pair().map_or(&it.output, |(found, _)| found)) == write.written()
+            })
+        },
+    )
 }
 
 async fn assert_all(cells: impl Iterator<Item = Cell>) {
