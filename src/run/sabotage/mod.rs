@@ -168,7 +168,7 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
     let is_implied = match sabotage {
         // A stale response also denies a `cas` that took effect, or drops a dequeued item.
         ServesStaleData if data_type.name == "register" => {
-            !shows_denied_write(&data.history.operations)
+            !keeps_denied_write(&data.history.operations)
         }
         ServesStaleData => ["set", "counter", "lock"].contains(&data_type.name),
         LosesEverything | LosesTail | LosesOneWrite => {
@@ -195,17 +195,13 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
     })
 }
 
-/// Whether an operation found the value of a write that had been refused.
-fn shows_denied_write(all: &[Operation]) -> bool {
-    all.iter().filter(|it| it.outcome == history::Outcome::Fail && it.written().is_some()).any(
-        |write| {
-            let mut own =
-                all.iter().filter(|it| it.outcome == history::Outcome::Ok && it.key == write.key);
-            own.any(|it| {
-                Some(it.input.as_pair().map_or(&it.output, |(found, _)| found)) == write.written()
-            })
-        },
-    )
+/// Whether a key ends with the value of a write that had been refused.
+fn keeps_denied_write(all: &[Operation]) -> bool {
+    let mut denied = all.iter().filter(|it| it.outcome == history::Outcome::Fail);
+    denied.any(|write| {
+        let last = all.iter().rfind(|it| it.outcome == history::Outcome::Ok && it.key == write.key);
+        last.is_some_and(|it| Some(&it.output) == write.written())
+    })
 }
 
 async fn assert_all(cells: impl Iterator<Item = Cell>) {

@@ -40,7 +40,7 @@ impl Sshd {
             crate::tier::skip("this user has no login shell");
             return None;
         }
-let turn = fs::File::open(PROGRAM).unwrap();
+        let turn = fs::File::open(PROGRAM).unwrap();
         turn.lock().unwrap();
         let made_roots_folder = geteuid().is_root() && fs::create_dir(ROOTS_FOLDER).is_ok();
         let folder = tempfile::tempdir().unwrap();
