@@ -30,6 +30,8 @@ pub mod containers;
 #[cfg(feature = "dns")]
 pub mod dns;
 pub mod driver;
+#[doc(hidden)]
+pub mod exchange;
 pub mod external;
 pub mod http;
 #[cfg(feature = "kafka")]
