@@ -22,6 +22,8 @@ pub(crate) struct Load {
     pub key_choice: KeyChoice,
     /// Replaces the timeout of some requests, so that they see a response that comes after the heal.
     pub long_timeout: Option<Duration>,
+    /// How often a client repeats an indeterminate write, with the same request ID.
+    pub retries: u32,
 }
 
 /// How a client chooses the key of its next operation.

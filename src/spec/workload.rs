@@ -36,7 +36,7 @@ pub(crate) struct WorkloadSpec {
     pub clients: usize,
     /// Operations per second of each client. `None`: a closed loop.
     pub rate: Option<f64>,
-    /// Whether the rate adapts, `routing`, `key-choice` and `long-timeout`.
+    /// Whether the rate adapts, `routing`, `key-choice`, `long-timeout` and `retries`.
     pub load: Load,
     /// How long a client waits for a response before it records the operation as indeterminate.
     pub timeout: Duration,

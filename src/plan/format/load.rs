@@ -21,6 +21,8 @@ pub(super) struct StoredLoad {
     key_choice: KeyChoice,
     #[serde(skip_serializing_if = "is_default")]
     long_timeout: Option<Duration>,
+    #[serde(skip_serializing_if = "is_default")]
+    retries: u32,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -35,7 +37,7 @@ enum StoredPolicy {
 
 impl StoredLoad {
     pub fn new(
-        Load { policy, routing, key_choice, long_timeout }: Load,
+        Load { policy, routing, key_choice, long_timeout, retries }: Load,
         phase_rates: BTreeMap<usize, f64>,
     ) -> StoredLoad {
         StoredLoad {
@@ -44,12 +46,13 @@ impl StoredLoad {
             routing,
             key_choice,
             long_timeout,
+            retries,
         }
     }
 
     /// Also gives the `phases` their rates. `workload` is the name or path in the plan's request.
     pub fn resolve(self, workload: &str, phases: &mut [PhaseSpec]) -> Load {
-        let StoredLoad { policy, phase_rates, routing, key_choice, long_timeout } = self;
+        let StoredLoad { policy, phase_rates, routing, key_choice, long_timeout, retries } = self;
         let policy = match policy {
             StoredPolicy::IfBuiltIn => implied::rate_policy(workload),
             StoredPolicy::Decided(policy) => policy,
@@ -57,7 +60,7 @@ impl StoredLoad {
         for (index, phase) in phases.iter_mut().enumerate() {
             phase.set_rate(phase_rates.get(&index).copied());
         }
-        Load { policy, routing, key_choice, long_timeout }
+        Load { policy, routing, key_choice, long_timeout, retries }
     }
 
     pub fn omit_implied(&mut self, workload: &str) {

@@ -93,6 +93,7 @@ fn every_field_that_a_plan_encodes_survives() {
         routing: crate::spec::Routing::Failover,
         key_choice: crate::spec::KeyChoice::Targeted,
         long_timeout: Some(9 * spec.workload.timeout),
+        retries: 2,
     };
     spec.workload.phases[1].set_rate(Some(0.5));
     spec.request.overrides.concurrency = Some("2n".into());

@@ -150,7 +150,7 @@ fn path(subject: &Subject, phases: &[PhaseSpec]) -> Vec<String> {
         Subject::Hold => vec!["hold".to_string()],
         Subject::Clients | Subject::Routing => vec!["clients".to_string()],
         Subject::Rate => vec!["rate".to_string()],
-        Subject::Timeout | Subject::LongTimeout => vec!["timeout".to_string()],
+        Subject::Timeout | Subject::LongTimeout | Subject::Retries => vec!["timeout".to_string()],
         Subject::Network => return ["target", "driver_config"].map(str::to_string).to_vec(),
         Subject::Phases => vec!["phases".to_string()],
         Subject::Phase(number) => vec!["phases".to_string(), number.to_string()],

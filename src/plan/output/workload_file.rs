@@ -97,7 +97,7 @@ fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
         hold,
         clients,
         rate,
-        load: Load { policy, routing, key_choice, long_timeout },
+        load: Load { policy, routing, key_choice, long_timeout, retries },
         timeout,
         network: _,
         phases: _,
@@ -146,6 +146,7 @@ fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
     }
     let mut load = format!("{text}timeout: {}\n", time(*timeout));
     load.extend(long_timeout.map(|it| format!("long-timeout: {}\n", time(it))));
+    load.extend((*retries > 0).then(|| format!("retries: {retries}\n")));
     let checks = workload.supported_checks().into_iter().map(|check| match check {
         check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
         _ => check.as_str().to_string(),

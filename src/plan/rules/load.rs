@@ -1,4 +1,4 @@
-//! Validates the rates of phases, `key-choice`, `long-timeout`, moving clients and paused clients.
+//! Validates the rates of phases, `key-choice`, `long-timeout`, `retries`, moving clients and paused clients.
 
 use super::{Cluster, Problems, Subject};
 use crate::spec::{Check, WorkloadSpec};
@@ -40,6 +40,14 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
             message,
             "use `timeout: TIME` instead of `long-timeout: TIME`",
         );
+    }
+    let is_emulated = cluster.operations.is_some() && !cluster.types.has(workload.data_type);
+    if workload.load.retries > 0 && is_emulated {
+        // The emulation itself would apply the retry a second time.
+        let (name, target) = (workload.data_type.name, &cluster.description);
+        let message = format!("`retries` requires a native {name}, which {target} lacks");
+        let accepted = "describe your own requests in `shell` or in the target's `types`";
+        problems.add(Subject::Retries, message, accepted);
     }
     let routing = workload.load.routing;
     if !routing.moves() {

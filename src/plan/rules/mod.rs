@@ -45,6 +45,7 @@ pub enum Subject {
     KeyChoice,
     Timeout,
     LongTimeout,
+    Retries,
     Network,
     Phases,
     Phase(usize),

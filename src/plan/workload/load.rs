@@ -21,8 +21,10 @@ pub(super) const ROUTING: Field = ("routing", "per-request", Shape::Word(|| name
 pub(super) const KEY_CHOICE: Field =
     ("key-choice", "targeted", Shape::Word(|| names(&KeyChoice::ALL)));
 pub(super) const LONG_TIMEOUT: Field = ("long-timeout", "10s", Shape::Text);
+pub(super) const RETRIES: Field = ("retries", "3", Shape::Count);
+const MOST_RETRIES: u64 = 20;
 
-/// Reads `rate`, `routing`, `key-choice` and `long-timeout`.
+/// Reads `rate`, `routing`, `key-choice`, `long-timeout` and `retries`.
 pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     if let Some(Entry { value, .. }) = fields.get("rate") {
         draft.put(Subject::Rate, &value.bytes);
@@ -51,6 +53,11 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     if let Some(Entry { value, .. }) = fields.get("long-timeout") {
         draft.put(Subject::LongTimeout, &value.bytes);
         draft.workload.load.long_timeout = reader.duration(value, "long-timeout", "10s");
+    }
+    if let Some(Entry { value, .. }) = fields.get(RETRIES.0) {
+        draft.put(Subject::Retries, &value.bytes);
+        let retries = reader.count(value, "the number of retries", MOST_RETRIES, RETRIES.1);
+        draft.workload.load.retries = retries.unwrap_or(0) as u32;
     }
 }
 

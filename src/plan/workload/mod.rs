@@ -65,7 +65,7 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 38] = [
+pub const FIELDS: [Field; 39] = [
     ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -80,6 +80,7 @@ pub const FIELDS: [Field; 38] = [
     load::KEY_CHOICE,
     ("timeout", "1s", Shape::Text),
     load::LONG_TIMEOUT,
+    load::RETRIES,
     (
         "phases",
         "[{ healthy: 3s }, { partition: { isolate: one }, for: 8s }, { settle: 10s }]",

@@ -181,6 +181,7 @@ impl Inputs {
             "key-choice": load.key_choice.is_targeted().then_some(load.key_choice),
             "timeout": duration::format(*timeout),
             "long-timeout": load.long_timeout.map(duration::format),
+            "retries": load.retries,
             PHASES: Vec::from_iter(workload.as_written().phases.iter().map(line)).join("\n"),
             "checks": checks,
         });

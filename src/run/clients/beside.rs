@@ -24,7 +24,7 @@ use super::collisions::Collisions;
 use super::long_waits::LongWaits;
 use super::process::{LogicalProcess, Task};
 use super::suspension::{Pausing, Suspension};
-use super::{ClientContext, Command, Duties, Mode, Rate, Told};
+use super::{ClientContext, Command, Duties, Mode, Rate, Told, retries};
 use crate::run::generator::Generator;
 
 use crate::support::error::HarnessFault;
@@ -98,7 +98,8 @@ impl Beside {
         let by_rate = workload.peak_rate().map_or(0.0, |rate| {
             // Little's law: what the rate needs if every operation takes the whole time-out; and
             // half of that again, or a delay would never be made up for.
-            (1.5 * rate * workload.clients as f64 * workload.timeout.as_secs_f64()).ceil()
+            let longest = retries::longest(workload.timeout, workload.load.retries);
+            (1.5 * rate * workload.clients as f64 * longest.as_secs_f64()).ceil()
         });
         let wanted = workload.clients.max(by_rate as usize);
         let background = Background::all(&shared, &node, told.duties);

@@ -9,6 +9,7 @@
 //! - `process`: one logical process, from its invocation to its completion
 //! - `collisions`: transactions that start in pairs
 //! - `long_waits`: the requests that have the long timeout
+//! - `retries`: how the attempts of a write become one result
 //! - `background`: the data type's background processes
 //! - `routing`: sessions that move between nodes
 //! - `suspension`: the fault `pause-clients`
@@ -24,6 +25,7 @@ mod group;
 mod long_waits;
 mod probe;
 mod process;
+mod retries;
 mod routing;
 mod service;
 mod shared_keys;

@@ -15,10 +15,12 @@ use splitbrain_checkers::history::{
 };
 use splitbrain_checkers::response::{FROM_READ, Response};
 use splitbrain_targets::driver::{Client, Driver, Reply, Request, SessionToken};
+use splitbrain_targets::exchange::{self, ClientId, Ids};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::beside::Beside;
 use super::long_waits::LongWait;
+use super::retries::with_retries;
 use super::{ClientContext, Mode};
 use crate::drivers::errors::tagged;
 use crate::run::record::Entry;
@@ -47,6 +49,8 @@ pub(super) struct Task {
 #[derive(Default)]
 pub(super) struct LogicalProcess {
     pub number: u64,
+    /// Unlike the number, it is unique among all workloads and stays with the node.
+    id: ClientId,
     pub client: Option<Box<dyn Client>>,
     /// The driver's session while no client has it.
     pub token: Option<SessionToken>,
@@ -124,7 +128,7 @@ impl Beside {
         request: &Request,
         due: Option<Time>,
         mode: Mode,
-        long_wait: Option<LongWait<'_>>,
+        mut long_wait: Option<LongWait<'_>>,
     ) -> Ended {
         let mut entry = self.invocation(process.number, request, due);
         let recorded = mode == Mode::Recorded;
@@ -133,9 +137,16 @@ impl Beside {
         }
         let start = self.shared.clock.now();
         let index = self.shared.tally.seen.invoked(&entry, start);
-        let reply = self.ask_with(&self.shared.driver, process, request, long_wait).await;
+        let is_write = Class::of(&request.f) == Some(Class::Write);
+        let retries = if is_write { self.shared.workload.load.retries } else { 0 };
+        let ids = Ids::next_of(process.id);
+        let attempt = async || {
+            let asked = self.ask_with(&self.shared.driver, process, request, long_wait.take());
+            exchange::attempt(ids, false, asked).await.0
+        };
+        let reply = with_retries(retries, attempt).await;
         let (mut kind, value, mut error) = completion(request, reply);
-        let is_acknowledged = kind == Kind::Ok && Class::of(&request.f) == Some(Class::Write);
+        let is_acknowledged = kind == Kind::Ok && is_write;
         if is_acknowledged && process.client.as_ref().is_some_and(|it| it.has_only_read()) {
             error = Some(FROM_READ.into());
         }
@@ -195,7 +206,8 @@ impl Beside {
         process: &mut LogicalProcess,
         request: &Request,
     ) -> Reply {
-        self.ask_with(driver, process, request, None).await
+        let ids = Ids::next_of(process.id);
+        exchange::attempt(ids, false, self.ask_with(driver, process, request, None)).await.0
     }
 
     /// A `long_wait` extends the time for the response, but not that for connecting.
