@@ -55,42 +55,52 @@ pub(super) fn spans(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
     let kept = runs.filter(|run| run[0].is_normal() || run.len() < OF_THE_NODE);
     let requests = Vec::from_iter(kept.flatten().copied());
     let (failures, responses) = (failures(&requests), next_responses(&requests));
-    let span = |group: &[&Failure], extent| {
-        let (first, last, distance) = (group[0], group[group.len() - 1], mean_distance(group)?);
-        let served =
-            group.iter().filter_map(|it| it.next_served).filter(|it| last.request.due < *it).min();
-        let reach = if extent == Extent::Suspected { DENSE } else { IMPROBABLE * distance };
-        let ending = |further: usize| {
-            let assumed = responses[requests.len().min(last.position + further)];
-            Span::new(
-                [first.request, last.request],
-                served.into_iter().chain(assumed).min(),
-                stop,
-                extent,
-            )
-        };
-        let before =
-            group.iter().filter_map(|it| it.last_served).filter(|it| *it <= first.request.due);
-        let earliest = before.fold(requests[first.position.saturating_sub(reach)].due, Time::max);
-        let has_failures = group.iter().any(|it| it.request.response.is_none());
-        let is_partial = requests[first.position..last.position].iter().any(Request::is_normal);
-        (is_partial && last.request.due.since(first.request.due) >= SHORTEST).then(|| Span {
-            widest: earliest..ending(reach).to,
-            has_failures,
-            ..ending(reach.min(PROBABLE * distance))
-        })
-    };
+    let span = |group, extent| span_of(group, extent, &requests, &responses, stop);
     let all = Vec::from_iter(&failures);
     let repeated = Vec::from_iter(failures.iter().filter(|it| !it.is_single()));
     let proven = groups(&repeated).into_iter().map(trimmed).filter(|it| is_proven(it, &failures));
+    let series = Vec::from_iter(unrefuted(&all));
     let has_lone_errors =
-        unrefuted(&all).any(|it| matches!(it, [only] if only.request.response.is_none()));
+        series.iter().any(|it| matches!(it, [only] if only.request.response.is_none()));
     let is_telling = |it: &&Failure| {
         !has_lone_errors && it.request.key.is_some() && it.request.response.is_none()
     };
-    let suspected = unrefuted(&all).filter(|it| it.len() >= EVIDENCE || it.iter().all(is_telling));
+    let suspected =
+        series.into_iter().filter(|it| it.len() >= EVIDENCE || it.iter().all(is_telling));
     let proven = proven.filter_map(|it| span(it, Extent::Partial));
     proven.chain(suspected.filter_map(|it| span(it, Extent::Suspected))).collect()
+}
+
+/// `None` if the failures were too brief, or if the node served nothing between them.
+fn span_of(
+    group: &[&Failure<'_>],
+    extent: Extent,
+    requests: &[Request<'_>],
+    responses: &[Option<Time>],
+    stop: Time,
+) -> Option<Span> {
+    let (first, last, distance) = (group[0], group[group.len() - 1], mean_distance(group)?);
+    let served =
+        group.iter().filter_map(|it| it.next_served).filter(|it| last.request.due < *it).min();
+    let reach = if extent == Extent::Suspected { DENSE } else { IMPROBABLE * distance };
+    let ending = |further: usize| {
+        let assumed = responses[requests.len().min(last.position + further)];
+        Span::new(
+            [first.request, last.request],
+            served.into_iter().chain(assumed).min(),
+            stop,
+            extent,
+        )
+    };
+    let before = group.iter().filter_map(|it| it.last_served).filter(|it| *it <= first.request.due);
+    let earliest = before.fold(requests[first.position.saturating_sub(reach)].due, Time::max);
+    let has_failures = group.iter().any(|it| it.request.response.is_none());
+    let is_partial = requests[first.position..last.position].iter().any(Request::is_normal);
+    (is_partial && last.request.due.since(first.request.due) >= SHORTEST).then(|| Span {
+        widest: earliest..ending(reach).to,
+        has_failures,
+        ..ending(reach.min(PROBABLE * distance))
+    })
 }
 
 /// A request without a key, such as a transaction, is taken to have a key of its own.
