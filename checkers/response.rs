@@ -41,7 +41,12 @@ pub const MISSING: &str = "the key does not exist at this node";
 /// The `error` of an ok operation that is [`Response::FromRead`].
 pub const FROM_READ: &str = "answered from a read";
 
-const TAGS: [(&str, Response); 6] = [
+/// Prefix of the error of a replica read that a follower refused, in a store that is known to read only at its
+/// leader. The node then has no part in whether the key converged.
+pub const LEADER_ONLY: &str = "not leader: only the leader serves reads: ";
+
+const TAGS: [(&str, Response); 7] = [
+    (LEADER_ONLY, Response::NotLeader),
     ("conflict: ", Response::Conflict),
     ("not leader: ", Response::NotLeader),
     ("replication: ", Response::Replication),

@@ -38,7 +38,11 @@ pub async fn output(command: &mut Command) -> io::Result<Output> {
     Ok(Output { status, stdout, stderr })
 }
 
-async fn ends(mut stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
+/// The first and the last MiB of a stream, with a line between them if anything is omitted.
+///
+/// # Errors
+/// If it cannot be read.
+pub async fn ends(mut stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
     let mut kept = Vec::new();
     (&mut stream).take(KEPT as u64).read_to_end(&mut kept).await?;
     let (mut tail, mut omitted) = (VecDeque::<u8>::new(), 0);

@@ -28,7 +28,10 @@ pub const NOT_LEADER: &str = "not leader: ";
 /// apply. A retry does not help.
 pub const SHADOWED: &str = "shadowed condition: ";
 
-/// A setting for an external driver, which is present if its target has `primary: false`.
+/// Prefix of a [`Reply::Broken`] for an operation that needs a command which the server does not have.
+pub const UNSUPPORTED: &str = "not supported: ";
+
+/// A setting for the external and redis drivers, which is present if the target has `primary: false`.
 pub const NO_PRIMARY: &str = "splitbrain.no-primary";
 
 /// A setting that is present if the plan emulates every data type. A driver that implements
@@ -58,7 +61,8 @@ pub enum Reply {
     Fail(String),
     /// Indeterminate: the operation may take effect now, later or never. Carries the error.
     Info(String),
-    /// The driver itself is faulty, so none of its replies can be trusted. The run ends without a verdict.
+    /// The driver itself is faulty, so none of its replies can be trusted, or the operation is [`UNSUPPORTED`].
+    /// The run ends without a verdict.
     Broken(String),
 }
 

@@ -15,8 +15,8 @@
 //!
 //! # Features
 //!
-//! `cassandra`, `dns`, `kafka`, `memcached`, `mongodb`, `mysql`, `nats`, `postgres` and `rabbitmq` each enable
-//! the driver of that name. `all-drivers` enables them all.
+//! `cassandra`, `dns`, `grpc`, `kafka`, `memcached`, `mongodb`, `mysql`, `nats`, `postgres` and `rabbitmq` each
+//! enable the driver of that name. `all-drivers` enables them all.
 
 #[doc(hidden)]
 pub mod bounded;
@@ -59,6 +59,8 @@ pub mod rabbitmq;
 pub mod redis;
 pub mod reference;
 mod section;
+#[doc(hidden)]
+pub mod shell;
 mod sources;
 pub mod sql;
 pub mod tables;
@@ -174,9 +176,20 @@ pub const TARGETS: &[Target] = &[
     target!("maelstrom", "maelstrom", maelstrom::MaelstromDriver),
 ];
 
-/// Drivers for whatever speaks HTTP, or has a program that speaks for it.
-const GENERAL_DRIVERS: [DriverLine; 2] =
-    [driver!("http", HttpDriver), driver!("external", ExternalDriver)];
+#[cfg(feature = "grpc")]
+const GRPC: Option<Make> = Some(|section, settings| {
+    Ok(Arc::new(HttpDriver::compile(http::Protocol::Grpc, section, settings)?))
+});
+#[cfg(not(feature = "grpc"))]
+const GRPC: Option<Make> = None;
+
+/// The drivers that belong to no built-in target.
+const GENERAL_DRIVERS: [DriverLine; 4] = [
+    driver!("http", HttpDriver),
+    driver!("external", ExternalDriver),
+    driver!("shell", shell::NullDriver),
+    ("grpc", GRPC),
+];
 
 /// Every driver that a `cluster.yaml` can name.
 fn driver_lines() -> impl Iterator<Item = DriverLine> {
@@ -316,14 +329,16 @@ mod tests {
 
     #[test]
     fn a_section_that_no_driver_reads_is_refused() {
-        let config = serde_json::json!({"port": 6379});
+        let config = serde_json::json!({"url": "/"});
         let error = make_driver("redis", &config, &BTreeMap::new()).err().unwrap();
         assert!(matches!(error, DriverError::Mistakes(_)));
     }
 
     #[test]
     fn a_missing_section_is_named() {
-        for name in ["http", "external", "mysql"].into_iter().filter(|name| !is_left_out(name)) {
+        for name in
+            ["http", "grpc", "external", "mysql"].into_iter().filter(|name| !is_left_out(name))
+        {
             let error = make_driver(name, &Json::Null, &BTreeMap::new()).err().unwrap().to_string();
             let cause = match name {
                 "mysql" => "`driver: mysql` requires a login".into(),

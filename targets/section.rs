@@ -110,12 +110,20 @@ impl<'a> Section<'a> {
     }
 
     /// A boolean that is false by default.
-    #[cfg(any(feature = "mysql", feature = "postgres"))]
     pub(crate) fn take_switch(&mut self, field: &'static str, mistakes: &mut Vec<Mistake>) -> bool {
         let Some(json) = self.take(field) else { return false };
         mistakes
             .extend((!json.is_boolean()).then(|| self.not_accepted(field, json, "true or false")));
         json == true
+    }
+
+    /// The optional field `port`.
+    pub(crate) fn take_port(&mut self, mistakes: &mut Vec<Mistake>) -> Option<u16> {
+        let json = self.take("port")?;
+        let port = json.as_u64().and_then(|it| u16::try_from(it).ok()).filter(|it| *it > 0);
+        let invalid = || self.not_accepted("port", json, "a number from 1 to 65535");
+        mistakes.extend(port.is_none().then(invalid));
+        port
     }
 
     /// An optional field that is a string.

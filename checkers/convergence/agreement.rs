@@ -15,6 +15,9 @@
 //! key could claim the same, so agreement is unknown if a key's replicas are a proper subset of another key's.
 //! Shards have disjoint replicas and a hash ring has equally many for each key, so neither is affected.
 //!
+//! A node whose last read failed with [`LEADER_ONLY`] is a replica that cannot be read. Its cell stays empty, and
+//! the other nodes decide.
+//!
 //! A cell is taken to have its last value from the completion of its run's first read on; the
 //! convergence time is the latest of these instants: never too early, and late by the time from
 //! the poll before (for the first poll: from the heal) at most. A read that failed ends a run; one
@@ -27,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Agreement, Settings, deliveries};
 use crate::history::{Function, History, NOT_HELD, Name, Operation, Outcome, Time, Value};
+use crate::response::LEADER_ONLY;
 
 /// The last read of one key at one node that was answered.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -126,8 +130,20 @@ impl<'a> KeyOperations<'a> {
     /// Whether the node has a part in this key: it does unless it said last that it holds no
     /// copy (another shard's node).
     fn holds(&self, node: &Name) -> bool {
-        let last = self.reads.get(node).and_then(|reads| reads.last());
-        last.is_none_or(|read| read.operation.error.as_deref() != Some(NOT_HELD))
+        self.last_error(node) != Some(NOT_HELD)
+    }
+
+    fn is_unreadable_follower(&self, node: &Name) -> bool {
+        self.last_error(node).is_some_and(|error| error.starts_with(LEADER_ONLY))
+    }
+
+    fn last_error(&self, node: &Name) -> Option<&str> {
+        self.reads.get(node)?.last()?.operation.error.as_deref()
+    }
+
+    /// The end of a sentence about the node's failed reads.
+    fn quoted_error(&self, node: &Name) -> String {
+        self.last_error(node).map(|error| format!(" (last error: {error})")).unwrap_or_default()
     }
 
     /// Takes a replica read of the settle phase.
@@ -247,7 +263,11 @@ impl<'a> Phase<'a> {
             .filter(|node| operations.holds(node))
             .map(|node| Cell {
                 node: node.clone(),
-                last: operations.reads.get(node).and_then(|reads| last_run(reads)),
+                last: operations
+                    .reads
+                    .get(node)
+                    .filter(|_| !operations.is_unreadable_follower(node))
+                    .and_then(|reads| last_run(reads)),
             })
             .collect();
         let status = match self.unsettled(key, operations, &cells) {
@@ -262,7 +282,7 @@ impl<'a> Phase<'a> {
                     nodes.len()
                 ),
             },
-            None => self.compare(key, &cells),
+            None => self.compare(key, operations, &cells),
         };
         KeyState { key: key.clone(), status, cells }
     }
@@ -283,13 +303,16 @@ impl<'a> Phase<'a> {
                 write.invoke, self.start
             ));
         }
-        if let Some(cell) = cells.iter().find(|cell| cell.last.is_none()) {
-            let node = &cell.node;
+        let mut readable = cells.iter().filter(|it| !operations.is_unreadable_follower(&it.node));
+        if !cells.is_empty() && readable.clone().next().is_none() {
+            let error = operations.quoted_error(&cells[0].node);
+            return Some(format!("no leader served the final reads of key {key}{error}"));
+        }
+        if let Some(Cell { node, .. }) = readable.find(|cell| cell.last.is_none()) {
+            let error = operations.quoted_error(node);
             return Some(match self.silent.get(node) {
-                Some(tried) => {
-                    format!("none of {tried} final reads at {node} succeeded")
-                }
-                None => format!("no final read of key {key} at {node} succeeded"),
+                Some(tried) => format!("none of {tried} final reads at {node} succeeded{error}"),
+                None => format!("no final read of key {key} at {node} succeeded{error}"),
             });
         }
         let first_last = cells.iter().flat_map(|cell| &cell.last).map(|last| last.invoke).min()?;
@@ -304,7 +327,7 @@ impl<'a> Phase<'a> {
     }
 
     /// Compares the runs of a key that was read at every node.
-    fn compare(&self, key: &Name, cells: &[Cell]) -> KeyStatus {
+    fn compare(&self, key: &Name, operations: &KeyOperations<'a>, cells: &[Cell]) -> KeyStatus {
         let runs: Vec<(&Name, &LastRead)> =
             cells.iter().filter_map(|cell| Some((&cell.node, cell.last.as_ref()?))).collect();
         let differing = runs.iter().enumerate().flat_map(|(i, a)| {
@@ -336,15 +359,23 @@ impl<'a> Phase<'a> {
             );
             return KeyStatus::Unsettled { reason };
         }
-        self.lasting(key, &runs)
+        self.lasting(key, operations, &runs)
     }
 
     /// All nodes returned the same value last; did that last?
-    fn lasting(&self, key: &Name, runs: &[(&Name, &LastRead)]) -> KeyStatus {
+    fn lasting(
+        &self,
+        key: &Name,
+        operations: &KeyOperations<'a>,
+        runs: &[(&Name, &LastRead)],
+    ) -> KeyStatus {
         let polls = self.settings.polls.max(1);
         if let Some((node, last)) = runs.iter().find(|(_, last)| last.failed_after > 0) {
-            let reason =
-                format!("the last {} reads of key {key} at {node} failed", last.failed_after);
+            let reason = format!(
+                "the last {} reads of key {key} at {node} failed{}",
+                last.failed_after,
+                operations.quoted_error(node)
+            );
             return KeyStatus::Unsettled { reason };
         }
         if let Some((node, last)) = runs.iter().find(|(_, last)| last.polls < polls) {

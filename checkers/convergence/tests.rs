@@ -138,7 +138,7 @@ fn a_silent_node_leaves_it_unknown() {
     history.replica_read("n3", "k1", Value::Nil, (1300, 1310), Ends::Fail);
     history.replica_read("n3", "k1", Value::Nil, (1400, 1410), Ends::Info);
     let (convergence, finding) = run(history);
-    assert_eq!(reason(&finding), "none of 2 final reads at n3 succeeded");
+    assert_eq!(reason(&finding), "none of 2 final reads at n3 succeeded (last error: timed out)");
     assert_eq!(convergence.keys[0].cells[2].last, None);
 }
 

@@ -1,6 +1,6 @@
 //! The counterexample of a violated invariant: its rows, and the transactions around that time.
 
-use super::{FINAL, INVARIANT, TRANSACTION, end, items, name, row_count};
+use super::{FINAL, INVARIANT, TRANSACTION, Terms, end, items, name, row_count, text};
 use crate::abbreviate;
 use crate::clock::Clock;
 use crate::evidence::witness;
@@ -19,14 +19,15 @@ const OTHERS: usize = 3;
 /// succeeded. `None` for other operations.
 pub fn describe(operation: &Operation) -> Option<(String, Option<String>)> {
     let name = abbreviate::name(operation.key.as_deref()?);
+    let terms = Terms::of([operation]);
     let (request, response) = match operation.f.as_str() {
         INVARIANT => {
             let check = if operation.input == FINAL.into() { "final check" } else { "check" };
-            (format!("{check} {name}"), count(row_count(operation).unwrap_or(0), "row"))
+            (format!("{check} {name}"), count(row_count(operation).unwrap_or(0), terms.row))
         }
         TRANSACTION => {
             let response = match details(operation) {
-                [] => "committed".to_string(),
+                [] => terms.committed.to_string(),
                 results => format!("committed, {}", fields(results)),
             };
             (format!("{name}({})", fields(items(&operation.input))), response)
@@ -51,13 +52,16 @@ fn fields(pairs: &[Value]) -> String {
     shown.chain((pairs.len() > FIELDS).then(|| "…".into())).collect::<Vec<_>>().join(", ")
 }
 
-/// `2 rows at n1 at 3.102 s: (shift=2), (shift=5)`.
+/// `returned 2 rows at n1 at 3.102 s: (shift=2), (shift=5)`.
 fn rows(check: &Operation, most: usize, clock: Clock) -> String {
     let total = row_count(check).unwrap_or(0);
     let shown = details(check).iter().take(most).map(|row| format!("({})", fields(items(row))));
+    let lines = text(check).unwrap_or_default().lines().take(most);
+    let shown = shown.chain(lines.map(|line| format!("`{}`", abbreviate::message(line))));
     let shown: Vec<String> = shown.chain((total > most).then(|| "…".into())).collect();
     let (place, time) = (place(check), clock.instant(end(check)));
-    format!("{}{place} at {time}: {}", count(total, "row"), shown.join(", "))
+    let Terms { returned, row, .. } = Terms::of([check]);
+    format!("{returned} {}{place} at {time}: {}", count(total, row), shown.join(", "))
 }
 
 /// Explains the first of the `violations`, which are in order of time.
@@ -68,7 +72,7 @@ pub(super) fn counterexample(
 ) -> Witness {
     let first = violations[0];
     let invariant = abbreviate::name(name(first));
-    let mut sentence = format!("Invariant {invariant} returned {}.", rows(first, ROWS, clock));
+    let mut sentence = format!("Invariant {invariant} {}.", rows(first, ROWS, clock));
     // On the same node, because a replica may lag behind the others.
     let held = history.operations.iter().rfind(|it| {
         (&it.f, &it.key, &it.node) == (&first.f, &first.key, &first.node)
@@ -79,19 +83,21 @@ pub(super) fn counterexample(
         sentence += &format!(" It still held there at {}.", clock.instant(held.invoke));
     }
     let mut shown = suspects(&history.operations, first, held.map_or(Time(0), |it| it.invoke));
-    sentence += match shown.first() {
-        None => " No transaction changed a row before that.",
+    let Terms { returned, row, .. } = Terms::of([first]);
+    sentence += &match shown.first() {
+        None if text(first).is_some() => " No command succeeded before that.".into(),
+        None => " No transaction changed a row before that.".into(),
         Some(suspect) if matches_a_row(suspect, first) => {
-            " Shown are the last writes whose parameters match a returned row."
+            format!(" Shown are the last writes whose parameters match a {returned} {row}.")
         }
-        Some(_) => " Shown are the last writes before that.",
+        Some(_) => " Shown are the last writes before that.".into(),
     };
     let mut named = vec![name(first)];
     for other in violations {
         if !named.contains(&name(other)) && named.len() <= OTHERS {
             named.push(name(other));
             let name = abbreviate::name(name(other));
-            sentence += &format!(" Invariant {name} returned {}.", rows(other, 1, clock));
+            sentence += &format!(" Invariant {name} {}.", rows(other, 1, clock));
         }
     }
     shown.push(first);
@@ -133,8 +139,10 @@ fn prefer(operations: &mut Vec<&Operation>, is_preferred: impl Fn(&Operation) ->
     }
 }
 
-/// Whether a parameter has the name and the value of a field in a returned row.
+/// Whether a parameter has the name and the value of a field in a returned row. In text, that is `name=value`.
 fn matches_a_row(transaction: &Operation, violation: &Operation) -> bool {
-    let mut fields = details(violation).iter().flat_map(items);
-    fields.any(|field| items(&transaction.input).contains(field))
+    let parameters = items(&transaction.input);
+    let is_parameter = |word: &str| parameters.chunks(1).any(|it| fields(it) == word);
+    details(violation).iter().flat_map(items).any(|field| parameters.contains(field))
+        || text(violation).is_some_and(|it| it.split([' ', ',', ':', '\n']).any(is_parameter))
 }

@@ -5,6 +5,8 @@
 //! | `transaction` | its name | `[[parameter value] ...]` | [`committed`] |
 //! | `invariant` | its name | `final` for a final check, else nil | [`returned`] |
 //!
+//! If they are shell commands, the output of both is [`printed`], and each line counts as a row.
+//!
 //! One returned row is a violation. Without one, the result is valid only if:
 //!
 //! - every invariant was evaluated during the run, and in a final check after the last transaction
@@ -70,6 +72,50 @@ pub fn returned(count: u64, columns: &[String], rows: Vec<Vec<Value>>) -> Value 
     Value::pair(Value::Int(count as i64), Value::list(rows.into_iter().map(row)))
 }
 
+/// The output of a shell command: `[count text]`, with the start of what it printed. `count` is the number of an
+/// invariant's lines, and 1 for a command that may have changed something.
+pub fn printed(count: usize, text: &str) -> Value {
+    Value::pair(Value::Int(count as i64), text.into())
+}
+
+/// The text of a successful shell command.
+fn text(operation: &Operation) -> Option<&str> {
+    match operation.output.as_pair()? {
+        (_, Value::Text(text)) => Some(text),
+        _ => None,
+    }
+}
+
+/// The terms of SQL or of shell commands.
+struct Terms {
+    transaction: &'static str,
+    committed: &'static str,
+    returned: &'static str,
+    row: &'static str,
+    mismatch: &'static str,
+}
+
+impl Terms {
+    fn of<'h>(operations: impl IntoIterator<Item = &'h Operation>) -> Terms {
+        match operations.into_iter().find(|it| it.outcome == Outcome::Ok).and_then(text) {
+            Some(_) => Terms {
+                transaction: "command",
+                committed: "succeeded",
+                returned: "printed",
+                row: "line",
+                mismatch: "a refusal",
+            },
+            None => Terms {
+                transaction: TRANSACTION,
+                committed: "committed",
+                returned: "returned",
+                row: "row",
+                mismatch: "a conflict, a constraint or ROLLBACK",
+            },
+        }
+    }
+}
+
 /// The initial value that requires these transactions and invariants, even if the history lacks them.
 pub fn declared<'a>(
     transactions: impl Iterator<Item = &'a str>,
@@ -127,12 +173,13 @@ fn check(history: &History, options: &Options<'_>) -> Finding {
     let checks = invariants.values().flatten().copied();
     let mut violations: Vec<&Operation> = checks.filter(|it| row_count(it) > Some(0)).collect();
     violations.sort_by_key(|it| (end(it), it.index));
+    let Terms { transaction, committed, returned, row, .. } = Terms::of(&history.operations);
     let (validity, summary) = if !violations.is_empty() {
         let mut violated = invariants.clone();
         violated.retain(|_, checks| checks.iter().any(|it| row_count(it) > Some(0)));
         let names: Vec<String> = violated.keys().map(|it| abbreviate::name(it).into()).collect();
         let summary = format!(
-            "{} returned rows in {} of {}",
+            "{} {returned} {row}s in {} of {}",
             few(&names, "and"),
             thousands(violations.len()),
             count(successes(&violated), "check")
@@ -143,10 +190,10 @@ fn check(history: &History, options: &Options<'_>) -> Finding {
         (Validity::Unknown { reason: reason.clone() }, reason)
     } else {
         let summary = format!(
-            "{} of {}, {} committed",
+            "{} of {}, {} {committed}",
             count(successes(&invariants), "check"),
             count(invariants.len(), "invariant"),
-            count(successes(&transactions), "transaction")
+            count(successes(&transactions), transaction)
         );
         (Validity::Valid, summary)
     };
@@ -169,19 +216,20 @@ fn missing_evidence(
     if let Some(reason) = history.operations.iter().find_map(unusable) {
         return Some(reason);
     }
+    let terms = &Terms::of(&history.operations);
     let Some(last) = transactions.values().flatten().map(|it| end(it)).max() else {
-        return Some("no transaction ran".into());
+        return Some(format!("no {} ran", terms.transaction));
     };
     if invariants.is_empty() {
         return Some("no invariant ran".into());
     }
     let reason = |f: &str, name: &str, gap: String| format!("{f} {} {gap}", abbreviate::name(name));
-    let of_transactions = transactions
-        .iter()
-        .filter_map(|(name, attempts)| Some(reason(TRANSACTION, name, transaction_gap(attempts)?)));
-    let of_invariants = invariants
-        .iter()
-        .filter_map(|(name, checks)| Some(reason(INVARIANT, name, invariant_gap(checks, last)?)));
+    let of_transactions = transactions.iter().filter_map(|(name, attempts)| {
+        Some(reason(terms.transaction, name, transaction_gap(attempts, terms)?))
+    });
+    let of_invariants = invariants.iter().filter_map(|(name, checks)| {
+        Some(reason(INVARIANT, name, invariant_gap(checks, last, terms)?))
+    });
     of_transactions.chain(of_invariants).next()
 }
 
@@ -199,31 +247,31 @@ fn unusable(operation: &Operation) -> Option<String> {
     Some(format!("{f} {name} failed: {error}"))
 }
 
-fn transaction_gap(attempts: &[&Operation]) -> Option<String> {
+fn transaction_gap(attempts: &[&Operation], terms: &Terms) -> Option<String> {
     let mut commits = attempts.iter().filter(|it| it.outcome == Outcome::Ok).peekable();
     match commits.peek() {
-        None => Some(format!("never committed{}", failures(attempts))),
+        None => Some(format!("never {}{}", terms.committed, failures(attempts, terms))),
         Some(_) => commits.all(|it| row_count(it) == Some(0)).then(|| "never changed a row".into()),
     }
 }
 
 /// `last` is the end of the last transaction.
-fn invariant_gap(checks: &[&Operation], last: Time) -> Option<String> {
+fn invariant_gap(checks: &[&Operation], last: Time, terms: &Terms) -> Option<String> {
     let (finals, others): (Vec<&Operation>, Vec<&Operation>) =
         checks.iter().partition(|it| it.input == FINAL.into());
     if !others.iter().any(|it| it.outcome == Outcome::Ok) {
-        return Some(format!("was never evaluated during the run{}", failures(&others)));
+        return Some(format!("was never evaluated during the run{}", failures(&others, terms)));
     }
     let is_checked = finals.iter().any(|it| it.outcome == Outcome::Ok && it.invoke >= last);
-    (!is_checked).then(|| format!("was not evaluated at the end{}", failures(&finals)))
+    (!is_checked).then(|| format!("was not evaluated at the end{}", failures(&finals, terms)))
 }
 
 /// ` (12 attempts failed, the last with: timed out)`; empty if none failed.
-fn failures(attempts: &[&Operation]) -> String {
+fn failures(attempts: &[&Operation], terms: &Terms) -> String {
     let failed: Vec<_> = attempts.iter().filter(|it| it.outcome != Outcome::Ok).collect();
     let Some(last) = failed.last() else { return String::new() };
     let error = match last.error.as_deref() {
-        Some(MISMATCH) => "a conflict, a constraint or ROLLBACK".into(),
+        Some(MISMATCH) => terms.mismatch.into(),
         error => abbreviate::message(error.unwrap_or("no response")),
     };
     format!(" ({} failed, the last with: {error})", count(failed.len(), "attempt"))

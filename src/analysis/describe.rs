@@ -7,6 +7,7 @@ use splitbrain_checkers::invariants;
 use splitbrain_checkers::watch::{Event, Response};
 
 use super::RunData;
+use super::focus::{self, focused};
 use crate::analysis::messages::{NamedRevisions, named_revisions};
 use crate::support::text;
 
@@ -88,7 +89,7 @@ pub(crate) fn place(operation: &Operation) -> String {
 
 /// The SQL of a transaction or an invariant as the workload has it, one line for each statement.
 pub(crate) fn statements(run: &RunData, operation: &Operation) -> Vec<String> {
-    let Some((script, name)) = run.plan.workload.sql.as_ref().zip(operation.key.as_deref()) else {
+    let Some((script, name)) = run.plan.workload.script().zip(operation.key.as_deref()) else {
         return Vec::new();
     };
     let lines: Vec<String> = if operation.f.as_str() == invariants::INVARIANT {
@@ -104,7 +105,7 @@ pub(crate) fn statements(run: &RunData, operation: &Operation) -> Vec<String> {
         let lines = steps.map(|step| {
             let mut line =
                 String::from_iter(step.condition.iter().map(|it| format!("if {}: ", it.text)));
-            line += &step.sql.text;
+            line += &step.source.text;
             let results = step.into.iter().chain(&step.rows).cloned();
             line.extend(
                 results.reduce(|all, it| format!("{all}, {it}")).map(|it| format!(" -> {it}")),
@@ -134,6 +135,7 @@ pub(crate) fn as_sent(run: &RunData, witness: &Witness) -> Witness {
         shown.sentence = shown.sentence.replace(&operation.to_string(), &sent.to_string());
         *operation = sent;
     }
+    shown.sentence = focus::sentence(&shown);
     shown
 }
 
@@ -213,13 +215,14 @@ impl Description {
         Description { request, response, parts }
     }
 
-    /// The operations of a counterexample. Transactions are numbered as in its sentence, and a
-    /// `receive` shows only the responses that the sentence names.
+    /// The operations of a counterexample. Transactions are numbered as in its sentence, a long list is
+    /// [`focused`], and a `receive` shows only the responses that the sentence names.
     pub fn of_witness(witness: &Witness) -> Vec<Description> {
         let operations = &witness.operations;
         let with_key = operations.windows(2).any(|pair| pair[0].key != pair[1].key);
         let describe = |(operation, number): (&Operation, usize)| {
-            let whole = Description::of(operation, &format!("T{number}"), with_key);
+            let mut whole = Description::of(operation, &format!("T{number}"), with_key);
+            whole.response = focused(operation, witness).unwrap_or(whole.response);
             let named = |it: Vec<_>| focus(&it, &named_revisions(&witness.sentence));
             responses(operation).and_then(named).unwrap_or(whole)
         };

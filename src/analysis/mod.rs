@@ -22,6 +22,7 @@ mod error_counts;
 mod evidence;
 pub(crate) mod exits;
 mod faults;
+mod focus;
 mod invented;
 pub mod isolation;
 mod key_prefix;
@@ -38,6 +39,7 @@ pub(crate) mod recovery;
 mod regions;
 pub(crate) mod rejected_writes;
 pub(crate) mod replicas;
+pub(crate) mod requests;
 mod restart_loops;
 mod spread;
 mod stale;
@@ -182,15 +184,19 @@ pub(crate) fn judge_run_with(
     plan: RunSpec,
     checks: Vec<&'static CheckDef>,
 ) -> anyhow::Result<(RunData, Summary)> {
-    let recorded = read(folder, plan)?;
+    let mut recorded = read(folder, plan)?;
     for problem in &recorded.reading.problems {
         say(format!("splitbrain: {}: {problem}", folder.history().display()));
     }
     let processes = Processes::read(folder, &recorded)?;
-    let judged = judge(Context::new(&recorded, &processes, &checks), checks);
+    let judge_all = |it: &Recorded| judge(Context::new(it, &processes, &checks), checks.clone());
+    let mut judged = judge_all(&recorded);
+    let requests = requests::Requests::read(folder, &recorded)?;
+    requests.restate(&mut judged, &mut recorded, judge_all);
     let verdict = judged.verdict.clone();
     let mut data = view::run_data(recorded, judged, folder);
     data.diagnosis = diagnosis::diagnose(&data, folder, processes);
+    data.diagnosis.requests = requests;
     data.diagnosis.violations = violations::of_run(&data);
     view::conclude(&mut data);
     data.diagnosis.story = story::of_run(&data);

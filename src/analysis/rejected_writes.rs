@@ -5,9 +5,12 @@ use splitbrain_checkers::history::{Operation, Outcome};
 
 use super::RunData;
 use super::describe::Description;
-use crate::spec::{RunSpec, WorkloadSpec};
+use crate::spec::WorkloadSpec;
 use crate::support::text;
 use crate::workload::is_read_only_transaction;
+
+/// The columns of a quoted request, which leave room for its error.
+const REQUEST: usize = 100;
 
 /// The completed writes of the workload's plainest kind. Other kinds, such as a `dequeue`, also succeed in a
 /// store that has never accepted data.
@@ -39,44 +42,44 @@ pub fn find<'a>(
 
 /// One request with its response, if every write of the run failed.
 pub(super) fn example(data: &RunData) -> Option<String> {
-    let (_, write) = find(&data.plan.workload, &data.history.operations)?;
+    let (_, write) = find(&data.plan.workload, &data.answered().operations)?;
     let (f, node, error) = (&write.f, write.node.as_ref()?, write.error.as_ref()?);
     let request = Description::of(write, "txn", true).request;
-    let http = http_request(&data.plan, f.as_str()).map(|it| format!(", sent as `{it}`,"));
+    let exchange = data.diagnosis.requests.of(write).and_then(|it| it.exchanges.last());
+    let sent = exchange.map(|it| format!(", sent as `{}`,", text::fit(&it.request, REQUEST)));
     Some(text::plain(&format!(
         "no `{f}` succeeded. For example, `{request}` at {node}{} got `{error}`. Check the request, the \
          login and the server's log.",
-        http.unwrap_or_default()
+        sent.unwrap_or_default()
     )))
-}
-
-/// As the target has it. Headers and the values of placeholders may be secrets, so they are left out.
-fn http_request(RunSpec { workload, target, .. }: &RunSpec, f: &str) -> Option<String> {
-    let section = Some(&target.driver_config).filter(|_| target.has_driver("http"))?;
-    let call = section["types"].get(workload.data_type.name).unwrap_or(section).get(f)?;
-    let parts = ["method", "url", "body"].into_iter().filter_map(|field| call.get(field));
-    let parts = parts.map(|it| it.as_str().map_or_else(|| it.to_string(), String::from));
-    Some(Vec::from_iter(parts).join(" "))
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+    use crate::analysis::requests::Requests;
+    use crate::store::requests::{ExchangeRecord, RequestRecord};
 
     #[test]
-    fn the_example_has_the_request_without_its_headers() {
+    fn the_example_has_the_recorded_request() {
         let mut data = crate::analysis::synthetic::consistent();
         assert_eq!(example(&data), None);
-        data.plan.target.driver = Some("http".into());
-        data.plan.target.driver_config = json!({ "write": {
-            "method": "PUT", "url": "http://{ip}/", "headers": { "Key": "hush" }, "body": ["{value}"],
-        } });
+        let sent = ExchangeRecord {
+            retry: 0,
+            node: "n1".into(),
+            request: "PUT /k 1".into(),
+            response: None,
+        };
+        let records = data.history.operations.iter().map(|it| RequestRecord {
+            operation: it.index,
+            exchanges: vec![sent.clone()],
+            ..Default::default()
+        });
+        data.diagnosis.requests = Requests::new(records.collect(), &data.history);
         for operation in &mut data.history.operations {
             (operation.outcome, operation.error) = (Outcome::Info, Some("422 no".into()));
         }
         let text = example(&data).unwrap();
-        assert!(text.contains(r#"sent as `PUT http://{ip}/ ["{value}"]`, got `422 no`"#), "{text}");
+        assert!(text.contains("sent as `PUT /k 1`, got `422 no`"), "{text}");
     }
 }

@@ -226,7 +226,9 @@ fn verdict(
         target.types.has(workload.data_type),
         target.operations.contains(&splitbrain_checkers::history::Function::Cas),
     );
-    details.extend(means);
+    let of_shell =
+        workload.shell.as_ref().map(|_| "the workload's shell commands were used".into());
+    details.extend(of_shell.or(means));
     let network = recorded.topology.network.iter();
     details.extend(
         network.map(|it| format!("on the baseline network ({}), {}", workload.network, it.seen)),

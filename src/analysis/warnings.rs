@@ -8,6 +8,7 @@ use splitbrain_checkers::partition::Partition;
 
 use super::overlaps::Overlaps;
 use super::replicas::{Cause, Replicas};
+use super::requests::Retries;
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
 use crate::faults::fault_names;
@@ -38,6 +39,7 @@ pub fn warnings(data: &RunData) -> Vec<String> {
     warnings
         .flatten()
         .chain(isolation.map(|it| it + "."))
+        .chain(Retries::of(data).and_then(Retries::warning))
         .chain(restart_loops(data))
         .chain(files)
         .chain(data.plan.survey_warnings())
@@ -132,7 +134,9 @@ fn of_replicas(data: &RunData) -> Vec<String> {
         warnings.push(format!("{gap}. Put `settle` directly after that fault."));
     }
     warnings.extend(unjudged_heals(data, &answers.unjudged).filter(|_| holds));
-    if !answers.inspected && (holds || has_diverged) {
+    if answers.leader_only {
+        warnings.push("replicas were not inspected: only the leader serves reads.".into());
+    } else if !answers.inspected && (holds || has_diverged) {
         let caveat = if holds { "" } else { " A node may have returned another node's data." };
         warnings.push(format!(
             "replicas were not inspected: the target has no `replica-read`.{caveat}"

@@ -244,7 +244,7 @@ impl Written {
         let (data_type, target) = (view.workload.data_type, &view.target);
         let (driver, cluster) = (drivers::following(target, addresses)?, cluster_of(target));
         let deleter = data_type.deleter(&driver, target.driver_name());
-        let has_tables = deleter.is_none() && !driver.tables().is_empty();
+        let has_tables = view.workload.table_type().is_some() && !driver.tables().is_empty();
         Ok(Written {
             tables: has_tables
                 .then(|| at_any(nodes, |node| NewTables::find(&*driver, &cluster, node))),

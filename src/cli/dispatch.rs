@@ -2,6 +2,7 @@
 
 use super::{CommandArgs, Invocation, TargetsArgs, WithTarget, commands};
 use crate::output;
+use crate::run::show_requests;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
@@ -24,6 +25,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Demo(arguments) => commands::demo::demo(&arguments),
         CommandArgs::Init(arguments) => commands::init::execute(&arguments),
         CommandArgs::Run(WithTarget { target, arguments }) => {
+            show_requests::set_enabled(arguments.requests.show_requests);
             commands::run::execute(&target, &arguments.run, &arguments.options, verbose)
         }
         CommandArgs::Audit(WithTarget { target, arguments }) => {
@@ -37,6 +39,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Revert(arguments) => commands::control::revert(&arguments),
         CommandArgs::Status(arguments) => commands::control::status(&arguments),
         CommandArgs::Up(WithTarget { target, arguments }) => {
+            show_requests::set_enabled(arguments.options.requests.show_requests);
             commands::up::execute(&target, &arguments.up, &arguments.options, verbose)
         }
         CommandArgs::Hunt(WithTarget { target, arguments }) => {
@@ -61,7 +64,10 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Doctor(WithTarget { target, arguments }) => {
             commands::doctor::execute(&target, &arguments.cluster, arguments.doctor.json)
         }
-        CommandArgs::DriverTest(arguments) => commands::driver_test::execute(&arguments),
+        CommandArgs::DriverTest(arguments) => {
+            show_requests::set_enabled(arguments.requests.show_requests);
+            commands::driver_test::execute(&arguments)
+        }
         CommandArgs::Heal(WithTarget { target, .. }) => commands::heal::execute(&target),
         CommandArgs::Shell(arguments) => commands::shell::shell(&arguments),
         CommandArgs::ChildRun(arguments) => commands::child_run::execute(&arguments),

@@ -30,10 +30,13 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     ),
     ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),
     ("Search", &["for", "keep-going", "no-shrink"]),
-    ("Clients", &["rate", "concurrency", "routing", "command-timeout", "after-recovery"]),
+    (
+        "Clients",
+        &["rate", "concurrency", "routing", "command-timeout", "after-recovery", "allow-shell"],
+    ),
     ("Checks", &["expect", "assume", "diverges", "fail-fast", "for-hunt"]),
     ("Parallel runs", &["at-once", "plan", "image", "parts", "part", "collect"]),
-    ("Output", &["results", "json", "cuts-per-year", "rules", "commands"]),
+    ("Output", &["results", "json", "show-requests", "cuts-per-year", "rules", "commands"]),
 ];
 
 /// Puts a flag under its heading.

@@ -24,6 +24,15 @@ pub(crate) struct RunArgs {
     pub run: RunArguments,
     #[command(flatten)]
     pub options: RunOptions,
+    #[command(flatten)]
+    pub requests: RequestsOption,
+}
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct RequestsOption {
+    /// Print every request of the clients and its response on standard error, with secrets masked
+    #[arg(long)]
+    pub show_requests: bool,
 }
 
 #[derive(Debug, Args)]
@@ -66,6 +75,9 @@ pub struct RunOptions {
     /// Run as `hunt` does: compare the replicas after each episode, and stop if the cluster does not recover
     #[arg(long)]
     pub(crate) for_hunt: bool,
+    /// Let the `shell` commands of a recorded run execute
+    #[arg(long)]
+    pub(crate) allow_shell: bool,
     /// Time limit of the command, from its start [default: until 60s after the schedule,
     /// or 5m with --after-recovery]
     #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "command")]
@@ -171,6 +183,8 @@ pub(crate) struct UpArgs {
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct UpOptions {
+    #[command(flatten)]
+    pub requests: RequestsOption,
     /// IPv4 address on which the live page listens. In a container, use 0.0.0.0 and publish the port on
     /// the host's loopback [default: 127.0.0.1]
     #[arg(long, requires = "web", value_name = "ADDRESS")]
@@ -265,4 +279,6 @@ pub(crate) struct DriverTestArgs {
     /// Print as JSON
     #[arg(long)]
     pub json: bool,
+    #[command(flatten)]
+    pub requests: RequestsOption,
 }

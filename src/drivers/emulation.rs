@@ -9,7 +9,8 @@ use crate::support::screen::say;
 
 /// Changes each workload whose type has a [denied command](denied_command).
 pub(crate) async fn fit_to_login(plan: &mut RunSpec) {
-    for (index, view) in plan.views().iter().enumerate() {
+    for (index, view) in plan.views().iter().enumerate().filter(|it| it.1.workload.shell.is_none())
+    {
         let Some(command) = denied_command(&view.target, view.workload.data_type.name).await else {
             continue;
         };

@@ -28,6 +28,18 @@ pub(crate) fn tagged(error: &str) -> String {
     format!("{}{error}", found.map_or("", |(tag, _)| tag))
 }
 
+/// Whether the node says that it is a follower.
+pub(crate) fn is_not_leader(error: &str) -> bool {
+    Response::from_tag(&tagged(error)) == Response::NotLeader
+}
+
+/// Whether exactly one of several nodes served a read, and each other one refused it as a follower. The items are
+/// the nodes' errors.
+pub(crate) fn is_leader_only<'e>(reads: impl IntoIterator<Item = Option<&'e String>>) -> bool {
+    let (served, failed): (Vec<_>, Vec<_>) = reads.into_iter().partition(Option::is_none);
+    served.len() == 1 && !failed.is_empty() && failed.iter().flatten().all(|it| is_not_leader(it))
+}
+
 /// Splits the error of a `Reply::Broken` into what the driver did and what is accepted instead.
 pub(crate) fn split_accepted(error: &str) -> (&str, Option<&str>) {
     error.split_once("; accepted: ").map_or((error, None), |(did, accepted)| (did, Some(accepted)))

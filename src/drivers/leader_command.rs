@@ -277,7 +277,7 @@ impl Driver for LeaderByCommand {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::drivers::null::NullDriver;
+    use splitbrain_targets::shell::NullDriver;
 
     /// On three nodes with the ports 1 to 3 and the addresses that `host` gives.
     async fn leader(
@@ -294,7 +294,8 @@ mod tests {
         let cluster = Cluster::new((1..=3).map(node).collect(), [].into());
         let probe = LeaderProbe { command: command.into(), contains: contains.map(String::from) };
         let probes = cluster.nodes.iter().map(|node| (node.name.clone(), probe.clone())).collect();
-        let driver = LeaderByCommand { driver: Arc::new(NullDriver), probes, data: [].into() };
+        let driver =
+            LeaderByCommand { driver: Arc::new(NullDriver::default()), probes, data: [].into() };
         Ok(driver.primary(&cluster).await?.map(|name| name.to_string()))
     }
 

@@ -8,6 +8,10 @@ const UNRELIABLE: [&str; 3] = ["maelstrom", "mongodb", "nats"];
 
 /// Whether `linearizable` treats the run's mismatches as observations.
 pub(crate) fn observes_mismatches(plan: &RunSpec) -> bool {
+    // A command has one exit code for every refusal.
+    if plan.workload.shell.is_some() {
+        return false;
+    }
     let is_reliable = plan.target.driver.as_deref().is_some_and(|it| !UNRELIABLE.contains(&it));
     // The target of an older stored run could not opt out, and may have recorded conflicts as mismatches.
     plan.target.traits.observe_failed_cas.unwrap_or(is_reliable && plan.decisions.awaits_evidence)

@@ -7,7 +7,6 @@ pub(crate) mod hints;
 pub(crate) mod kube_secret;
 mod leader_command;
 mod mismatches;
-mod null;
 pub mod password;
 pub(crate) mod relays;
 mod table_names;
@@ -20,6 +19,7 @@ use futures::future::join_all;
 use splitbrain_targets::DriverError;
 use splitbrain_targets::containers::Container;
 use splitbrain_targets::driver::{Cluster, Driver, NO_NATIVE_TYPES, NO_PRIMARY, Node};
+use splitbrain_targets::shell::NullDriver;
 use splitbrain_targets::tables::OWN_NAMES;
 
 pub(crate) use self::mismatches::observes_mismatches;
@@ -38,7 +38,7 @@ use leader_command::LeaderByCommand;
 /// # Errors
 /// If there is no such driver, it does not take the settings, or its login is not to be had.
 pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
-    let Some(name) = &target.driver else { return Ok(Arc::new(null::NullDriver)) };
+    let Some(name) = &target.driver else { return Ok(Arc::new(NullDriver::default())) };
     let section = password::recall(name, &target.driver_config)?;
     let mut settings = target.settings.clone();
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));

@@ -7,6 +7,7 @@ use std::path::Path;
 use splitbrain_checkers::history::Function;
 
 use crate::spec::TargetRef;
+use crate::support::names::hint;
 
 /// Targets and drivers that exist.
 pub struct Registry<'a> {
@@ -19,6 +20,20 @@ pub struct Registry<'a> {
 }
 
 impl Registry<'_> {
+    /// The advice for an unknown value of `driver`.
+    pub(crate) fn instead_of_driver(&self, name: &str) -> String {
+        const WAYS: &str = "`http`, `grpc` or `redis` for a store with that protocol, or a name from \
+            `splitbrain list targets`. For any other protocol, use `driver: shell` with `shell:` commands \
+            in the workload, or a driver program (`splitbrain init external`)";
+        let targets = self.targets.iter().map(|(target, _)| *target);
+        let targets = targets.filter(|it| !it.contains('/') && !self.drivers.contains(it));
+        match hint(name, &Vec::from_iter(self.drivers.iter().copied().chain(targets))) {
+            Some(hint) if hint.ends_with('?') => format!("{hint} Otherwise use {WAYS}"),
+            Some(advice) => advice,
+            None => format!("use {WAYS}"),
+        }
+    }
+
     /// Whether a target needs no file. An existing cluster needs only the name of a driver.
     pub(crate) fn knows(&self, target: &TargetRef) -> bool {
         self.targets.iter().any(|(name, _)| *name == target.base)

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use crate::analysis::requests::Retries;
 use crate::analysis::story::Story;
 use crate::analysis::{ClusterOutcome, Overlaps, RunData, Status, Summary, Workloads, changes};
 use crate::report::{badge, html, json, junit, workloads};
@@ -84,6 +85,12 @@ struct SummaryFile<'a, R> {
     changes: Vec<Change>,
     #[serde(skip_serializing_if = "Option::is_none")]
     transactions: Option<Overlaps>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    promise: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    retries: Option<Retries>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    requests_truncated: bool,
     story: &'a Story,
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<&'a ClusterOutcome>,
@@ -97,6 +104,9 @@ fn summary_file<'a>(data: &'a RunData, summary: &'a Summary) -> SummaryFile<'a, 
         lowered_rate: data.plan.lowered_totals(),
         changes: changes(data),
         transactions: Overlaps::of(&data.history),
+        promise: data.plan.workload.promise.as_deref(),
+        retries: Retries::of(data),
+        requests_truncated: data.diagnosis.requests.is_truncated,
         story: &data.diagnosis.story,
         cluster: data.diagnosis.cluster.as_ref(),
         workloads: BTreeMap::new(),

@@ -51,9 +51,9 @@ fn row(key: &KeyState, convergence: &Convergence, nodes: &[Name]) -> FinalRow {
         .iter()
         .map(|cell| (&cell.node, cell.last.as_ref().map(|last| &last.value)))
         .collect();
-    let most = most(values.values().copied());
+    let most = most(values.values().copied().flatten());
     let shown = |node: &Name| match values.get(node) {
-        Some(value) => (value_in_words(*value), Some(*value) != most),
+        Some(value) => (value_in_words(*value), value.is_none() || *value != most),
         None => ("no replica".to_string(), false),
     };
     FinalRow {
@@ -64,10 +64,10 @@ fn row(key: &KeyState, convergence: &Convergence, nodes: &[Name]) -> FinalRow {
     }
 }
 
-/// What more than half of the nodes have, if there is such a value.
-fn most<'a>(values: impl ExactSizeIterator<Item = Option<&'a Value>>) -> Option<Option<&'a Value>> {
-    let nodes = values.len();
-    let mut votes: BTreeMap<Option<&Value>, usize> = BTreeMap::new();
+/// What more than half of the responding nodes have, if there is such a value.
+fn most<'a>(values: impl Iterator<Item = &'a Value> + Clone) -> Option<&'a Value> {
+    let nodes = values.clone().count();
+    let mut votes: BTreeMap<&Value, usize> = BTreeMap::new();
     for value in values {
         *votes.entry(value).or_default() += 1;
     }

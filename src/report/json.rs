@@ -7,7 +7,18 @@ use splitbrain_checkers::ladder::Ladder;
 use splitbrain_checkers::staleness::Staleness;
 
 use crate::analysis::check::Promises;
-use crate::analysis::{LimitView, Outcome, RunData, Scope, VerdictView};
+use crate::analysis::{CheckResult, LimitView, Outcome, RunData, Scope, VerdictView};
+use crate::store::requests::RequestRecord;
+
+/// An element of `findings.json`.
+#[derive(Serialize)]
+struct FindingEntry<'a> {
+    #[serde(flatten)]
+    result: &'a CheckResult,
+    /// Of the operations of its counterexample.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    requests: Vec<&'a RequestRecord>,
+}
 
 /// The content of `verdict.json`: the verdict with all that it rests on but the findings.
 #[derive(Serialize)]
@@ -29,7 +40,12 @@ struct VerdictFile<'a> {
 
 /// `findings.json`: every checker's finding with its witness.
 pub fn findings(data: &RunData) -> Result<String, serde_json::Error> {
-    serde_json::to_string_pretty(&data.findings)
+    let entries = data.findings.iter().map(|result| {
+        let operations = result.validity.witness().into_iter().flat_map(|it| &it.operations);
+        let requests = operations.filter_map(|it| data.diagnosis.requests.of(it)).collect();
+        FindingEntry { result, requests }
+    });
+    serde_json::to_string_pretty(&Vec::from_iter(entries))
 }
 
 /// `verdict.json`: outcome, scope, verdict, availability, convergence, ladder, staleness, limits and partitions.

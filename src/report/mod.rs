@@ -42,6 +42,7 @@ mod promises;
 mod recording;
 pub mod regions;
 pub(crate) mod replicas;
+mod requests;
 mod sample;
 pub(crate) mod sparkline;
 mod spread;

@@ -14,8 +14,10 @@ use super::downtime::{self, Side};
 use super::labels::{self, State};
 use super::promises::at_least;
 use super::recording::Recording;
+use super::requests::{self, RequestRow};
 use super::{regions, replicas};
 use crate::analysis::describe::{self, Description};
+use crate::analysis::requests::Retries;
 use crate::analysis::violations::Timing;
 use crate::analysis::{
     CheckResult, KeyPrefix, Level, Role, RunData, Source, Status, TriggerNote, changes, conditions,
@@ -70,6 +72,8 @@ pub struct FaultRow {
 pub struct Counterexample {
     /// `Counterexample, key k17`.
     pub title: String,
+    /// The workload's `promise`, if the check is about the data.
+    pub promise: Option<String>,
     pub operations: Vec<OperationRow>,
     /// Whether a shortened list omits the earliest operations: they are context for the later ones.
     pub omits_earliest: bool,
@@ -89,6 +93,7 @@ pub struct OperationRow {
     pub request: String,
     /// `ok`, `failed`, `replica read`.
     pub response: String,
+    pub requests: Vec<RequestRow>,
 }
 
 impl Overview {
@@ -226,6 +231,7 @@ fn notes(data: &RunData) -> Vec<String> {
         replicas::discarded_note(data),
         isolation(data),
         messages,
+        Retries::of(data).filter(|it| it.total > 0).map(|it| it.to_string()),
         audit(data),
         regions::placement(data),
     ];
@@ -369,12 +375,12 @@ pub(super) fn counterexample_of(
             statements.push(named);
         }
     }
-    let mut operations = operation_rows(&witness, recording.clock);
-    operations.iter_mut().for_each(|row| row.node = recording.labelled(&row.node));
     let result = recording.run.and_then(|run| run.result_named(&finding.check));
+    let promise = recording.run.and_then(|run| run.plan.workload.promise.clone());
     Some(Counterexample {
         title,
-        operations,
+        promise: promise.filter(|_| result.is_none_or(|it| it.role().is_of_data())),
+        operations: operation_rows(recording, &witness),
         omits_earliest: result.is_some_and(|it| it.starts_with_context),
         added: witness.operations.len() - proof.operations.len(),
         statements,
@@ -384,24 +390,33 @@ pub(super) fn counterexample_of(
 
 /// A checker's counterexample as the reports show it: with its circumstances, and under the system's own names.
 fn shown_witness(recording: &Recording<'_>, proof: &Witness) -> Witness {
-    let witness = with_circumstances(proof, recording.history, recording.clock);
+    let witness = with_circumstances(proof, recording.answered(), recording.clock);
     match recording.run {
         Some(run) => describe::as_sent(run, &witness),
         None => witness,
     }
 }
 
-pub(super) fn operation_rows(witness: &Witness, clock: Clock) -> Vec<OperationRow> {
+fn operation_rows(recording: &Recording<'_>, witness: &Witness) -> Vec<OperationRow> {
     let row = |(operation, description): (&Operation, Description)| {
-        let (request, response) = match (operation.outcome, &operation.f) {
+        let (request, mut response) = match (operation.outcome, &operation.f) {
             (Outcome::Ok, Function::ReplicaRead) => {
                 (description.in_one_line(), "replica read".into())
             }
             (Outcome::Ok, _) => (description.in_one_line(), "ok".into()),
             _ => (description.request, description.response),
         };
-        let time = interval(operation, &witness.operations, clock);
-        OperationRow { time, node: describe::place(operation), request, response }
+        let record = recording.run.and_then(|run| run.diagnosis.requests.of(operation));
+        if let Some(retries @ 1..) = record.map(|it| it.retries) {
+            response = format!("{response}, {}", text::count(retries, "retry", "retries"));
+        }
+        OperationRow {
+            time: interval(operation, &witness.operations, recording.clock),
+            node: recording.labelled(&describe::place(operation)),
+            request,
+            response,
+            requests: recording.run.map_or(Vec::new(), |run| requests::rows(run, operation)),
+        }
     };
     witness.operations.iter().zip(Description::of_witness(witness)).map(row).collect()
 }

@@ -77,6 +77,11 @@ impl<'a> Recording<'a> {
         }
     }
 
+    /// The history in which each operation has the node that answered it.
+    pub fn answered(&self) -> &'a History {
+        self.run.map_or(self.history, RunData::answered)
+    }
+
     /// The decimals of times across the whole history, which resolve a hundredth of it.
     pub fn decimals(&self) -> u32 {
         seconds::decimals([(Time(0), Time(self.history.end.0 / 100))])

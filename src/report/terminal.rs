@@ -5,7 +5,7 @@
 
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
-use super::{command, logs, regions};
+use super::{command, logs, regions, requests};
 use crate::analysis::story::Story;
 use crate::analysis::{RunData, Status};
 use crate::spec::Change;
@@ -283,7 +283,7 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     let cells = |row: &OperationRow| {
         [&row.time, &row.node, &row.request, &row.response].map(|cell| text::plain(cell))
     };
-    let mut rows: Vec<[String; 4]> = example.operations.iter().map(cells).collect();
+    let mut rows = Vec::from_iter(&example.operations);
     // The last operation is usually the one that contradicts the others.
     let shown = OPERATIONS + example.added;
     let omitted = rows.len().saturating_sub(shown);
@@ -291,14 +291,21 @@ fn counterexample(example: &Counterexample, screen: Screen) -> Vec<String> {
     if omitted > 0 {
         rows.drain(gap..gap + omitted);
     }
-    let mut table = align(&rows, 2, screen.columns - 2);
+    let inner = Screen { columns: screen.columns - 2, ..screen };
+    let mut table = align(&Vec::from_iter(rows.iter().copied().map(cells)), 2, inner.columns);
+    for (lines, row) in table.iter_mut().zip(rows) {
+        lines.extend(requests::terminal_lines(&row.requests, inner));
+    }
     if omitted > 0 {
         table.insert(gap, vec![screen.soft(&format!("({omitted} more in the report)"))]);
     }
     let title = screen.bold(&text::fit(&text::plain(&example.title), screen.columns));
     let table = table.iter().flatten().map(|line| format!("  {line}"));
     let explanation = paragraph("  ", &example.witness.sentence, SENTENCE + 3, screen);
-    let mut lines = Vec::from_iter([title].into_iter().chain(table).chain(explanation));
+    let promise =
+        example.promise.iter().flat_map(|it| paragraph("  Promise: ", it, SENTENCE, screen));
+    let mut lines =
+        Vec::from_iter([title].into_iter().chain(promise).chain(table).chain(explanation));
     for (name, statements) in example.statements.iter().take(OPERATIONS) {
         lines.extend(paragraph("  ", &format!("{name}:"), 1, screen));
         lines.extend(

@@ -102,6 +102,7 @@ mod tests {
             network: Default::default(),
             config: Vec::new(),
             sql: None,
+            shell: None,
             members: Vec::new(),
             tolerance: Default::default(),
         }

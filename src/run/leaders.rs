@@ -23,8 +23,9 @@ use crate::support::clock::Clock;
 use crate::support::moves::AddressBook;
 
 /// Drivers whose `primary` keeps no state and asks only the nodes that it is given.
-const ASK_SINGLY: [&str; 9] = [
+const ASK_SINGLY: [&str; 10] = [
     "etcd",
+    "grpc",
     "http",
     "mysql",
     "postgres",

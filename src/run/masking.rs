@@ -1,13 +1,55 @@
-//! Masks secrets in what drivers report: their errors and their logs.
+//! Masks secrets in what drivers report: their requests, their errors and their logs.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 use std::sync::Arc;
 
+use serde_json::Value as Json;
 use splitbrain_checkers::response::Response;
 
-use crate::support::secrets::{Masker, Secrets};
+use crate::drivers::password;
+use crate::spec::RunSpec;
+use crate::support::secrets::{self, Dialect, Grade, Masker, Secrets};
+
+/// The secrets of the nodes, and those that the clients of any workload may send.
+pub(super) fn of_clients(plan: &RunSpec, of_nodes: &Secrets) -> Arc<Secrets> {
+    let mut secrets = of_nodes.clone();
+    for view in plan.views() {
+        add_driver_section(&mut secrets, &view.target.driver_config);
+        let Some(shell) = &view.workload.shell else { continue };
+        shell.all().for_each(|(_, command)| add_literals(&mut secrets, "", &command.text));
+        for (name, value) in std::env::vars_os() {
+            secrets.add_variable(&name.to_string_lossy(), &value.to_string_lossy());
+        }
+    }
+    Arc::new(secrets)
+}
+
+/// Adds the secrets in the requests of a driver's section, and in the variables that it refers to.
+pub(crate) fn add_driver_section(secrets: &mut Secrets, section: &Json) {
+    for name in password::variables(section) {
+        secrets.add_variable(name, &std::env::var(name).unwrap_or_default());
+    }
+    // The login's password is among the secrets of the nodes, unless it is a built-in recipe's public one.
+    let fields = section.as_object().into_iter().flatten().filter(|(name, _)| *name != "password");
+    fields.for_each(|(name, value)| add_field(secrets, name, value));
+}
+
+fn add_field(secrets: &mut Secrets, name: &str, value: &Json) {
+    match value {
+        Json::String(text) => add_literals(secrets, name, text),
+        Json::Array(items) => items.iter().for_each(|item| add_field(secrets, name, item)),
+        Json::Object(fields) => fields.iter().for_each(|(name, it)| add_field(secrets, name, it)),
+        _ => {}
+    }
+}
+
+/// Leaves out placeholders, and values such as that of `sort_key=id`, whose masking would garble the requests.
+fn add_literals(secrets: &mut Secrets, name: &str, text: &str) {
+    let found = secrets::find(text, Dialect::Shell).into_iter().chain(secrets::named(name, text));
+    secrets.add_found(text, found.filter(|it| it.grade >= Grade::Likely));
+}
 
 /// Keeps the error's tag, so that a password such as `match` cannot change an outcome.
 pub(super) fn mask_error(secrets: &Secrets, error: &str) -> String {
@@ -61,6 +103,20 @@ mod tests {
         ] {
             assert_eq!(mask_error(&secret(password), error), expected);
         }
+    }
+
+    #[test]
+    fn literal_secrets_in_requests_are_masked_and_other_values_are_not() {
+        let section = serde_json::json!({
+            "password": "public",
+            "headers": {"Authorization": "Bearer hush-1", "Idempotency-Key": "{value}"},
+            "read": {"url": "http://{address}/{key}?api_key=hush-2&sort_key=name"},
+            "write": {"body": [{"secret": "hush-3", "key": "orders"}]},
+        });
+        let mut secrets = Secrets::default();
+        add_driver_section(&mut secrets, &section);
+        let masked = secrets.mask_text("hush-1 hush-2 hush-3 public name orders");
+        assert_eq!(masked, "*** *** *** public name orders");
     }
 
     #[test]

@@ -17,17 +17,20 @@ pub mod generator;
 mod leaders;
 mod live;
 mod log_follower;
-mod masking;
+pub(crate) mod masking;
 mod network;
 
 pub mod record;
 pub(crate) mod recording;
 mod recovery;
 mod reported_roles;
+mod request_log;
 #[cfg(test)]
 mod sabotage;
 mod schedule;
 mod session;
+mod shell;
+pub(crate) mod show_requests;
 mod startup;
 #[cfg(test)]
 mod tests;
@@ -40,6 +43,7 @@ use std::sync::{Arc, OnceLock};
 
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Driver;
+use tempfile::TempDir;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -57,7 +61,7 @@ use crate::spec::{PhaseSpec, RunSpec, WorkloadSpec};
 use crate::store::exits::Cause;
 use crate::store::node_logs::LogFile;
 use crate::store::processes::Event;
-use crate::store::{Ending, OVERLOADS, RunFolder};
+use crate::store::{Ending, OVERLOADS, REQUESTS, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::moves::AddressBook;
@@ -107,7 +111,10 @@ pub(crate) async fn run_with(
     let drivers = if plan.target.adopts_table { drivers_of(plan)? } else { drivers };
     let monitor = Arc::new(Monitor::new(folder.clone()));
     let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
+    let scratch =
+        plan.workload.has_shell().then(|| TempDir::with_prefix_in(".shared-", folder.path()));
     let run = Run {
+        scratch: scratch.transpose().map_err(HarnessFault::unwritten)?,
         plan,
         with_roles: OnceLock::new(),
         started: Instant::now(),
@@ -156,6 +163,8 @@ struct Run<'a> {
     /// One for each of the plan's [views](RunSpec::views).
     drivers: Vec<Arc<dyn Driver>>,
     addresses: AddressBook,
+    /// The `$SHARED` of shell commands.
+    scratch: Option<TempDir>,
     /// Deletes the keys; there if the cluster runs already and can forget them.
     sweeper: Option<Arc<Sweeper>>,
     progress: &'a Progress,
@@ -222,9 +231,16 @@ impl Run<'_> {
         let mut deadline = None;
         let session = async {
             let handles = backend.open(clock).await?;
+            let secrets = || {
+                let of_nodes = handles.secrets();
+                masking::of_clients(plan, of_nodes.as_ref().unwrap_or(&self.expanded.secrets))
+            };
+            show_requests::start(secrets);
             let groups = self.clients(clock, faults, &*backend).await?;
-            let secrets = handles.secrets().unwrap_or_else(|| Arc::clone(&self.expanded.secrets));
-            groups.iter().for_each(|it| it.shared.recorder.set_secrets(&secrets));
+            let secrets = secrets();
+            groups
+                .iter()
+                .for_each(|it| it.shared.recorder.prepare(it.folder.file(REQUESTS), &secrets));
             self.console.map_or(Ok(()), |console| console.forward(plan, &*backend))?;
             let session = Session::new(
                 self.current_plan(),
@@ -290,6 +306,15 @@ impl Run<'_> {
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),
                 session = prepare => session?,
             };
+            for (view, group) in self.current_plan().views().iter().zip(&session.groups) {
+                // The trial may record writes, which the live check must see.
+                self.fail_fast.start(view, group).map_err(no_thread)?;
+                tokio::select! {
+                    biased;
+                    () = stopped(&self.stop) => return Ok(Ending::Interrupted),
+                    tried = shell::trial::run(group, self.progress) => tried?,
+                }
+            }
             let probers = session.probers();
             probers.iter().try_for_each(|it| it.open_journal()).map_err(HarnessFault::unwritten)?;
             // A session of `up` keeps its rate.
@@ -309,9 +334,6 @@ impl Run<'_> {
             }
             let feed = session.shared.recorder.feed();
             let _follower = self.follow_logs(feed, clock)?;
-            for (view, group) in self.current_plan().views().iter().zip(&session.groups) {
-                self.fail_fast.start(view, group).map_err(no_thread)?;
-            }
             let of_command = self.console.filter(|console| !console.is_interactive());
             let socket = of_command.map(|_| ControlSocket::on_command_host(command_entry.as_ref()));
             let socket = socket.transpose()?;
@@ -452,6 +474,9 @@ impl Run<'_> {
 
     /// Deletes the run's keys from an existing cluster, or reports what remains.
     async fn sweep(&self, cluster: ClusterState) {
+        if self.plan.workload.each().iter().all(WorkloadSpec::has_shell) && self.sweeper.is_none() {
+            return;
+        }
         let stay = match self.sweeper.clone() {
             None => "not deleted, because this driver cannot delete keys".to_string(),
             Some(sweeper) => {

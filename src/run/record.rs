@@ -8,7 +8,7 @@
 
 use std::fs::File;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use splitbrain_checkers::format::{write_content, write_place};
@@ -16,6 +16,7 @@ use splitbrain_checkers::history::{Event, Function, Kind, Name, Outcome, Process
 
 use super::feed::{self, Feed};
 use super::masking::mask_error;
+use super::request_log::{RequestLog, Sent};
 use crate::store::processes::Responses;
 use crate::support::clock::Clock;
 use crate::support::secrets::Secrets;
@@ -27,6 +28,7 @@ pub struct Recorder {
     inner: Mutex<Inner>,
     feed: Arc<Feed>,
     secrets: OnceLock<Arc<Secrets>>,
+    requests: OnceLock<RequestLog>,
 }
 
 #[derive(Debug)]
@@ -92,11 +94,19 @@ impl Recorder {
             waiting: Vec::with_capacity(1024),
             last_ok: Responses::new(),
         };
-        Recorder { clock, inner: Mutex::new(inner), feed: Arc::default(), secrets: OnceLock::new() }
+        Recorder {
+            clock,
+            inner: Mutex::new(inner),
+            feed: Arc::default(),
+            secrets: OnceLock::new(),
+            requests: OnceLock::new(),
+        }
     }
 
-    /// Sets the secrets that are masked in errors. Call it once, before the first operation.
-    pub(crate) fn set_secrets(&self, secrets: &Arc<Secrets>) {
+    /// Sets the file for requests, and the secrets that are masked in them and in errors. Call it once, before
+    /// the first operation.
+    pub(crate) fn prepare(&self, requests: PathBuf, secrets: &Arc<Secrets>) {
+        self.requests.get_or_init(|| RequestLog::new(requests, Arc::clone(secrets)));
         if !secrets.is_empty() {
             self.secrets.get_or_init(|| Arc::clone(secrets));
         }
@@ -115,6 +125,15 @@ impl Recorder {
     /// Appends an event and returns its time. An error means that the history is incomplete
     /// from here on, so the run has to end.
     pub fn record(&self, entry: Entry) -> io::Result<Time> {
+        self.record_indexed(entry).map(|(_, time)| time)
+    }
+
+    pub(super) fn record_requests(&self, sent: &Sent<'_>) -> io::Result<()> {
+        self.requests.get().map_or(Ok(()), |log| log.append(sent))
+    }
+
+    /// As [`record`](Self::record), and also returns the event's index.
+    pub(super) fn record_indexed(&self, entry: Entry) -> io::Result<(u64, Time)> {
         // What others wait for is as little as can be: whatever does not depend on the place in the
         // file is written down before.
         let mut content = Vec::with_capacity(256);
@@ -152,7 +171,7 @@ impl Recorder {
             inner.waiting.clear();
             written?;
         }
-        Ok(time)
+        Ok((index, time))
     }
 
     /// When an operation last succeeded at each node.

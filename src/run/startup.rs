@@ -12,8 +12,9 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Barrier, Cluster, Driver, Node};
 use tokio::sync::mpsc;
 
-use super::clients::{ClientContext, ClientGroup, NodeClients};
+use super::clients::{ClientContext, ClientGroup, NodeClients, NodeDuties};
 use super::record::Recorder;
+use super::shell::{Commands, ShellDriver};
 use super::{Run, no_thread, reported_roles};
 use crate::backend::Backend;
 use crate::drivers::{self, Patience};
@@ -56,6 +57,7 @@ struct Startup<'a> {
     prefix: String,
     /// Passes a key to the sweeper, if there is one.
     announce: Option<Announce>,
+    commands: Option<Arc<Commands>>,
 }
 
 impl Run<'_> {
@@ -72,7 +74,7 @@ impl Run<'_> {
         };
         let (barrier, mut started) = (Barrier::default(), Vec::new());
         for index in 0..self.drivers.len() {
-            let startup = Startup::new(self, index, &unique);
+            let startup = Startup::new(self, index, &unique)?;
             let shared = startup.context(clock, faults.clone(), backend, &barrier).await?;
             started.push((startup.connect(shared, backend).await?, startup));
         }
@@ -98,21 +100,25 @@ fn last_responses(workloads: &[Arc<ClientContext>]) -> Responses {
 
 impl<'a> Startup<'a> {
     /// For the workload at `index`. All keys of the run start with `unique`.
-    fn new(run: &'a Run<'a>, index: usize, unique: &str) -> Startup<'a> {
+    fn new(run: &'a Run<'a>, index: usize, unique: &str) -> Result<Startup<'a>, HarnessFault> {
         let plan = run.current_plan().views().swap_remove(index);
         // The workload's name could exceed a store's limit on the length of keys.
         let own = plan.member.as_ref().map(|_| format!("w{}-", index + 1)).unwrap_or_default();
-        Startup {
+        let (driver, prefix) = (Arc::clone(&run.drivers[index]), format!("{unique}{own}"));
+        let commands = Commands::new(run, &plan, driver.client_port(), &prefix)
+            .map_err(|error| HarnessFault::Sandbox(format!("cannot run `shell`: {error}")))?;
+        // The driver does not know where commands store a key.
+        let sweeper = run.sweeper.clone().filter(|_| commands.is_none());
+        let announce = sweeper.map(|it| -> Announce { Arc::new(move |key| it.hear(index, key)) });
+        Ok(Startup {
             run,
             folder: run.folder.view(&plan),
             plan,
-            driver: Arc::clone(&run.drivers[index]),
-            prefix: format!("{unique}{own}"),
-            announce: run
-                .sweeper
-                .clone()
-                .map(|it| -> Announce { Arc::new(move |key| it.hear(index, key)) }),
-        }
+            driver,
+            prefix,
+            announce,
+            commands,
+        })
     }
 
     /// Creates the history and the objects. One `barrier` confines the clients of all workloads.
@@ -167,7 +173,7 @@ impl<'a> Startup<'a> {
             recorder: recorder.into(),
             tally: Default::default(),
             sessions: Default::default(),
-            duties: Default::default(),
+            duties: NodeDuties::of(&plan.target),
             faults,
             next_process: Default::default(),
         }))
@@ -194,14 +200,23 @@ impl<'a> Startup<'a> {
                 clients = self.spawn_clients(&shared, backend)?;
             }
         }
-        self.first_answers(&clients, awaited).await?;
+        self.first_answers(&shared, &clients, awaited).await?;
         let target =
             self.run.current_plan().target.with_client_profile(self.plan.target.client_profile());
-        Ok(ClientGroup { target, folder: self.folder.clone(), shared, clients })
+        Ok(ClientGroup {
+            target,
+            folder: self.folder.clone(),
+            shared,
+            clients,
+            commands: self.commands.clone(),
+        })
     }
 
     /// Call when the cluster is ready.
     async fn prepare_data(&self, shared: &ClientContext) -> Result<(), HarnessFault> {
+        if self.commands.is_some() {
+            return Ok(());
+        }
         let keys = [shared.objects.keys(), shared.warm_up_objects.keys()].concat();
         let prepared = self.driver.prepare_keys(&shared.cluster, &keys);
         // After a timeout, the operations report what is missing.
@@ -281,8 +296,11 @@ impl<'a> Startup<'a> {
             writes_per_key: workload.writes_per_key,
             transaction: &workload.transaction,
             hold: workload.hold,
-            script: workload.sql.as_ref(),
-            database: self.driver.clone(),
+            script: workload.script(),
+            database: match self.commands.clone() {
+                Some(commands) => Arc::new(ShellDriver { driver: self.driver.clone(), commands }),
+                None => self.driver.clone(),
+            },
             driver: target.driver_name(),
             cluster,
             is_native: target.types.has(workload.data_type),
@@ -295,7 +313,11 @@ impl<'a> Startup<'a> {
         // An emulated type writes its empty objects before any client exists.
         let mut cause = String::new();
         let serving = drivers::serving(target, cluster);
-        if let Some(node) = serving.first().filter(|_| setup.emulation().is_some()) {
+        // Commands leave the readiness probes to the registers.
+        let probes_registers = self.commands.is_some() && !setup.database.operations().is_empty();
+        if let Some(node) =
+            serving.first().filter(|_| setup.emulation().is_some() || probes_registers)
+        {
             let (types, patience) = ([REGISTER.name], Patience::of(target));
             let created = drivers::create_tables(&*self.driver, cluster, node, &types, patience);
             cause.extend(created.await.err().map(|why| format!("\nAlso, {why}")));
@@ -370,6 +392,7 @@ impl<'a> Startup<'a> {
     /// can be read, which requires a leader.
     async fn first_answers(
         &self,
+        shared: &ClientContext,
         clients: &[NodeClients],
         awaited: Option<Awaited>,
     ) -> Result<(), HarnessFault> {
@@ -378,7 +401,7 @@ impl<'a> Startup<'a> {
             join_all(clients.iter().map(|node| node.first_answer(OPTIONAL_ANSWER))).await;
             return Ok(());
         };
-        for node in clients {
+        for node in shared.duties.reads.probe_clients(clients).await {
             let response = node.first_answer(awaited.within).await;
             response.map_err(|reason| self.no_response(node, &awaited, &reason))?;
         }

@@ -189,6 +189,7 @@ fn closed_loop() -> WorkloadSpec {
         network: Default::default(),
         config: Vec::new(),
         sql: None,
+        shell: None,
         members: Vec::new(),
         tolerance: Default::default(),
     }

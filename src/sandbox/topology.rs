@@ -30,10 +30,21 @@ fn hardware_address(ip: Ipv4Addr) -> String {
     format!("02:53:42:00:00:{:02x}", ip.octets()[3])
 }
 
-/// Makes a TCP connection fail at once, instead of timing out, if only the default route leads to its
-/// destination.
-pub(super) const NO_TCP_BY_DEFAULT_ROUTE: &str = "rule add pref 100 lookup main suppress_prefixlength 0\n\
-    rule add pref 101 ipproto 6 unreachable\n";
+/// Makes TCP connections, and queries to the name servers in `resolv_conf`, fail at once instead of timing out, if
+/// only the default route leads to their destination.
+pub(super) fn unreachable_batch(resolv_conf: &str) -> String {
+    let mut batch = String::from(
+        "rule add pref 100 lookup main suppress_prefixlength 0\n\
+         rule add pref 101 ipproto 6 unreachable\n",
+    );
+    let servers = resolv_conf.lines().filter_map(|line| {
+        line.strip_prefix("nameserver")?.split_whitespace().next()?.parse::<Ipv4Addr>().ok()
+    });
+    for (priority, ip) in (102..).zip(servers) {
+        let _ = writeln!(batch, "rule add pref {priority} to {ip} dport 53 unreachable");
+    }
+    batch
+}
 
 /// Bridge, namespaces and both ends of the veth pairs.
 pub(super) fn links_batch(hosts: &Hosts, ipv6: bool) -> String {

@@ -10,7 +10,7 @@ use splitbrain_checkers::history::Function;
 use splitbrain_checkers::verdict::Kind;
 
 use super::expect;
-use super::{Check, PhaseSpec, RunSpec, WorkloadSpec, hunt, word};
+use super::{Check, PhaseSpec, RunSpec, TargetSpec, WorkloadSpec, hunt, word};
 use crate::faults::{self, KINDS};
 use crate::support::names::instead_of;
 use crate::workload::final_reads::Patience;
@@ -283,12 +283,19 @@ impl RunSpec {
 
     /// False if replica reads are ordinary reads, which a node may forward.
     pub fn inspects_replicas(&self) -> bool {
-        let (target, data_type) = (&self.target, self.workload.data_type);
-        !target.nodes.has_storage()
-            && target.replication.replica_reads.unwrap_or_else(|| {
-                let section = &target.driver_config;
-                let requests = section["types"].get(data_type.name).unwrap_or(section);
-                !target.has_driver("http") || requests.get(Function::ReplicaRead.as_str()).is_some()
+        self.target.has_replica_reads(self.workload.data_type.name)
+    }
+}
+
+impl TargetSpec {
+    /// As [`RunSpec::inspects_replicas`], for any data type.
+    pub fn has_replica_reads(&self, data_type: &str) -> bool {
+        !self.nodes.has_storage()
+            && self.replication.replica_reads.unwrap_or_else(|| {
+                let section = &self.driver_config;
+                let requests = section["types"].get(data_type).unwrap_or(section);
+                let has_templates = self.has_driver("http") || self.has_driver("grpc");
+                !has_templates || requests.get(Function::ReplicaRead.as_str()).is_some()
             })
     }
 }

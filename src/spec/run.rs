@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::command::{UserCommand, with_command};
 use super::{Decisions, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted};
 use crate::sandbox::hosts::Hosts;
+use crate::workload::shell::ALLOW_FLAG;
 
 /// Everything that is needed to execute a run, and to repeat it.
 #[derive(Debug, Clone, PartialEq)]
@@ -83,7 +84,13 @@ impl RunSpec {
         {
             return with_command(self.request.command(self.seed), self.command.as_ref());
         }
-        let again = format!("splitbrain run {}", quoted(&directory.to_string_lossy()));
+        self.replay(&directory.to_string_lossy())
+    }
+
+    /// The command line that repeats the run in this directory, and lets its stored commands run.
+    pub fn replay(&self, directory: &str) -> String {
+        let mut again = format!("splitbrain run {}", quoted(directory));
+        again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
         match &self.command {
             Some(command) => format!("{again} {}", command.as_replay_options()),
             None => again,

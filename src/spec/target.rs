@@ -97,10 +97,15 @@ impl LogErrors {
 }
 
 impl TargetSpec {
+    /// Whether the driver's section describes each request.
+    pub(crate) fn has_request_templates(&self) -> bool {
+        self.has_driver("http") || self.has_driver("grpc")
+    }
+
     /// Whether its driver repeats a write that the server aborted, which the history does not show.
     pub(crate) fn retries_conflicts(&self) -> bool {
         let mut requests = self.driver_config.as_object().into_iter().flat_map(|it| it.values());
-        self.has_driver("http") && requests.any(|it| it.get("outdated").is_some())
+        self.has_request_templates() && requests.any(|it| it.get("outdated").is_some())
     }
 
     /// Whether the nodes are containers of an engine.

@@ -10,7 +10,8 @@ use super::data::Data;
 use super::expect::{self, Expectation, Quantity};
 use super::{Check, Load, Member, Partition, PhaseSpec};
 use crate::faults::{BaselineNetwork, FaultSpec, FaultTarget, Needs, NodeState, Trigger};
-use crate::workload::sql::Script;
+use crate::workload::script::Script;
+use crate::workload::shell::Shell;
 use crate::workload::{Transaction, WorkloadType};
 
 #[derive(Debug, Clone, PartialEq)]
@@ -55,6 +56,8 @@ pub(crate) struct WorkloadSpec {
     pub config: Vec<crate::config::ServerInput>,
     /// The `setup`, `transactions` and `invariants` of `type: sql`.
     pub sql: Option<Script>,
+    /// The commands that replace the driver's requests.
+    pub shell: Option<Shell>,
     /// The entries of `workloads`. If there are any, the fields about clients are a copy of the first one's:
     /// use [`each`](Self::each) and [`change_each`](Self::change_each) for those.
     pub members: Vec<Member>,
@@ -73,9 +76,20 @@ impl WorkloadSpec {
         self.faults().any(FaultSpec::is_upgrade)
     }
 
-    /// The data type for which the driver creates tables. A SQL workload has its own.
+    /// Its SQL, or its commands if it has no data type.
+    pub fn script(&self) -> Option<&Script> {
+        let commands = self.shell.as_ref().map(|it| &it.script);
+        self.sql.as_ref().or(commands.filter(|it| !it.invariants.is_empty()))
+    }
+
+    /// Whether any of its workloads has `shell`.
+    pub fn has_shell(&self) -> bool {
+        self.shell.is_some() || self.members.iter().any(|it| it.workload.has_shell())
+    }
+
+    /// The data type for which the driver creates tables. SQL and commands have their own.
     pub fn table_type(&self) -> Option<&'static str> {
-        self.sql.is_none().then_some(self.data_type.name)
+        (self.sql.is_none() && self.shell.is_none()).then_some(self.data_type.name)
     }
 
     /// Whether the run is judged by its invariant. Otherwise it gets a CAP verdict, which applies to

@@ -25,6 +25,8 @@ run_files! {
     pub(super) const LOG_TIMES = "log-times.jsonl";
 
     pub(crate) const HISTORY = "history.jsonl";
+    /// The requests, responses and retries of the history's operations.
+    pub(crate) const REQUESTS = "requests.jsonl";
     pub(super) const LINKS = "links.jsonl";
     pub(super) const PARTITIONS = "partitions.jsonl";
     pub(super) const FAULTS = "faults.jsonl";

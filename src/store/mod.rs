@@ -16,6 +16,7 @@ pub(crate) mod node_logs;
 pub(crate) mod probes;
 pub(crate) mod processes;
 pub(crate) mod recovery;
+pub(crate) mod requests;
 mod views;
 
 use std::fs;
@@ -330,8 +331,9 @@ impl RunFolder {
 
     /// A value a line; one that a hard kill cut off is left out. None if there is no such file.
     fn lines<T: DeserializeOwned>(&self, name: &str) -> io::Result<Vec<T>> {
-        match fs::read_to_string(self.file(name)) {
-            Ok(text) => {
+        match fs::read(self.file(name)) {
+            Ok(bytes) => {
+                let text = String::from_utf8_lossy(&bytes);
                 Ok(text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect())
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),

@@ -3,14 +3,15 @@
 use std::path::PathBuf;
 
 use super::{
-    BADGE, COST, DRIVER_LOGS, FINDINGS, HISTORY, JUNIT, PROBES, RECOVERY, REPORT, RunFolder,
-    SUMMARY, VERDICT,
+    BADGE, COST, DRIVER_LOGS, FINDINGS, HISTORY, JUNIT, PROBES, RECOVERY, REPORT, REQUESTS,
+    RunFolder, SUMMARY, VERDICT,
 };
 use crate::spec::RunSpec;
 
 pub(crate) const WORKLOADS: &str = "workloads";
-const OWN_FILES: [&str; 11] = [
+const OWN_FILES: [&str; 12] = [
     HISTORY,
+    REQUESTS,
     PROBES,
     RECOVERY,
     DRIVER_LOGS,

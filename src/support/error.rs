@@ -4,6 +4,8 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use splitbrain_targets::driver::UNSUPPORTED;
+
 /// A harness error. Each message says what happened, where, and what to look at.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum HarnessFault {
@@ -19,15 +21,26 @@ pub enum HarnessFault {
     PrepareFailed { command: String, status: String, said: String, logs: Vec<LastWords> },
     #[error("the driver panicked at {node} during {operation}: {message}")]
     DriverPanic { node: String, operation: String, message: String },
-    #[error(
-        "the external driver at {node} failed during {operation}: {why}\nThe run has no result. \
-         Check the driver with `splitbrain driver-test TARGET`"
-    )]
+    #[error("{}", driver_broken(node, operation, why))]
     DriverBroken { node: String, operation: String, why: String },
     #[error("the history could not be written: {0}\nFree some disk space and run again")]
     History(String),
     #[error("{0}")]
     Sandbox(String),
+}
+
+fn driver_broken(node: &str, operation: &str, why: &str) -> String {
+    match why.strip_prefix(UNSUPPORTED) {
+        Some(response) => format!(
+            "the {operation} at {node} is not supported by the store: {response}\nhelp: use a workload \
+             without it. Built-in ones adapt to the target's `operations`, such as `[read, write]`. \
+             `splitbrain driver-test TARGET` shows what is supported"
+        ),
+        None => format!(
+            "the external driver at {node} failed during {operation}: {why}\nThe run has no result. \
+             Check the driver with `splitbrain driver-test TARGET`"
+        ),
+    }
 }
 
 impl HarnessFault {

@@ -161,7 +161,7 @@ impl Secrets {
     }
 
     /// Leaves out a password such as `true`, which would mask every other use of the word.
-    fn add_found(&mut self, text: &str, found: impl IntoIterator<Item = Found>) {
+    pub(crate) fn add_found(&mut self, text: &str, found: impl IntoIterator<Item = Found>) {
         for Found { range, grade } in found {
             if !values::is_switch(&text[range.clone()]) {
                 self.add_written(&text[range], grade);

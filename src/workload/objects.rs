@@ -31,7 +31,7 @@ pub(crate) trait RequestSource: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// A write that is likely to conflict with this one. `None` for a read.
     fn partner(&self, request: &Request, random: &mut dyn RngCore) -> Option<Request>;
 
-    /// A request that only the server can make fail, not the workload.
+    /// A request that tests whether a node serves this class.
     fn probe(&self, class: Class, random: &mut dyn RngCore) -> Request;
 
     /// The requests of the `settle` phase.

@@ -15,7 +15,7 @@ impl DataType {
     /// Types are equal by name, so an outside type behaves like the built-in one of its name, if any.
     pub(crate) fn implementation(&'static self) -> &'static dyn WorkloadType {
         let is_of_self = |it: &&dyn WorkloadType| ptr::eq(it.info(), self);
-        if let Some(built_in) = workload::REGISTRY.iter().copied().find(is_of_self) {
+        if let Some(built_in) = workload::all().find(is_of_self) {
             return built_in;
         }
         let mut outside = OUTSIDE.lock().unwrap_or_else(PoisonError::into_inner);

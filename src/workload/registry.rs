@@ -2,7 +2,7 @@
 
 use super::{
     DataType, WorkloadType, bank, causal, counter, echo, ids, lists, lock, log, names,
-    priority_queue, queue, register, rw_registers, set, sql, stock, text, watch,
+    priority_queue, queue, register, rw_registers, set, shell, sql, stock, text, watch,
 };
 
 /// Each implementation is `Copy` and has a field `info`. A static cannot call [`WorkloadType::info`].
@@ -49,7 +49,12 @@ built_in![
     text::TEXT,
 ];
 
+/// The [`REGISTRY`] and `shell`, which has no built-in workload.
+pub fn all() -> impl Iterator<Item = &'static dyn WorkloadType> {
+    REGISTRY.iter().copied().chain([shell::COMMANDS])
+}
+
 /// The built-in type with this name.
 pub fn find(name: &str) -> Option<&'static dyn WorkloadType> {
-    REGISTRY.iter().copied().find(|entry| entry.name == name)
+    all().find(|entry| entry.name == name)
 }

@@ -8,7 +8,7 @@ use splitbrain_targets::driver::{Cluster, Driver};
 use splitbrain_targets::tables::KEY_PREFIX;
 
 use super::on_cas::OnCas;
-use super::sql::Script;
+use super::script::Script;
 use super::{Create, Heard, Keys, Objects, Transaction, WorkloadType};
 use crate::support::progress::Progress;
 

@@ -19,10 +19,11 @@ use serde_json::Value as Json;
 use splitbrain_checkers::history::{Name, Value};
 
 use self::program::Program;
-use self::protocol::{Asked, Of};
+use self::protocol::{Asked, Of, RequestIds};
 use crate::driver::{
     Client, Cluster, Driver, NO_PRIMARY, Node, Reply, Request, SessionToken, Suspended,
 };
+use crate::exchange::Ids;
 use crate::login::Login;
 use crate::section::{Mistake, Section};
 use crate::types::{self, Type, told};
@@ -36,6 +37,8 @@ pub struct ExternalDriver {
     login: Login,
     /// Whether the program is told who is cut off from its node.
     wants_cuts: bool,
+    /// Whether requests have [`RequestIds`]. A program may reject fields that it did not ask for.
+    wants_ids: bool,
     /// Whether the program implements `primary`.
     has_primary: bool,
     /// The data types that the program takes beside registers.
@@ -73,14 +76,8 @@ impl ExternalDriver {
         if let (Some(found), None) = (command, text) {
             mistakes.push(section.not_accepted("command", found, ACCEPTED));
         }
-        let wants_cuts = match section.take("cuts") {
-            None | Some(Json::Bool(false)) => false,
-            Some(Json::Bool(true)) => true,
-            Some(other) => {
-                mistakes.push(section.not_accepted("cuts", other, "true or false"));
-                false
-            }
-        };
+        let wants_cuts = section.take_switch("cuts", &mut mistakes);
+        let wants_ids = section.take_switch("request-ids", &mut mistakes);
         let types = read_types(&mut section, &mut mistakes);
         let login = Login::take(&mut section, &mut mistakes);
         section.finish(&mut mistakes);
@@ -92,6 +89,7 @@ impl ExternalDriver {
                     command,
                     login,
                     wants_cuts,
+                    wants_ids,
                     has_primary: !settings.contains_key(NO_PRIMARY),
                     types,
                     clients,
@@ -144,7 +142,12 @@ impl Driver for ExternalDriver {
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let program = self.program(cluster, Some(node))?;
         program.ready().await;
-        Ok(Box::new(ExternalClient { program, of_type: None, session: None }))
+        Ok(Box::new(ExternalClient {
+            program,
+            of_type: None,
+            session: None,
+            wants_ids: self.wants_ids,
+        }))
     }
 
     fn types(&self) -> Vec<&str> {
@@ -162,7 +165,7 @@ impl Driver for ExternalDriver {
         let of_type = self.types.iter().find(|of_type| of_type.name == data_type);
         let client = self.clients.fetch_add(1, Ordering::Relaxed);
         let of_type = of_type.map(|of_type| (*of_type, client));
-        Ok(Box::new(ExternalClient { program, of_type, session: None }))
+        Ok(Box::new(ExternalClient { program, of_type, session: None, wants_ids: self.wants_ids }))
     }
 
     fn suspend(&self, node: &Name) -> Result<Option<Suspended>, String> {
@@ -187,7 +190,7 @@ impl Driver for ExternalDriver {
         let program = self.program(cluster, None)?;
         program.ready().await;
         let session = &mut None;
-        let ask = program.ask(Asked::Primary, None, None, Json::Null, session);
+        let ask = program.ask(Asked::Primary, None, None, Json::Null, session, None);
         match tokio::time::timeout(PRIMARY_LIMIT, ask).await {
             Err(_) => Err(format!("the driver did not respond within {PRIMARY_LIMIT:?}")),
             Ok(Reply::Ok(Value::Nil)) => Ok(None),
@@ -211,6 +214,7 @@ struct ExternalClient {
     /// If not registers: the data type, and its own number.
     of_type: Option<(&'static Type, u64)>,
     session: Option<Json>,
+    wants_ids: bool,
 }
 
 #[async_trait]
@@ -232,7 +236,9 @@ impl Client for ExternalClient {
             Err(error) => return Reply::Fail(format!("{}: {error}", request.value)),
         };
         let key = (!request.key.is_empty()).then(|| request.key.to_string());
-        told(request, self.program.ask(asked, of, key, value, &mut self.session).await)
+        let ids = self.wants_ids.then(Ids::take);
+        let ids = ids.map(|it| RequestIds { client_id: it.client, request_id: it.request });
+        told(request, self.program.ask(asked, of, key, value, &mut self.session, ids).await)
     }
 
     fn take_session(&mut self) -> Option<SessionToken> {
@@ -241,5 +247,40 @@ impl Client for ExternalClient {
 
     fn resume_session(&mut self, token: SessionToken) {
         self.session = token.downcast().ok().map(|token| *token);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::history::Function;
+
+    use super::*;
+    use crate::exchange;
+
+    /// Fails each operation with its request as the error.
+    const ECHO: &str = r#"python3 -uc '
+import json, sys
+for line in sys.stdin:
+    request = json.loads(line)
+    if request.get("value") == 0:
+        kind = "ok" if request["f"] == "sleep" else "fail"
+        print(json.dumps({"id": request["id"], "type": kind, "error": line}))'"#;
+
+    #[tokio::test]
+    async fn requests_have_their_ids_only_if_the_section_asks_for_them() {
+        let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
+        let (cluster, ids) = (Cluster::new(vec![node.clone()], BTreeMap::new()), Ids::fresh());
+        let write = Request { f: Function::Write, key: "k".into(), value: 0.into() };
+        for is_wanted in [false, true] {
+            let section = serde_json::json!({ "command": ECHO, "request-ids": is_wanted });
+            let driver = ExternalDriver::new(&section, &cluster.settings).unwrap();
+            let mut client = driver.connect(&cluster, &node).await.unwrap();
+            let (reply, _) = exchange::attempt(ids, false, client.request(&write)).await;
+            let Reply::Fail(line) = reply else { panic!("{reply:?}") };
+            let sent: Json = serde_json::from_str(&line).unwrap();
+            for (field, id) in [("client-id", ids.client), ("request-id", ids.request)] {
+                assert_eq!(sent.get(field).cloned(), is_wanted.then(|| Json::from(id)));
+            }
+        }
     }
 }

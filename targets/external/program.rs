@@ -19,7 +19,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 
-use super::protocol::{Answer, Asked, Of, Request, Start};
+use super::protocol::{Answer, Asked, Of, Request, RequestIds, Start};
 use super::waiting::{LATE, Response, Waiting};
 use crate::driver::{Cluster, Node, Reply, Suspended};
 use crate::login::Login;
@@ -153,8 +153,9 @@ impl Program {
         key: Option<String>,
         value: Json,
         session: &mut Option<Json>,
+        ids: Option<RequestIds>,
     ) -> Reply {
-        let reply = self.begin(asked, of, key, value, session.clone());
+        let reply = self.begin(asked, of, key, value, session.clone(), ids);
         tokio::select! {
             biased;
             Ok((reply, token)) = reply => {
@@ -184,6 +185,7 @@ impl Program {
         key: Option<String>,
         value: Json,
         session: Option<Json>,
+        ids: Option<RequestIds>,
     ) -> oneshot::Receiver<Response> {
         let (reply, answer) = oneshot::channel();
         // Held until the line is queued, so that ids grow from line to line.
@@ -193,7 +195,7 @@ impl Program {
             .cuts
             .as_ref()
             .map(|(cluster, own)| cluster.cut_off_from(own).iter().map(Name::to_string).collect());
-        self.send(&Request { id, f: asked, of, key, value, cut_off, session });
+        self.send(&Request { id, f: asked, of, key, value, cut_off, session, ids });
         answer
     }
 
@@ -208,7 +210,7 @@ impl Program {
     /// reads because its writes hang. So it has to answer the last of many requests while the
     /// others sleep.
     fn prove_concurrent(&self) {
-        let sleep = |seconds: u64| self.begin(Asked::Sleep, None, None, seconds.into(), None);
+        let sleep = |seconds: u64| self.begin(Asked::Sleep, None, None, seconds.into(), None, None);
         let mut slow: Vec<_> = (0..AT_ONCE).map(|_| sleep(SLEEP_SECONDS)).collect();
         let quick = sleep(0);
         let shared = self.shared.clone();

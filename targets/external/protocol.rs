@@ -107,6 +107,20 @@ pub struct Request {
     /// The `session` of the latest response to this client that had one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub session: Option<Json>,
+    /// Present only with `request-ids: true`.
+    #[serde(flatten, skip_serializing_if = "Option::is_none")]
+    pub ids: Option<RequestIds>,
+}
+
+/// The IDs that a retry repeats, for a database that drops duplicate requests.
+#[derive(Debug, Clone, Copy, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub struct RequestIds {
+    /// The logical client. A retry has the same one.
+    pub client_id: u64,
+    /// Increases with every request, except that a retry has the same one.
+    pub request_id: u64,
 }
 
 /// The data type and client of an operation.

@@ -1,24 +1,29 @@
-//! One HTTP request as a template: method, URL, headers, body.
+//! One HTTP request or gRPC call as a template.
 
 use std::sync::Arc;
 
-use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use hyper::header::{AUTHORIZATION, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName, HeaderValue};
 use hyper::upgrade::Upgraded;
 use hyper::{Method, Request};
 use serde_json::Value as Json;
 
 use super::condition::Answer;
 use super::filter::Place;
+use super::origin::split;
 use super::pool::{NoAnswer, Pool};
+use super::protocol::{Protocol, split_method};
 use super::template::{Arguments, Scope, Sent, Slot, Template};
 use super::token::Token;
 use super::tree::Tree;
+use crate::exchange;
 use crate::section::{Mistake, Section};
 
 /// A compiled request.
 #[derive(Debug, Clone)]
 pub struct Call {
+    protocol: Protocol,
     method: Method,
+    /// For gRPC, `package.Service/Method`.
     url: Template,
     headers: Vec<(HeaderName, Template)>,
     body: Body,
@@ -40,13 +45,16 @@ pub struct Link {
 }
 
 impl Call {
-    /// Reads `method`, `url`, `headers` and `body`.
+    /// Reads `method`, `url`, `headers` and `body`. In a `grpc` section, one without `url` is a gRPC call.
     pub fn read(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Call> {
-        let method = read_method(section, mistakes);
-        let url = read_url(section, scope, mistakes);
+        let protocol = if section.has("url") { Protocol::Http } else { scope.protocol };
+        let (method, url) = match protocol {
+            Protocol::Http => (read_method(section, mistakes), read_url(section, scope, mistakes)),
+            Protocol::Grpc => (Some(Method::POST), read_grpc_method(section, mistakes)),
+        };
         let headers = read_headers("headers", section, scope, mistakes);
-        let body = read_body(section, scope, mistakes);
-        Some(Call { method: method?, url: url?, headers, body: body? })
+        let body = read_body(section, &Scope { protocol, ..*scope }, mistakes);
+        Some(Call { protocol, method: method?, url: url?, headers, body: body? })
     }
 
     /// Reads `url` and `headers` of a GET request.
@@ -57,7 +65,13 @@ impl Call {
     ) -> Option<Call> {
         let url = read_url(section, scope, mistakes);
         let headers = read_headers("headers", section, scope, mistakes);
-        Some(Call { method: Method::GET, url: url?, headers, body: Body::Empty })
+        Some(Call {
+            protocol: Protocol::Http,
+            method: Method::GET,
+            url: url?,
+            headers,
+            body: Body::Empty,
+        })
     }
 
     /// The slots that it mentions anywhere.
@@ -79,6 +93,42 @@ impl Call {
         }
     }
 
+    /// Sends it as a request of the operation in flight, which reports show.
+    pub async fn exchange(
+        &self,
+        link: &Link,
+        arguments: &Arguments<'_>,
+    ) -> Result<Answer, NoAnswer> {
+        exchange::sending(&arguments.node.name, || self.describe(arguments));
+        let answer = self.send(link, arguments).await?;
+        exchange::received(|| match &link.token {
+            Some(token) => answer.with_status(&token.mask(&answer.body)),
+            None => answer.with_status(&answer.body),
+        });
+        Ok(answer)
+    }
+
+    /// For example, `PUT /k [if-match: 1] 2`. Headers without the operation's data may be credentials.
+    fn describe(&self, arguments: &Arguments) -> String {
+        const SHOWN: [Slot; 5] = [Slot::Key, Slot::Value, Slot::Expected, Slot::New, Slot::Request];
+        let mut text = self.url.render(arguments);
+        if self.protocol == Protocol::Http {
+            let path = split(&text).map(|(_, path)| path.to_string()).unwrap_or_default();
+            text = format!("{} {path}", self.method);
+        }
+        for (name, value) in &self.headers {
+            let has_data = value.slots().any(|slot| SHOWN.contains(&slot));
+            if has_data && !value.lacks(arguments) && name != AUTHORIZATION && name != COOKIE {
+                text += &format!(" [{name}: {}]", value.render(arguments));
+            }
+        }
+        match &self.body {
+            Body::Empty => text,
+            Body::Text(template) => format!("{text} {}", template.render(arguments)),
+            Body::Json(tree) => format!("{text} {}", tree.render(arguments)),
+        }
+    }
+
     /// Sends it and waits for the whole answer.
     pub async fn send(&self, link: &Link, arguments: &Arguments<'_>) -> Result<Answer, NoAnswer> {
         match &link.token {
@@ -94,8 +144,21 @@ impl Call {
         arguments: &Arguments<'_>,
         headers: HeaderMap,
     ) -> Result<Answer, NoAnswer> {
-        let request = self.request(arguments, headers)?;
-        let answer = pool.send(&self.url.render(arguments), request).await?;
+        let url = self.url.render(arguments);
+        let answer = match pool {
+            #[cfg(feature = "grpc")]
+            Pool { grpc: Some(grpc), .. } if self.protocol == Protocol::Grpc => {
+                let mut metadata = render_headers(&self.headers, arguments)?;
+                metadata.extend(headers);
+                let body = match &self.body {
+                    Body::Json(tree) => tree.render(arguments),
+                    _ => serde_json::json!({}),
+                };
+                // Boxed, so that HTTP requests do not carry its state.
+                Box::pin(grpc.call(arguments.address, &url, metadata, body)).await?
+            }
+            _ => pool.send(&url, self.request(arguments, headers)?).await?,
+        };
         Ok(Answer { request: Box::new(Sent::new(arguments)), ..answer })
     }
 
@@ -145,6 +208,16 @@ fn read_method(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Option<Met
         mistakes.push(section.not_accepted("method", json, &METHODS.join(", ")));
     }
     method
+}
+
+fn read_grpc_method(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Option<Template> {
+    const METHOD: &str = "package.Service/Method";
+    let json = section.require("method", METHOD, mistakes)?;
+    let Some((service, method)) = json.as_str().and_then(split_method) else {
+        mistakes.push(section.not_accepted("method", json, METHOD));
+        return None;
+    };
+    Some(Template::literal(&format!("{service}/{method}")))
 }
 
 fn read_url(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Template> {
@@ -213,7 +286,7 @@ pub fn render_headers(
 fn read_body(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Body> {
     match section.take("body") {
         None => Some(Body::Empty),
-        Some(Json::String(text)) => {
+        Some(Json::String(text)) if scope.protocol == Protocol::Http => {
             read_template(text, Place::Text, section.path("body"), scope, mistakes).map(Body::Text)
         }
         Some(tree) => Some(Body::Json(Tree::read(tree, &section.path("body"), scope, mistakes))),

@@ -8,6 +8,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 
 use super::Described;
 use super::call::Link;
+use super::candidates::{Candidates, Rank};
 use super::condition::Answer;
 use super::first::Unknown;
 use super::leader::{Leader, NODES_MAX, PAUSE, Way, in_reach, named};
@@ -16,9 +17,10 @@ use super::session::Opened;
 use super::template::{Arguments, address_of};
 use super::typed::OfType;
 use crate::driver::{Client, Cluster, NOT_LEADER, Node, Reply, Request};
+use crate::exchange::Ids;
 use crate::text::value_text;
 use crate::types::told;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// How often an operation begins again because another client was faster.
 pub const ATTEMPTS: usize = 10;
@@ -33,8 +35,6 @@ pub struct HttpClient {
     pool: Link,
     cluster: Cluster,
     node: Node,
-    /// Who took an operation last that the client's own node had refused.
-    leader: Option<Name>,
     /// Whether the request in flight, if it is given up now, surely changed nothing.
     changed_nothing: bool,
 }
@@ -44,6 +44,8 @@ enum Came {
     Reply(Reply),
     /// Nothing was done: another node leads.
     Elsewhere(Answer),
+    /// The request did not reach the node.
+    Unsent(String),
 }
 
 #[async_trait]
@@ -51,7 +53,7 @@ impl Client for HttpClient {
     async fn request(&mut self, request: &Request) -> Reply {
         let of_type = self.of_type.clone();
         let Some(operation) = of_type.operations.get(&request.f) else {
-            return Reply::Fail(format!("the `http` section has no `{}`", request.f));
+            return Reply::Fail(self.described.lacks(request.f.as_str()));
         };
         let sent = match request.f {
             Function::Write => vec![&request.value],
@@ -59,17 +61,21 @@ impl Client for HttpClient {
             _ => Vec::new(),
         };
         if let Some(value) = sent.iter().find(|value| !is_sendable(value)) {
-            return Reply::Fail(format!("the http driver cannot send the value {value}"));
+            let driver = self.described.protocol.name();
+            return Reply::Fail(format!("the {driver} driver cannot send the value {value}"));
         }
         if let Err(why) = self.open_session().await {
             return Reply::Fail(format!("cannot open a session: {why}"));
         }
+        let ids = Ids::take();
         let reply = match operation.patience {
-            None => self.carry_out(operation, request).await,
-            Some(patience) => match timeout(patience, self.carry_out(operation, request)).await {
-                Ok(reply) => reply,
-                Err(_) => self.give_up().await,
-            },
+            None => self.carry_out(operation, request, ids).await,
+            Some(patience) => {
+                match timeout(patience, self.carry_out(operation, request, ids)).await {
+                    Ok(reply) => reply,
+                    Err(_) => self.give_up().await,
+                }
+            }
         };
         told(request, reply)
     }
@@ -77,12 +83,12 @@ impl Client for HttpClient {
     async fn delete(&mut self, key: &Name) -> Result<(), String> {
         let described = self.described.clone();
         let Some(operation) = &described.cleanup else {
-            return Err("the `http` section has no `delete`".to_string());
+            return Err(described.lacks("delete"));
         };
         let request = Request { f: Function::DELETE, key: key.clone(), value: Value::Nil };
         // The deletion of one revision may uncover a conflicting one.
         for _ in 0..ATTEMPTS {
-            self.carry_out(operation, &request).await.of_a_deletion()?;
+            self.carry_out(operation, &request, Ids::fresh()).await.of_a_deletion()?;
             if operation.first.is_none() || self.changed_nothing {
                 return Ok(());
             }
@@ -105,7 +111,6 @@ impl HttpClient {
         HttpClient {
             kept: vec![Json::Null; of_type.kept],
             session: None,
-            leader: None,
             changed_nothing: false,
             described,
             of_type,
@@ -117,32 +122,45 @@ impl HttpClient {
 
     /// Carries out an operation at the client's own node, and where that refuses it at the one that
     /// leads.
-    async fn carry_out(&mut self, operation: &Operation, request: &Request) -> Reply {
-        let described = self.described.clone();
-        // A node's own copy is nowhere else.
-        let leader = described.leader.as_ref().filter(|_| request.f != Function::ReplicaRead);
-        let (mut node, mut refused) = (self.node.clone(), Vec::new());
+    async fn carry_out(&mut self, operation: &Operation, request: &Request, ids: Ids) -> Reply {
+        let (described, started) = (self.described.clone(), Instant::now());
+        let (leader, mut node) = (described.leader.as_ref(), self.node.clone());
+        let mut rejection = match self.ask(operation, leader, &node, request, ids).await {
+            Came::Reply(reply) => return reply,
+            Came::Unsent(why) => return Reply::Fail(why),
+            Came::Elsewhere(answer) => (node.name.clone(), answer),
+        };
+        let not_leader = |(node, answer): &(Name, Answer), why: &str| {
+            Reply::Fail(format!("{NOT_LEADER}{node}: {}; {why}", answer.summary()))
+        };
+        let Some(leader) = leader.filter(|_| request.f != Function::ReplicaRead) else {
+            return not_leader(&rejection, "a replica read is not forwarded");
+        };
+        let (candidates, mut tried) = (leader.candidates_of(&node.name), Vec::new());
+        // After a connect timeout, another request would time out and be indeterminate.
+        let retry_limit = self.cluster.surroundings.connect_limit() / 2;
         loop {
-            let answer = match self.ask(operation, leader, &node, request).await {
-                Came::Reply(reply) => {
-                    self.leader = Some(node.name);
-                    return reply;
-                }
-                Came::Elsewhere(answer) => answer,
-            };
             self.changed_nothing = true;
-            refused.push(node.name.clone());
-            let next = match leader {
-                Some(leader) => self.next(&leader.way, &answer, &refused).await,
-                None => Err("no other node is tried".to_string()),
-            };
-            node = match next {
+            tried.push(node.name);
+            node = match self.next(&leader.way, &candidates, &rejection.1, &tried).await {
                 Ok(node) => node,
-                Err(why) => {
-                    let summary = answer.summary();
-                    return Reply::Fail(format!("{NOT_LEADER}{}: {summary}; {why}", node.name));
-                }
+                Err(why) => return not_leader(&rejection, &why),
             };
+            let attempt = candidates.attempt(&node.name);
+            let came = self.ask(operation, Some(leader), &node, request, ids).await;
+            attempt.finish(match came {
+                Came::Reply(Reply::Ok(_) | Reply::Mismatch) => Some(Rank::Leader),
+                Came::Elsewhere(_) => Some(Rank::Follower),
+                Came::Reply(_) | Came::Unsent(_) => None,
+            });
+            let has_alternative =
+                !matches!(leader.way, Way::Named(_)) && !tried.contains(&node.name);
+            match came {
+                Came::Reply(reply) => return reply,
+                Came::Elsewhere(answer) => rejection = (node.name.clone(), answer),
+                Came::Unsent(_) if has_alternative && started.elapsed() < retry_limit => {}
+                Came::Unsent(why) => return Reply::Fail(why),
+            }
         }
     }
 
@@ -153,6 +171,7 @@ impl HttpClient {
         leader: Option<&Leader>,
         node: &Node,
         request: &Request,
+        ids: Ids,
     ) -> Came {
         let nil = Value::Nil;
         let (expected, new) = request.value.as_pair().unwrap_or((&nil, &nil));
@@ -164,6 +183,7 @@ impl HttpClient {
             expected,
             new,
             taken: &[],
+            ids,
         };
         let failed = |before: &str, unknown| match unknown {
             Unknown::Elsewhere(answer) => Came::Elsewhere(answer),
@@ -172,6 +192,8 @@ impl HttpClient {
         let has_registers = Arc::ptr_eq(&self.of_type, &self.described.registers);
         if let Some(first_use) = self.described.first_use.as_ref().filter(|_| has_registers) {
             self.changed_nothing = true;
+            // Its rejection does not mean that the node rejects replica reads.
+            let leader = leader.filter(|_| request.f != Function::ReplicaRead);
             if let Err(unknown) = first_use.prepare(&self.pool, &arguments, leader).await {
                 return failed("the `first-use` request failed", unknown);
             }
@@ -193,8 +215,15 @@ impl HttpClient {
                 taken = found.taken;
             }
             self.changed_nothing = false;
-            match operation.call.send(&self.pool, &Arguments { taken: &taken, ..arguments }).await {
-                Ok(answer) if leader.is_some_and(|leader| leader.is_refusal(&answer)) => {
+            match operation
+                .call
+                .exchange(&self.pool, &Arguments { taken: &taken, ..arguments })
+                .await
+            {
+                Ok(answer)
+                    if leader.is_some_and(|leader| leader.is_refusal(&answer))
+                        && !operation.is_from_replica(&answer) =>
+                {
                     return Came::Elsewhere(answer);
                 }
                 Ok(answer) if operation.is_outdated(&answer) => {}
@@ -205,6 +234,7 @@ impl HttpClient {
                     let reply = operation.judge(&answer);
                     return Came::Reply(self.keep(operation, &answer, reply));
                 }
+                Err(silence) if silence.unsent => return Came::Unsent(silence.text),
                 Err(silence) => return Came::Reply(operation.judge_silence(silence)),
             }
         }
@@ -262,14 +292,20 @@ impl HttpClient {
         reply
     }
 
-    /// Whom to ask after the last of those that `refused`, which gave this answer.
+    /// The node to try after those that `refused` or were unreachable. `answer` is the latest rejection.
     ///
     /// # Errors
-    /// Why nobody is left.
-    async fn next(&mut self, way: &Way, answer: &Answer, refused: &[Name]) -> Result<Node, String> {
+    /// No node is left.
+    async fn next(
+        &self,
+        way: &Way,
+        candidates: &Candidates,
+        answer: &Answer,
+        refused: &[Name],
+    ) -> Result<Node, String> {
         let own = &self.node.name;
-        let known = self.leader.take().filter(|name| !refused.contains(name));
-        let known = in_reach(&self.cluster, own).find(|node| known.as_ref() == Some(&node.name));
+        let untried = in_reach(&self.cluster, own).filter(|node| !refused.contains(&node.name));
+        let best = untried.min_by_key(|node| candidates.rank(&node.name));
         if refused.len() >= NODES_MAX.max(self.cluster.nodes.len()) {
             return Err(format!("{} other nodes responded likewise", refused.len() - 1));
         }
@@ -279,15 +315,10 @@ impl HttpClient {
                 let text = text.as_str().ok_or_else(|| format!("{text} is not an address"))?;
                 named(text, &self.cluster, self.described.port).await?
             }
-            Way::All => {
-                let mut others =
-                    in_reach(&self.cluster, own).filter(|node| !refused.contains(&node.name));
-                let next = known.or_else(|| others.next()).cloned();
-                return next.ok_or_else(|| "no other reachable node accepts it".to_string());
-            }
-            Way::Primary => match known {
-                Some(known) => return Ok(known.clone()),
-                None => self.find_primary().await?,
+            Way::All => best.ok_or("no other reachable node accepts it")?.clone(),
+            Way::Primary => match best.filter(|it| candidates.rank(&it.name) == Rank::Leader) {
+                Some(known) => known.clone(),
+                None => self.find_primary(candidates, refused).await?,
             },
         };
         if self.cluster.barrier.is_between(own, &next.name) {
@@ -301,15 +332,22 @@ impl HttpClient {
     }
 
     /// Asks the nodes that the client's own node reaches.
-    async fn find_primary(&self) -> Result<Node, String> {
+    async fn find_primary(
+        &self,
+        candidates: &Candidates,
+        refused: &[Name],
+    ) -> Result<Node, String> {
         let mut reached = self.cluster.clone();
         reached.nodes = in_reach(&self.cluster, &self.node.name).cloned().collect();
         reached.nodes.push(self.node.clone());
-        let Some(primary) = &self.described.primary else {
-            return Err("the `http` section has no `primary`".into());
+        let primary =
+            self.described.primary.as_ref().ok_or_else(|| self.described.lacks("primary"))?;
+        let doubt = |name: &Name| {
+            Some(candidates.rank(name))
+                .filter(|rank| *rank > Rank::Follower || refused.contains(name))
         };
-        let found = primary.find(&self.pool, &reached, self.described.port).await?;
-        let found = found.and_then(|name| self.cluster.nodes.iter().find(|node| node.name == name));
+        let name = primary.first_reported(&self.pool, &reached, self.described.port, doubt).await?;
+        let found = self.cluster.nodes.iter().find(|node| node.name == name);
         found.cloned().ok_or_else(|| "there is no leader".to_string())
     }
 }

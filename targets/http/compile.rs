@@ -20,7 +20,7 @@ use super::transaction::{self, Transaction};
 use super::typed::{self, Common, OfType};
 use super::version::Version;
 use super::watch::{self, Watch};
-use super::{Described, HttpDriver, secure, variables};
+use super::{Described, HttpDriver, Protocol, secure, variables};
 use crate::login::Login;
 use crate::section::{Mistake, Section};
 
@@ -33,11 +33,26 @@ impl HttpDriver {
         config: &Json,
         settings: &BTreeMap<String, String>,
     ) -> Result<HttpDriver, Vec<Mistake>> {
+        HttpDriver::compile(Protocol::Http, config, settings)
+    }
+
+    pub(crate) fn compile(
+        protocol: Protocol,
+        config: &Json,
+        settings: &BTreeMap<String, String>,
+    ) -> Result<HttpDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
         let config = &secure::protected(config);
-        let example =
-            "{ port: 8080, read: { method: GET, url: ... }, write: { method: PUT, url: ... } }";
-        let Some(mut section) = Section::of_driver("http", config, example, &mut mistakes) else {
+        let example = match protocol {
+            Protocol::Http => {
+                "{ port: 8080, read: { method: GET, url: ... }, write: { method: PUT, url: ... } }"
+            }
+            Protocol::Grpc => {
+                "{ port: 50051, read: ..., write: ... }, as `splitbrain init grpc` writes it"
+            }
+        };
+        let Some(mut section) = Section::of_driver(protocol.name(), config, example, &mut mistakes)
+        else {
             return Err(mistakes);
         };
         let mut login = Login::take(&mut section, &mut mistakes);
@@ -50,12 +65,16 @@ impl HttpDriver {
         let table_name =
             table::read_name(&mut section, config, settings, &mut constants, &mut mistakes);
         secure::add_constants(&login, config, &mut constants, &mut mistakes);
+        #[cfg(feature = "grpc")]
+        let grpc = (protocol == Protocol::Grpc)
+            .then(|| Arc::new(super::grpc::Api::read(&mut section, config, &mut mistakes)));
+        let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants, protocol };
         let mut operations = BTreeMap::new();
         for f in OPERATIONS {
             let name = field_name(&f);
             let Some(json) = section.take(name) else { continue };
             let inside = Section::new(json, section.path(name), &mut mistakes);
-            let scope = Scope { slots: operation::slots(&f), taken: &[], constants: &constants };
+            let scope = Scope { slots: operation::slots(&f), ..scope };
             let operation =
                 inside.and_then(|inside| Operation::read(&f, inside, &scope, &mut mistakes));
             operations.extend(operation.map(|operation| (f, operation)));
@@ -68,45 +87,42 @@ impl HttpDriver {
             .take(session::FIELD)
             .and_then(|json| {
                 let inside = Section::new(json, section.path(session::FIELD), &mut mistakes)?;
-                let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
                 Some(Session::read(inside, &scope, &mut mistakes))
             })
             .unwrap_or_default();
-        let common = Common { constants: &constants, session: session.map(Arc::new), of_session };
+        let common = Common { scope: &scope, session: session.map(Arc::new), of_session };
         let types = section.take(typed::FIELD);
         let types = types
             .map(|json| common.read(json, &section.path(typed::FIELD), &mut mistakes))
             .unwrap_or_default();
         let transaction = section.take(transaction::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(transaction::FIELD), &mut mistakes)?;
-            Transaction::read(inside, &constants, &mut mistakes)
+            Transaction::read(inside, &scope, &mut mistakes)
         });
         let watch = section.take(watch::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(watch::FIELD), &mut mistakes)?;
-            Watch::read(inside, &constants, &mut mistakes).map(Arc::new)
+            Watch::read(inside, &scope, &mut mistakes).map(Arc::new)
         });
         let first_use = section.take(first_use::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(first_use::FIELD), &mut mistakes)?;
             let slots = operation::slots(&key_alone(first_use::FIELD));
-            let scope = Scope { slots, taken: &[], constants: &constants };
+            let scope = Scope { slots, ..scope };
             FirstUse::read(inside, &scope, &mut mistakes)
         });
         let deletions = [(DELETE, Function::DELETE), (CLEANUP, key_alone(CLEANUP))];
         let [delete, cleanup] = deletions.map(|(field, f)| {
             let inside = Section::new(section.take(field)?, section.path(field), &mut mistakes)?;
-            let scope = Scope { slots: operation::slots(&f), taken: &[], constants: &constants };
+            let scope = Scope { slots: operation::slots(&f), ..scope };
             Operation::read(&f, inside, &scope, &mut mistakes)
         });
         let primary = section.take("primary").and_then(|json| {
             let inside = Section::new(json, section.path("primary"), &mut mistakes)?;
-            let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Primary::read(inside, &scope, &mut mistakes)
         });
         let leader = section.take("leader");
-        let scope =
-            Scope { slots: operation::slots(&Function::Read), taken: &[], constants: &constants };
+        let of_read = Scope { slots: operation::slots(&Function::Read), ..scope };
         let leader = leader
-            .and_then(|json| Leader::read(json, &section.path("leader"), &scope, &mut mistakes));
+            .and_then(|json| Leader::read(json, &section.path("leader"), &of_read, &mut mistakes));
         if leader.as_ref().is_some_and(|leader| matches!(leader.way, Way::Primary))
             && config.get("primary").is_none()
         {
@@ -118,18 +134,15 @@ impl HttpDriver {
         }
         let version = section.take("version").and_then(|json| {
             let inside = Section::new(json, section.path("version"), &mut mistakes)?;
-            let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Version::read(inside, &scope, &mut mistakes)
         });
         let members = EtcdMembers::take(&mut section, &login, &mut mistakes);
         let table = section.take(table::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(table::FIELD), &mut mistakes)?;
-            let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Table::read(inside, table_name, &scope, port, &mut mistakes)
         });
         let token = section.take(token::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(token::FIELD), &mut mistakes)?;
-            let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants };
             Token::read(inside, &scope, &login, &mut mistakes)
         });
         let signer = section.take(signature::FIELD).and_then(|json| {
@@ -163,13 +176,15 @@ impl HttpDriver {
             .chain(table.iter().flat_map(Table::calls))
             .chain(token.iter().map(|token| &token.call))
             .any(|call| call.slots().contains(&Slot::Address));
-        if config.get("port").is_none() && (asks_address || members.is_some()) {
+        if config.get("port").is_none() && protocol == Protocol::Grpc {
+            mistakes.push(section.missing("port", "50051"));
+        } else if config.get("port").is_none() && (asks_address || members.is_some()) {
             mistakes.push(no_port());
         }
         let is_empty =
             operations.is_empty() && types.is_empty() && transaction.is_none() && watch.is_none();
         if is_empty && mistakes.is_empty() {
-            mistakes.push(no_operations());
+            mistakes.push(no_operations(protocol));
         }
         section.finish(&mut mistakes);
         if !mistakes.is_empty() {
@@ -183,8 +198,11 @@ impl HttpDriver {
         Ok(HttpDriver {
             login,
             signer,
+            #[cfg(feature = "grpc")]
+            grpc,
             token: token.map(Arc::new),
             described: Arc::new(Described {
+                protocol,
                 registers,
                 types,
                 transaction,
@@ -203,10 +221,10 @@ impl HttpDriver {
     }
 }
 
-fn no_operations() -> Mistake {
+fn no_operations(protocol: Protocol) -> Mistake {
     Mistake {
         path: Vec::new(),
-        message: "the `http` section defines no operation".to_string(),
+        message: format!("the `{}` section defines no operation", protocol.name()),
         accepted: OPERATIONS.map(|f| field_name(&f)).join(", "),
     }
 }

@@ -8,17 +8,21 @@ use regex_lite::Regex;
 use serde_json::Value as Json;
 
 use super::pointer::Pointer;
+use super::protocol::{GRPC_STATUSES, Protocol};
 use super::template::{Scope, Sent};
 use crate::section::{Mistake, Section};
 
-/// An HTTP answer as it came.
+/// A response. The body of a gRPC error is its message.
 #[derive(Debug, Clone)]
 pub struct Answer {
+    pub protocol: Protocol,
     pub status: u16,
     pub headers: HeaderMap,
     pub body: String,
     /// The body, if it is JSON.
     pub json: Option<Json>,
+    /// A protobuf message without the defaults that `json` has for its unset fields.
+    pub set_fields: Option<Json>,
     /// Fills in the placeholders of pointers.
     pub request: Box<Sent>,
 }
@@ -26,7 +30,17 @@ pub struct Answer {
 impl Answer {
     pub fn new(status: u16, headers: HeaderMap, body: String) -> Answer {
         let json = serde_json::from_str(&body).ok();
-        Answer { status, headers, body, json, request: Box::default() }
+        let (protocol, request) = (Protocol::Http, Box::default());
+        Answer { protocol, status, headers, body, json, set_fields: None, request }
+    }
+
+    /// The status as users write it, followed by this text.
+    pub fn with_status(&self, text: &str) -> String {
+        let status = match self.protocol {
+            Protocol::Http => &self.status.to_string(),
+            Protocol::Grpc => *GRPC_STATUSES.get(usize::from(self.status)).unwrap_or(&"OK"),
+        };
+        format!("{status} {text}").trim_end().to_string()
     }
 
     /// For error texts: the status with the start of the body, or with its reason phrase.
@@ -35,7 +49,7 @@ impl Answer {
         let body: String = self.body.trim().chars().take(LENGTH_MAX).collect();
         let reason = StatusCode::from_u16(self.status).ok().and_then(|it| it.canonical_reason());
         let detail = if body.is_empty() { reason.unwrap_or_default() } else { &body };
-        format!("{} {detail}", self.status).trim_end().to_string()
+        self.with_status(detail)
     }
 }
 
@@ -96,8 +110,8 @@ impl Condition {
             && self.matches.iter().all(|pattern| pattern.is_in(answer))
             && !self.not.iter().any(|negated| negated.holds(answer))
             && self.contains.iter().all(|text| answer.body.contains(text))
-            && self.absent.iter().all(|pointer| pointer.find(answer).is_none())
-            && self.present.iter().all(|pointer| pointer.find(answer).is_some())
+            && self.absent.iter().all(|pointer| !pointer.is_present(answer))
+            && self.present.iter().all(|pointer| pointer.is_present(answer))
             && self
                 .equals
                 .as_ref()
@@ -118,12 +132,12 @@ impl Condition {
     }
 
     /// Whether `not` excludes every status that it allows.
-    fn negates_its_statuses(&self) -> bool {
+    fn negates_its_statuses(&self, protocol: Protocol) -> bool {
         let is_excluded = |status: u16| {
             let any_body = Condition { status: vec![status..=status], ..Condition::default() };
             self.not.iter().any(|negated| negated.covers(&any_body))
         };
-        (100..600).filter(|status| self.allows(*status)).all(is_excluded)
+        protocol.statuses().into_iter().filter(|status| self.allows(*status)).all(is_excluded)
     }
 
     /// Whether it holds for every response for which `other` does.
@@ -131,7 +145,7 @@ impl Condition {
         let is_present = |pointer: &Pointer| {
             other.present.contains(pointer) || other.equals.iter().any(|(it, _)| it == pointer)
         };
-        (100..600).all(|status| self.allows(status) || !other.allows(status))
+        (1..600).all(|status| self.allows(status) || !other.allows(status))
             && self.matches.iter().all(|pattern| other.matches.contains(pattern))
             && self.not.iter().all(|negated| other.not.contains(negated))
             && self.contains.iter().all(|text| other.contains.iter().any(|it| it.contains(text)))
@@ -178,7 +192,7 @@ pub fn read(
         if condition.status.is_empty() && unsaid == Unsaid::SuccessOnly {
             condition.status = vec![200..=299];
         }
-        if condition.negates_its_statuses() {
+        if condition.negates_its_statuses(scope.protocol) {
             mistakes.push(Mistake {
                 path: place,
                 message: "the condition never matches, because `not` excludes all its statuses"
@@ -204,14 +218,14 @@ fn read_one(
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Condition> {
     if !json.is_object() {
-        let status = read_status(json, &path, mistakes)?;
+        let status = read_status(json, &path, scope.protocol, mistakes)?;
         return Some(Condition { status, ..Condition::default() });
     }
     let mut section = Section::new(json, path.clone(), mistakes)?;
     let mut condition = Condition::default();
     if let Some(status) = section.take("status") {
-        condition.status =
-            read_status(status, &section.path("status"), mistakes).unwrap_or_default();
+        condition.status = read_status(status, &section.path("status"), scope.protocol, mistakes)
+            .unwrap_or_default();
     }
     condition.contains =
         read_texts(&mut section, "contains", "a string that occurs in the body", mistakes);
@@ -261,35 +275,28 @@ fn read_patterns(
     patterns
 }
 
-/// `404`, `500-599`, or a list of these.
+/// A status, a range of statuses, or a list of these.
 fn read_status(
     json: &Json,
     path: &[String],
+    protocol: Protocol,
     mistakes: &mut Vec<Mistake>,
 ) -> Option<Vec<RangeInclusive<u16>>> {
+    let parse = |json| protocol.parse_status(json);
     let ranges = match json {
-        Json::Array(items) if !items.is_empty() => items.iter().map(status_range).collect(),
-        one => status_range(one).map(|range| vec![range]),
+        Json::Array(items) if !items.is_empty() => items.iter().map(parse).collect(),
+        one => parse(one).map(|range| vec![range]),
     };
     if ranges.is_none() {
-        mistakes.push(mistake(path, format!("`{json}` is not an HTTP status")));
+        mistakes.push(match protocol {
+            Protocol::Http => mistake(path, format!("`{json}` is not an HTTP status")),
+            Protocol::Grpc => Mistake {
+                accepted: GRPC_STATUSES.join(", "),
+                ..mistake(path, format!("`{json}` is not a gRPC status"))
+            },
+        });
     }
     ranges
-}
-
-fn status_range(json: &Json) -> Option<RangeInclusive<u16>> {
-    let (low, high) = match json {
-        Json::Number(number) => {
-            let status = u16::try_from(number.as_u64()?).ok()?;
-            (status, status)
-        }
-        Json::String(text) => {
-            let (low, high) = text.split_once('-').unwrap_or((text, text));
-            (low.trim().parse().ok()?, high.trim().parse().ok()?)
-        }
-        _ => return None,
-    };
-    (100 <= low && low <= high && high <= 599).then_some(low..=high)
 }
 
 /// A string or a list of strings.

@@ -39,7 +39,12 @@ impl EtcdMembers {
             return None;
         }
         let scheme = if login.tls.is_some() { "https" } else { "http" };
-        let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &BTreeMap::new() };
+        let scope = Scope {
+            slots: primary::SLOTS,
+            taken: &[],
+            constants: &BTreeMap::new(),
+            protocol: super::Protocol::Http,
+        };
         let mut call = |path: &str| {
             let url = format!("{scheme}://{{address}}/v3/{path}");
             let request = json!({ "method": "POST", "url": url, "body": {} });

@@ -68,7 +68,7 @@ impl First {
         arguments: &Arguments<'_>,
         leader: Option<&Leader>,
     ) -> Result<Found, Unknown> {
-        let answer = self.read.call.send(link, arguments).await;
+        let answer = self.read.call.exchange(link, &arguments.with_fresh_ids()).await;
         let answer = answer.map_err(|silence| Unknown::Failed(silence.text))?;
         if leader.is_some_and(|leader| leader.is_refusal(&answer)) {
             return Err(Unknown::Elsewhere(answer));

@@ -44,7 +44,7 @@ impl FirstUse {
         if there().contains(arguments.key) {
             return Ok(());
         }
-        let answer = self.operation.call.send(link, arguments).await;
+        let answer = self.operation.call.send(link, &arguments.with_fresh_ids()).await;
         let answer = answer.map_err(|silence| Unknown::Failed(silence.text))?;
         if leader.is_some_and(|leader| leader.is_refusal(&answer)) {
             return Err(Unknown::Elsewhere(answer));

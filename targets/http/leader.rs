@@ -4,15 +4,19 @@
 //! What a client beside a node can do is what that node's side of a cut can do. So every operation
 //! begins at the client's own node, and goes on only to nodes that no cut separates from it.
 
+use std::collections::HashMap;
 use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hyper::header::LOCATION;
 use serde_json::{Value as Json, json};
 use splitbrain_checkers::history::Name;
 
+use super::candidates::Candidates;
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::Place;
+use super::pool::locked;
 use super::template::Scope;
 use crate::driver::{Cluster, Node};
 use crate::loopback;
@@ -27,10 +31,12 @@ const ACCEPTED: &str = "{ redirect: 307 }, { status: 421, address: /leader }, { 
                         { header: X-Leader } }, { contains: not leader, ask: primary } or { ..., ask: all }";
 
 /// The compiled `leader` section.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub struct Leader {
     refusals: Vec<Condition>,
     pub way: Way,
+    /// By the clients' node, because each side of a partition has its own view.
+    candidates: Mutex<HashMap<Name, Arc<Candidates>>>,
 }
 
 /// How the node that leads is found.
@@ -85,7 +91,11 @@ impl Leader {
             return None;
         }
         let refusals = condition::read(&json!(condition), path, Unsaid::AnyStatus, scope, mistakes);
-        way.map(|way| Leader { refusals, way })
+        way.map(|way| Leader { refusals, way, candidates: Mutex::default() })
+    }
+
+    pub fn candidates_of(&self, own: &Name) -> Arc<Candidates> {
+        locked(&self.candidates).entry(own.clone()).or_default().clone()
     }
 
     /// Whether a node says that another one leads, and that it has done nothing.

@@ -1,7 +1,8 @@
-//! The declarative driver for databases with an HTTP API, configured by the `http:` section of the target
-//! file. The README in this directory is the reference.
+//! The declarative driver for databases with an HTTP or gRPC API, configured by the `http:` or `grpc:` section
+//! of the target file. The README in this directory is the reference.
 
 mod call;
+mod candidates;
 mod client;
 mod compile;
 mod condition;
@@ -9,6 +10,8 @@ mod etcd_members;
 mod filter;
 mod first;
 mod first_use;
+#[cfg(feature = "grpc")]
+mod grpc;
 mod leader;
 mod opening;
 mod operation;
@@ -16,6 +19,7 @@ mod origin;
 mod pointer;
 mod pool;
 mod primary;
+mod protocol;
 mod secure;
 mod session;
 mod signature;
@@ -44,12 +48,16 @@ use self::call::Link;
 use self::client::HttpClient;
 use self::etcd_members::EtcdMembers;
 use self::first_use::FirstUse;
+#[cfg(feature = "grpc")]
+#[doc(hidden)]
+pub use self::grpc::proto_files;
 use self::leader::Leader;
 use self::operation::Operation;
 #[cfg(feature = "rabbitmq")]
 pub(crate) use self::pool::chain;
 pub(crate) use self::pool::{NoAnswer, Pool};
 use self::primary::Primary;
+pub(crate) use self::protocol::Protocol;
 use self::signature::Signer;
 use self::table::Table;
 use self::template::address_of;
@@ -72,10 +80,19 @@ pub fn client_builder(tls: Option<&Tls>) -> reqwest::ClientBuilder {
     reqwest::Client::builder().no_proxy().tls_backend_preconfigured((*config).clone())
 }
 
+/// A build without the driver cannot parse `.proto` files.
+#[cfg(not(feature = "grpc"))]
+#[doc(hidden)]
+pub fn proto_files(_section: &serde_json::Value) -> Result<Vec<std::path::PathBuf>, String> {
+    Err(crate::left_out("grpc").join(". Use "))
+}
+
 /// A database that is spoken to as its target YAML says.
 pub struct HttpDriver {
     login: Login,
     signer: Option<Signer>,
+    #[cfg(feature = "grpc")]
+    grpc: Option<Arc<grpc::Api>>,
     token: Option<Arc<Token>>,
     described: Arc<Described>,
     version: Option<Version>,
@@ -87,6 +104,7 @@ pub struct HttpDriver {
 
 /// What the section says, compiled.
 pub struct Described {
+    protocol: Protocol,
     registers: Arc<OfType>,
     /// What it has besides, by name.
     types: BTreeMap<String, Arc<OfType>>,
@@ -99,6 +117,13 @@ pub struct Described {
     cleanup: Option<Operation>,
     /// The database's usual port, for `{address}`.
     port: Option<u16>,
+}
+
+impl Described {
+    /// The error for a request that the section does not describe.
+    fn lacks(&self, field: &str) -> String {
+        format!("the `{}` section has no `{field}`", self.protocol.name())
+    }
 }
 
 impl HttpDriver {
@@ -117,12 +142,14 @@ impl HttpDriver {
     }
 
     fn table(&self) -> Result<&Table, String> {
-        self.table.as_ref().ok_or_else(|| "the `http` section has no `table`".into())
+        self.table.as_ref().ok_or_else(|| self.described.lacks("table"))
     }
 
     /// New connections.
     fn link(&self, cluster: &Cluster) -> Link {
         let pool = Pool::new(cluster.surroundings.connect_limit(), &self.login);
+        #[cfg(feature = "grpc")]
+        let pool = pool.with_grpc(self.grpc.clone(), &self.login);
         Link { pool: Arc::new(pool.with_signer(self.signer.clone())), token: self.token.clone() }
     }
 }
@@ -173,7 +200,7 @@ impl Driver for HttpDriver {
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         match &self.described.primary {
             Some(primary) => primary.find(&self.link(cluster), cluster, self.described.port).await,
-            None => Err("the `http` section has no `primary`".to_string()),
+            None => Err(self.described.lacks("primary")),
         }
     }
 

@@ -8,6 +8,7 @@ use super::call::Call;
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::{First, Place};
 use super::pool::NoAnswer;
+use super::protocol::Protocol;
 use super::template::{Scope, Slot};
 use super::value::{Shape, ValuePlace};
 use crate::driver::{Reply, SHADOWED};
@@ -31,6 +32,8 @@ pub struct Operation {
 /// Conditions in the order in which they are tried: the first one that holds decides.
 #[derive(Debug, Clone)]
 pub struct Rules {
+    /// They are those of a `replica-read`, and not a copy of `read`.
+    is_local: bool,
     not_held: Vec<Condition>,
     outdated: Vec<Condition>,
     fail: Vec<Condition>,
@@ -194,6 +197,11 @@ impl Operation {
         }
     }
 
+    /// Whether the rules of a `replica-read` accept the response. They take precedence over `leader`.
+    pub fn is_from_replica(&self, answer: &Answer) -> bool {
+        self.rules.is_local && !matches!(self.judge(answer), Reply::Fail(why) if why != NOT_HELD)
+    }
+
     /// What it means that there is no answer.
     pub fn judge_silence(&self, silence: NoAnswer) -> Reply {
         if silence.unsent { Reply::Fail(silence.text) } else { self.indefinite(silence.text) }
@@ -239,6 +247,7 @@ impl Rules {
         let fail = field("fail", Unsaid::AnyStatus, mistakes);
         let ok = field("ok", Unsaid::SuccessOnly, mistakes);
         let mut rules = Rules {
+            is_local: false,
             not_held: Vec::new(),
             outdated: Vec::new(),
             fail: fail.unwrap_or_default(),
@@ -256,10 +265,11 @@ impl Rules {
             }
             let found = field(name, Unsaid::SuccessOnly, mistakes);
             if let (None, Field::Needed(why)) = (&found, wanted) {
+                let status = if scope.protocol == Protocol::Grpc { "NOT_FOUND" } else { "404" };
                 mistakes.push(Mistake {
                     path: place.clone(),
                     message: format!("`{name}` is missing: it identifies the response when {why}"),
-                    accepted: format!("{name}: 404, or {name}: {{ absent: /a/json/pointer }}"),
+                    accepted: format!("{name}: {status}, or {name}: {{ absent: /a/json/pointer }}"),
                 });
             }
             found.unwrap_or_default()
@@ -279,6 +289,7 @@ impl Rules {
         mistakes: &mut Vec<Mistake>,
     ) {
         const FIELD: &str = "not-held";
+        self.is_local = true;
         let Some(json) = section.take(FIELD) else { return };
         let path = section.path(FIELD);
         self.not_held = condition::read(json, &path, Unsaid::SuccessOnly, scope, mistakes);

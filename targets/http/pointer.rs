@@ -71,6 +71,12 @@ impl Pointer {
         self.0.render(&answer.request.arguments())
     }
 
+    /// Whether the response has something there. An unset protobuf field is absent, although it has a value.
+    pub fn is_present(&self, answer: &Answer) -> bool {
+        let json = answer.set_fields.as_ref().or(answer.json.as_ref());
+        json.is_some_and(|json| json.pointer(&self.render(answer)).is_some())
+    }
+
     /// What the response has there.
     pub fn find<'a>(&self, answer: &'a Answer) -> Option<&'a Json> {
         answer.json.as_ref()?.pointer(&self.render(answer))

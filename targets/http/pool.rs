@@ -20,6 +20,8 @@ use tokio::time::timeout;
 use tower_service::Service;
 
 use super::condition::Answer;
+#[cfg(feature = "grpc")]
+use super::grpc::{Api, Transport};
 use super::origin::{Origin, basic, split};
 use super::signature::Signer;
 use crate::login::{Login, Secret, Tls};
@@ -30,7 +32,7 @@ const KEEPALIVE: Duration = Duration::from_secs(15);
 const SILENCE_LIMIT: Duration = Duration::from_secs(30);
 
 type Connection = SendRequest<String>;
-type Cause = Box<dyn Error + Send + Sync>;
+pub type Cause = Box<dyn Error + Send + Sync>;
 
 /// Connections to any number of servers, for the runtime on which it is used.
 pub struct Pool {
@@ -38,6 +40,8 @@ pub struct Pool {
     tls: Option<Tls>,
     login: Option<HeaderValue>,
     signer: Option<Signer>,
+    #[cfg(feature = "grpc")]
+    pub(super) grpc: Option<Transport>,
     servers: Mutex<Vec<Arc<Server>>>,
 }
 
@@ -60,12 +64,13 @@ impl Pool {
     /// A server may take as long as `connect_limit` to accept a connection. With a user, it logs in by
     /// basic authentication wherever a request has no `Authorization` of its own.
     pub fn new(connect_limit: Duration, login: &Login) -> Pool {
-        let password = login.password.as_ref().map_or("", Secret::reveal);
         Pool {
             connect_limit,
             tls: login.tls.clone(),
-            login: login.user.as_ref().map(|user| basic(user, password)),
+            login: basic_login(login),
             signer: None,
+            #[cfg(feature = "grpc")]
+            grpc: None,
             servers: Mutex::default(),
         }
     }
@@ -73,6 +78,11 @@ impl Pool {
     /// With a signer, signatures replace basic authentication.
     pub(super) fn with_signer(self, signer: Option<Signer>) -> Pool {
         Pool { signer, ..self }
+    }
+
+    #[cfg(feature = "grpc")]
+    pub(super) fn with_grpc(self, api: Option<Arc<Api>>, login: &Login) -> Pool {
+        Pool { grpc: api.map(|api| Transport::new(api, self.connect_limit, login)), ..self }
     }
 
     /// Sends a request to that URL once, and waits for the whole answer.
@@ -154,19 +164,11 @@ impl Pool {
     }
 
     async fn connect(&self, origin: &Origin) -> Result<Connection, Cause> {
-        let mut connector = HttpConnector::new();
-        connector.enforce_http(false);
-        connector.set_nodelay(true);
-        connector.set_keepalive(Some(KEEPALIVE));
-        connector.set_keepalive_interval(Some(KEEPALIVE));
-        connector.set_tcp_user_timeout(Some(SILENCE_LIMIT));
-        let connecting = async {
-            let stream = connector.call(origin.uri.clone()).await?.into_inner();
-            let Some(name) = &origin.certified else { return speak(stream).await };
-            let tls = self.tls.as_ref().ok_or("https requires `tls` in the target file")?;
-            speak(tls.protect(stream, name.clone()).await?).await
-        };
-        timeout(self.connect_limit, connecting).await.map_err(|_| "connection timed out")?
+        let stream = dial(origin, self.tls.as_ref(), self.connect_limit).await?;
+        let (connection, work) =
+            Builder::new().writev(false).handshake(TokioIo::new(stream)).await?;
+        tokio::spawn(work.with_upgrades());
+        Ok(connection)
     }
 }
 
@@ -187,13 +189,34 @@ impl Server {
     }
 }
 
-/// Speaks HTTP/1.1 over a stream, until the connection is dropped or the server closes it.
-async fn speak(
-    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-) -> Result<Connection, Cause> {
-    let (connection, work) = Builder::new().writev(false).handshake(TokioIo::new(stream)).await?;
-    tokio::spawn(work.with_upgrades());
-    Ok(connection)
+/// A TCP connection, with or without TLS.
+pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
+pub async fn dial(
+    origin: &Origin,
+    tls: Option<&Tls>,
+    limit: Duration,
+) -> Result<Box<dyn Stream>, Cause> {
+    let mut connector = HttpConnector::new();
+    connector.enforce_http(false);
+    connector.set_nodelay(true);
+    connector.set_keepalive(Some(KEEPALIVE));
+    connector.set_keepalive_interval(Some(KEEPALIVE));
+    connector.set_tcp_user_timeout(Some(SILENCE_LIMIT));
+    let connecting = async {
+        let stream = connector.call(origin.uri.clone()).await?.into_inner();
+        let Some(name) = &origin.certified else { return Ok(Box::new(stream) as Box<dyn Stream>) };
+        let tls = tls.ok_or("https requires `tls` in the target file")?;
+        Ok(Box::new(tls.protect(stream, name.clone()).await?))
+    };
+    timeout(limit, connecting).await.map_err(|_| "connection timed out")?
+}
+
+/// The `Authorization` header of a login with a user.
+pub fn basic_login(login: &Login) -> Option<HeaderValue> {
+    Some(basic(login.user.as_ref()?, login.password.as_ref().map_or("", Secret::reveal)))
 }
 
 async fn whole(response: Response<Incoming>) -> Result<Answer, NoAnswer> {
@@ -212,6 +235,6 @@ pub fn chain(error: &dyn Error) -> String {
     causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
 }
 
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

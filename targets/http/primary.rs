@@ -3,10 +3,14 @@
 use std::net::Ipv4Addr;
 
 use serde_json::Value as Json;
-use splitbrain_checkers::history::{Name, Value};
+use splitbrain_checkers::history::Name;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 use super::call::{Call, Link};
+use super::candidates::Rank;
 use super::condition::{self, Answer, Condition, Unsaid};
+use super::leader::PAUSE;
 use super::pointer::Pointer;
 use super::pool::NoAnswer;
 use super::template::{Arguments, Scope, Slot, address_of};
@@ -44,8 +48,10 @@ impl Primary {
     ) -> Option<Primary> {
         let call = Call::read(&mut section, scope, mistakes);
         let equal = section_equal(&mut section, scope, mistakes);
-        let condition: serde_json::Map<String, Json> = ["contains", "matches", "not"]
+        let compared = section.has("equals").then_some("pointer");
+        let condition: serde_json::Map<String, Json> = ["contains", "matches", "not", "equals"]
             .into_iter()
+            .chain(compared)
             .filter_map(|field| Some((field.to_string(), section.take(field)?.clone())))
             .collect();
         let named = Pointer::take(&mut section, "pointer", scope, mistakes);
@@ -82,16 +88,53 @@ impl Primary {
         cluster: &Cluster,
         port: Option<u16>,
     ) -> Result<Option<Name>, String> {
-        let answers = answers(cluster, |node| {
-            let (call, link) = (self.call.clone(), link.clone());
-            async move { ask(&call, &link, &node, &address_of(&node, port), &[]).await }
-        });
+        let answers = answers(cluster, |node| self.query(link, node, port));
         let mut leaders: Vec<Name> = (answers.await?.iter())
             .filter_map(|(node, answer)| self.leader(node, answer, cluster))
             .collect();
         leaders.sort();
         leaders.dedup();
         Ok(if leaders.len() == 1 { leaders.pop() } else { None })
+    }
+
+    /// The first leader that a node reports: a client cannot wait for the response of a dead node. A leader in
+    /// `doubt` is returned only if none with a better rank is reported soon after.
+    pub async fn first_reported(
+        &self,
+        link: &Link,
+        cluster: &Cluster,
+        port: Option<u16>,
+        doubt: impl Fn(&Name) -> Option<Rank>,
+    ) -> Result<Name, String> {
+        let mut queries = JoinSet::new();
+        for node in &cluster.nodes {
+            queries.spawn(self.query(link, node.clone(), port));
+        }
+        let mut found: Result<Name, String> = Err("there is no leader".to_string());
+        loop {
+            let next = match found {
+                Ok(_) => timeout(PAUSE, queries.join_next()).await.ok().flatten(),
+                Err(_) => queries.join_next().await,
+            };
+            let Some(Ok(response)) = next else { return found };
+            match response.map(|it| self.leader(it.request.arguments().node, &it, cluster)) {
+                Ok(Some(leader)) if doubt(&leader).is_none() => return Ok(leader),
+                Ok(Some(leader)) if found.as_ref().is_ok_and(|it| doubt(it) < doubt(&leader)) => {}
+                Ok(Some(leader)) => found = Ok(leader),
+                Ok(None) => {}
+                Err(error) => found = found.map_err(|_| format!("there is no leader: {error}")),
+            }
+        }
+    }
+
+    fn query(
+        &self,
+        link: &Link,
+        node: Node,
+        port: Option<u16>,
+    ) -> impl Future<Output = Result<Answer, String>> + use<> {
+        let (call, link) = (self.call.clone(), link.clone());
+        async move { ask(&call, &link, &node, &address_of(&node, port), &[]).await }
     }
 
     fn leader(&self, node: &Node, answer: &Answer, cluster: &Cluster) -> Option<Name> {
@@ -131,10 +174,8 @@ pub async fn ask(
     taken: &[Json],
 ) -> Result<Answer, String> {
     const LIMIT: std::time::Duration = std::time::Duration::from_secs(3);
-    let nil = Value::Nil;
-    let arguments =
-        Arguments { node, address, key: "", value: &nil, expected: &nil, new: &nil, taken };
-    match tokio::time::timeout(LIMIT, call.send(link, &arguments)).await {
+    let arguments = Arguments { taken, ..Arguments::at(node, address) };
+    match timeout(LIMIT, call.send(link, &arguments)).await {
         Err(_) => Err(format!("no response within {} s", LIMIT.as_secs())),
         Ok(Err(NoAnswer { text, .. })) => Err(text),
         Ok(Ok(answer)) if (200..300).contains(&answer.status) => Ok(answer),

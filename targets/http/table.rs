@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::Value as Json;
-use splitbrain_checkers::history::Value;
 use tokio::time::sleep;
 
 use super::call::{Call, Link};
@@ -221,9 +220,8 @@ impl Table {
     }
 
     async fn send(&self, call: &Call, link: &Link, node: &Node) -> Result<Answer, String> {
-        let (address, nil) = (&address_of(node, self.port), &Value::Nil);
-        let arguments =
-            Arguments { node, address, key: "", value: nil, expected: nil, new: nil, taken: &[] };
+        let address = address_of(node, self.port);
+        let arguments = Arguments::at(node, &address);
         call.send(link, &arguments).await.map_err(|silence| silence.text)
     }
 }

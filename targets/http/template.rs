@@ -11,8 +11,10 @@ use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
 use super::filter::{FILTERS, Filter, Place, encode, parse_placeholder};
+use super::protocol::Protocol;
 use crate::braces::{self, Ambiguity};
 use crate::driver::Node;
+use crate::exchange::Ids;
 
 /// What a request fills in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +31,8 @@ pub enum Slot {
     Address,
     Node,
     Index,
+    Client,
+    Request,
     /// What the request before this one took, by its position in [`Scope::taken`].
     Taken(usize),
 }
@@ -45,6 +49,9 @@ pub const ALL_SLOTS: [Slot; 8] = [
     Slot::Index,
 ];
 
+/// Available in every request, unless the user has given the name another meaning.
+const ID_SLOTS: [Slot; 2] = [Slot::Client, Slot::Request];
+
 impl Slot {
     /// `None` for what was taken: the section names it.
     pub fn name(self) -> Option<&'static str> {
@@ -59,6 +66,8 @@ impl Slot {
             Slot::Address => "address",
             Slot::Node => "node",
             Slot::Index => "index",
+            Slot::Client => "client",
+            Slot::Request => "request",
             Slot::Taken(_) => return None,
         })
     }
@@ -98,10 +107,13 @@ pub struct Scope<'a> {
     pub taken: &'a [String],
     /// Settings and variables with their values.
     pub constants: &'a BTreeMap<String, Json>,
+    /// The protocol of the section.
+    pub protocol: Protocol,
 }
 
 #[cfg(test)]
-pub const NO_PLACEHOLDERS: Scope = Scope { slots: &[], taken: &[], constants: &NO_CONSTANTS };
+pub const NO_PLACEHOLDERS: Scope =
+    Scope { slots: &[], taken: &[], constants: &NO_CONSTANTS, protocol: Protocol::Http };
 #[cfg(test)]
 static NO_CONSTANTS: BTreeMap<String, Json> = BTreeMap::new();
 
@@ -110,11 +122,18 @@ impl Scope<'_> {
     pub fn slot(&self, name: &str) -> Option<Slot> {
         let slot = self.slots.iter().find(|slot| slot.name() == Some(name)).copied();
         slot.or_else(|| self.taken.iter().position(|taken| taken == name).map(Slot::Taken))
+            .or_else(|| self.ids().find(|slot| slot.name() == Some(name)))
+    }
+
+    fn ids(&self) -> impl Iterator<Item = Slot> {
+        let own = || self.taken.iter().chain(self.constants.keys());
+        ID_SLOTS.into_iter().filter(move |slot| own().all(|name| slot.name() != Some(name)))
     }
 
     /// Every name that a placeholder may have here, for messages.
     pub fn accepted(&self) -> String {
-        let slots = self.slots.iter().filter_map(|slot| slot.name()).map(str::to_string);
+        let slots =
+            self.slots.iter().copied().chain(self.ids()).filter_map(Slot::name).map(str::to_string);
         let taken = self.taken.iter().cloned();
         let names: Vec<_> = slots.chain(taken).chain(self.constants.keys().cloned()).collect();
         format!(
@@ -139,6 +158,7 @@ pub struct Arguments<'a> {
     pub new: &'a Value,
     /// What the request before this one took; null: there was nothing.
     pub taken: &'a [Json],
+    pub ids: Ids,
 }
 
 /// The [`Arguments`] of a request, kept with its response.
@@ -149,6 +169,7 @@ pub struct Sent {
     key: String,
     values: [Value; 3],
     taken: Vec<Json>,
+    ids: Ids,
 }
 
 impl Sent {
@@ -159,12 +180,13 @@ impl Sent {
             key: arguments.key.to_string(),
             values: [arguments.value, arguments.expected, arguments.new].map(Value::clone),
             taken: arguments.taken.to_vec(),
+            ids: arguments.ids,
         }
     }
 
     pub fn arguments(&self) -> Arguments<'_> {
-        let Sent { node, address, key, values: [value, expected, new], taken } = self;
-        Arguments { node, address, key, value, expected, new, taken }
+        let Sent { node, address, key, values: [value, expected, new], taken, ids } = self;
+        Arguments { node, address, key, value, expected, new, taken, ids: *ids }
     }
 }
 
@@ -177,6 +199,7 @@ impl Default for Sent {
             key: String::new(),
             values: [Value::Nil, Value::Nil, Value::Nil],
             taken: Vec::new(),
+            ids: Ids { client: 0, request: 0 },
         }
     }
 }
@@ -186,7 +209,18 @@ pub fn address_of(node: &Node, usual: Option<u16>) -> String {
     usual.map_or_else(String::new, |port| node.endpoint(port).to_string())
 }
 
-impl Arguments<'_> {
+impl<'a> Arguments<'a> {
+    /// For a request of no operation.
+    pub fn at(node: &'a Node, address: &'a str) -> Arguments<'a> {
+        let (nil, ids) = (&Value::Nil, Ids::fresh());
+        Arguments { node, address, key: "", value: nil, expected: nil, new: nil, taken: &[], ids }
+    }
+
+    /// For a request that precedes the operation's own, which a server must not take for its duplicate.
+    pub fn with_fresh_ids(&self) -> Arguments<'a> {
+        Arguments { ids: Ids::fresh(), ..*self }
+    }
+
     /// Whether there was nothing that this slot could stand for.
     pub fn lacks(&self, slot: Slot) -> bool {
         matches!(slot, Slot::Taken(_)) && self.json(slot).is_null()
@@ -210,6 +244,8 @@ impl Arguments<'_> {
             Slot::Address => Json::from(self.address),
             Slot::Node => Json::from(&*self.node.name),
             Slot::Index => Json::from(self.node.index),
+            Slot::Client => Json::from(self.ids.client),
+            Slot::Request => Json::from(self.ids.request),
             Slot::Taken(position) => self.taken.get(position).cloned().unwrap_or_default(),
         }
     }
@@ -300,6 +336,8 @@ impl Template {
             let constant = || scope.constants.get(name).map(|json| Part::Text(text_of(json)));
             match scope.slot(name) {
                 _ if is_text => Some(Part::Text(name.to_string())),
+                // GraphQL's `{ client }` is a selection.
+                Some(Slot::Client | Slot::Request) if inner != inner.trim() => None,
                 Some(slot) => Some(Part::Slot(slot)),
                 None => constant(),
             }
@@ -390,6 +428,7 @@ mod tests {
             slots: &[Slot::Key, Slot::Value, Slot::Ip, Slot::Address],
             taken: &["revision".to_string()],
             constants: &constants,
+            ..NO_PLACEHOLDERS
         };
         let node =
             Node { name: "n1".into(), index: 1, ip: "10.0.0.1".parse().unwrap(), port: None };
@@ -401,6 +440,7 @@ mod tests {
             expected: &Value::Nil,
             new: &Value::Nil,
             taken: &[json!("1-a/b")],
+            ids: Ids { client: 3, request: 9 },
         };
         Template::new(source, place, &scope).unwrap().render(&arguments)
     }
@@ -420,6 +460,7 @@ mod tests {
 
     #[test]
     fn braces_and_constants() {
+        assert_eq!(render("{client}-{request} { client }", Place::Text), "3-9 { client }");
         assert_eq!(render(r#"{"a":{"v":{value}}}"#, Place::Text), r#"{"a":{"v":7}}"#);
         assert_eq!(render("{ put(v: {value}) { value } }", Place::Text), "{ put(v: 7) { value } }");
         assert_eq!(
@@ -431,7 +472,7 @@ mod tests {
     #[test]
     fn every_mistake_is_named() {
         let constants = constants();
-        let scope = Scope { slots: &[Slot::Key], taken: &[], constants: &constants };
+        let scope = Scope { slots: &[Slot::Key], constants: &constants, ..NO_PLACEHOLDERS };
         let mistakes = Template::new("{keys} {key|hex} } {key", Place::Text, &scope).unwrap_err();
         assert_eq!(mistakes.len(), 4, "{mistakes:?}");
         assert!(mistakes[0].contains("{keys}"));

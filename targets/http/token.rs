@@ -1,7 +1,7 @@
 //! Databases that take a token instead of a password: it is asked for once at every node, comes with each
 //! request to that node, and is asked for again when the node takes it no longer.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hyper::header::{HeaderMap, HeaderName};
@@ -11,8 +11,9 @@ use splitbrain_checkers::history::Name;
 use super::call::{Call, read_headers, render_headers};
 use super::condition::{self, Answer, Condition, Unsaid};
 use super::first::Place;
-use super::pool::{NoAnswer, Pool};
+use super::pool::{NoAnswer, Pool, locked};
 use super::primary::SLOTS;
+use super::protocol::Protocol;
 use super::template::{Arguments, Scope, Template};
 use crate::login::Login;
 use crate::section::{Mistake, Section};
@@ -28,6 +29,7 @@ pub struct Token {
     expired: Vec<Condition>,
     /// What each node gave; whoever holds the lock is asking for it.
     known: Mutex<HashMap<Name, Arc<tokio::sync::Mutex<Option<Json>>>>>,
+    issued: Mutex<BTreeSet<String>>,
 }
 
 impl Token {
@@ -50,7 +52,7 @@ impl Token {
         for name in ["user", "password"] {
             constants.entry(name.to_string()).or_insert_with(|| Json::from(""));
         }
-        let scope = Scope { slots: SLOTS, taken: &[], constants: &constants };
+        let scope = Scope { slots: SLOTS, taken: &[], constants: &constants, ..*scope };
         let call = Call::read(&mut section, &scope, mistakes);
         let place = section.require("take", "/a/json/pointer, or { header: X-Token }", mistakes);
         let place =
@@ -65,12 +67,22 @@ impl Token {
                 accepted: "send: { Authorization: \"Bearer {token}\" }".to_string(),
             });
         }
-        let unauthorized = json!(401);
+        let unauthorized = match scope.protocol {
+            Protocol::Http => json!(401),
+            Protocol::Grpc => json!("UNAUTHENTICATED"),
+        };
         let expired = section.take("expired").unwrap_or(&unauthorized);
         let expired =
             condition::read(expired, &section.path("expired"), Unsaid::AnyStatus, &scope, mistakes);
         section.finish(mistakes);
-        let token = Token { call: call?, place: place?, send, expired, known: Mutex::default() };
+        let token = Token {
+            call: call?,
+            place: place?,
+            send,
+            expired,
+            known: Mutex::default(),
+            issued: Mutex::default(),
+        };
         login.password.is_some().then_some(token)
     }
 
@@ -89,6 +101,11 @@ impl Token {
         }
         let (_, headers) = self.current(pool, arguments, Some(&token)).await?;
         call.send_with(pool, arguments, headers).await
+    }
+
+    /// Hides the tokens in a response that echoes them.
+    pub fn mask(&self, text: &str) -> String {
+        locked(&self.issued).iter().fold(text.into(), |text, token| text.replace(token, "***"))
     }
 
     /// Whether this response rejects the token.
@@ -125,7 +142,7 @@ impl Token {
         }
         let none =
             |text: String| NoAnswer { unsent: true, text: format!("cannot get a token: {text}") };
-        let asked = self.call.send_with(pool, arguments, HeaderMap::new()).await;
+        let asked = self.call.send_with(pool, &arguments.with_fresh_ids(), HeaderMap::new()).await;
         let answer = asked.map_err(|silence| none(silence.text))?;
         if !Condition::success().holds(&answer) {
             return Err(none(answer.summary()));
@@ -133,6 +150,7 @@ impl Token {
         // An answer without a token may have something else that is secret.
         let token =
             self.place.find(&answer).map_err(|_| none("the response has no token".to_string()))?;
+        locked(&self.issued).extend(token.as_str().filter(|it| !it.is_empty()).map(String::from));
         *of_node = Some(token.clone());
         Ok(token)
     }

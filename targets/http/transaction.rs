@@ -19,6 +19,7 @@ use super::primary;
 use super::template::{Arguments, Scope, Slot, address_of};
 use super::tree::Tree;
 use crate::driver::{Client, Node, Reply, Request};
+use crate::exchange::Ids;
 use crate::section::{Mistake, Section};
 use crate::text::value_text;
 use crate::transaction::{Statements, carry_out};
@@ -45,11 +46,11 @@ pub struct Transaction {
 impl Transaction {
     pub fn read(
         mut section: Section,
-        constants: &BTreeMap<String, Json>,
+        base: &Scope,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Transaction> {
         const SLOTS: &[Slot] = &[Slot::Key, Slot::Value];
-        let scope = Scope { slots: primary::SLOTS, taken: &[], constants };
+        let scope = Scope { slots: primary::SLOTS, taken: &[], ..*base };
         let (mut begun, mut begin) = (Vec::new(), None);
         if let Some(mut inside) = section
             .take("begin")
@@ -58,7 +59,7 @@ impl Transaction {
             (begin, begun) = Opening::read(&mut inside, &scope, mistakes);
             inside.finish(mistakes);
         }
-        let scope = Scope { slots: &SLOTS[..1], taken: &begun, constants };
+        let scope = Scope { slots: &SLOTS[..1], taken: &begun, ..*base };
         let reading = Scope { slots: slots(&Function::Read), ..scope };
         let read = section.require("read", "{ method: GET, url: ..., take: ... }", mistakes);
         let read = read.and_then(|json| Section::new(json, section.path("read"), mistakes));
@@ -74,7 +75,7 @@ impl Transaction {
         let put = read_tree(LISTS[0], &mut section, &scope, &[], mistakes);
         let lists = LISTS[..1 + usize::from(begun.is_empty())].iter().map(|name| name.to_string());
         let lists: Vec<String> = begun.iter().cloned().chain(lists).collect();
-        let scope = Scope { slots: primary::SLOTS, taken: &lists, constants };
+        let scope = Scope { slots: primary::SLOTS, taken: &lists, ..*base };
         let call = Call::read(&mut section, &scope, mistakes);
         let mismatch = Field::Needed("a key has changed since it was read");
         let (outdated, missing) = (Field::Unknown, Field::Unknown);
@@ -131,8 +132,9 @@ impl Client for Transactions {
     async fn request(&mut self, request: &Request) -> Reply {
         let described = self.described.clone();
         let Some(of) = &described.transaction else {
-            return Reply::Fail("the `http` section has no `transaction`".to_string());
+            return Reply::Fail(described.lacks(FIELD));
         };
+        let ids = Ids::take();
         for _ in 0..ATTEMPTS {
             self.is_committing = false;
             let address = &address_of(&self.node, described.port);
@@ -146,7 +148,7 @@ impl Client for Transactions {
                 Ok(begun) => begun,
                 Err(why) => return Reply::Fail(why),
             };
-            let mut open = Open { of, link, node, address, begun, read, written };
+            let mut open = Open { of, link, node, address, ids, begun, read, written };
             let reply = match carry_out(&mut open, request).await {
                 Ok(reply @ Reply::Ok(_)) => reply,
                 Ok(reply) => return reply,
@@ -180,6 +182,7 @@ struct Open<'a> {
     link: &'a Link,
     node: &'a Node,
     address: &'a str,
+    ids: Ids,
     /// What was taken when it began.
     begun: Vec<Json>,
     read: BTreeMap<String, Found>,
@@ -188,8 +191,8 @@ struct Open<'a> {
 
 impl Open<'_> {
     fn arguments<'a>(&'a self, key: &'a str, value: &'a Value, taken: &'a [Json]) -> Arguments<'a> {
-        let Open { node, address, .. } = self;
-        Arguments { node, address, key, value, expected: &Value::Nil, new: &Value::Nil, taken }
+        let Open { node, address, ids, .. } = *self;
+        Arguments { node, address, key, value, expected: &Value::Nil, new: &Value::Nil, taken, ids }
     }
 
     async fn commit(&self) -> Reply {
@@ -209,7 +212,7 @@ impl Open<'_> {
             lists.push(same.collect());
         }
         let commit = &self.of.commit;
-        match commit.call.send(self.link, &self.arguments("", &Value::Nil, &lists)).await {
+        match commit.call.exchange(self.link, &self.arguments("", &Value::Nil, &lists)).await {
             Ok(answer) => commit.judge(&answer),
             Err(silence) => commit.judge_silence(silence),
         }

@@ -145,6 +145,7 @@ mod tests {
 
     use super::*;
     use crate::driver::Node;
+    use crate::http::template::NO_PLACEHOLDERS;
     use serde_json::json;
 
     fn constants() -> BTreeMap<String, Json> {
@@ -154,7 +155,8 @@ mod tests {
     #[test]
     fn a_placeholder_alone_keeps_its_type() {
         let constants = constants();
-        let scope = Scope { slots: &[Slot::Key, Slot::Value], taken: &[], constants: &constants };
+        let scope =
+            Scope { slots: &[Slot::Key, Slot::Value], constants: &constants, ..NO_PLACEHOLDERS };
         let source = json!({
             "{key}": ["{value}", "{value|text}", "v={value}", "{value|base64}"],
             "serializable": "{serializable}",
@@ -165,15 +167,7 @@ mod tests {
         assert_eq!(mistakes, []);
         let node =
             Node { name: "n1".into(), index: 1, ip: "10.0.0.1".parse().unwrap(), port: None };
-        let arguments = Arguments {
-            node: &node,
-            address: "10.0.0.1:80",
-            key: "x",
-            value: &Value::Int(7),
-            expected: &Value::Nil,
-            new: &Value::Nil,
-            taken: &[],
-        };
+        let arguments = Arguments { key: "x", value: &Value::Int(7), ..Arguments::at(&node, "") };
         let expected = json!({
             "x": [7, "7", "v=7", "Nw=="], "serializable": true, "limit": 1
         });
@@ -183,7 +177,7 @@ mod tests {
     #[test]
     fn a_mistake_in_a_tree_has_its_place() {
         let constants = constants();
-        let scope = Scope { slots: &[Slot::Key], taken: &[], constants: &constants };
+        let scope = Scope { slots: &[Slot::Key], constants: &constants, ..NO_PLACEHOLDERS };
         let mut mistakes = Vec::new();
         Tree::new(&json!({"a": [1, "{b}"]}), &scope, &mut mistakes);
         assert_eq!(mistakes.len(), 1);

@@ -38,7 +38,7 @@ pub struct OfType {
 
 /// What all types of a section may mention.
 pub struct Common<'a> {
-    pub constants: &'a BTreeMap<String, Json>,
+    pub scope: &'a Scope<'a>,
     pub session: Option<Arc<Session>>,
     /// The placeholders that the session fills.
     pub of_session: Vec<String>,
@@ -103,7 +103,7 @@ impl Common<'_> {
         }
         let mut of_type =
             OfType { session: self.session.clone(), kept: kept.len(), ..OfType::default() };
-        let scope = Scope { slots: SLOTS, taken: &kept, constants: self.constants };
+        let scope = Scope { slots: SLOTS, taken: &kept, ..*self.scope };
         // A store with a single set or counter has no use for a key.
         let mentions_key = |(_, json): &(_, &Json)| {
             let call = Section::new(json, Vec::new(), &mut Vec::new())

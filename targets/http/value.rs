@@ -7,6 +7,7 @@ use splitbrain_checkers::history::Value;
 
 use super::condition::Answer;
 use super::pointer::Pointer;
+use super::protocol::Protocol;
 use super::template::Scope;
 use crate::section::{Mistake, Section};
 use crate::text::text_value;
@@ -61,7 +62,15 @@ impl ValuePlace {
             message: "`value` needs an `offset` pointer for each message".to_string(),
             accepted: "value: { pointer: /messages, offset: /offset, each: /data }".to_string(),
         };
-        let Some(json) = section.take(field) else {
+        let json = section.take(field);
+        if scope.protocol == Protocol::Grpc && json.is_none_or(|it| it.get("pointer").is_none()) {
+            mistakes.push(Mistake {
+                path: section.path(field),
+                message: format!("`{field}` needs a pointer to the result in the response message"),
+                accepted: format!("{field}: {{ pointer: /value }}"),
+            });
+        }
+        let Some(json) = json else {
             mistakes
                 .extend((shape == Shape::Messages).then(|| no_offset(section.own_path().to_vec())));
             return whole;

@@ -1,8 +1,9 @@
-//! Redis Cluster and Redis Sentinel, with one connection per client and server.
+//! Redis Cluster, Redis Sentinel and other RESP stores, with one connection per client and server.
 //!
 //! Cluster client libraries retry internally, which can apply an operation twice. This driver resends a
-//! command only after `MOVED` or `ASK`, which guarantee that it was not executed.
+//! command only after `MOVED`, `ASK` or the target's `not-leader`, which guarantee that it was not executed.
 
+mod client;
 mod group;
 mod hello;
 mod members;
@@ -11,40 +12,47 @@ mod outcome;
 mod register;
 mod sentinel;
 mod sentinels;
+#[cfg(test)]
+mod tests;
 mod topology;
+mod wire;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Cmd, RedisConnectionInfo, RedisResult, Value as RedisValue};
-use splitbrain_checkers::history::{Function, NOT_HELD, Name, Value};
+use splitbrain_checkers::history::{Function, Name};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
+use self::client::RedisClient;
 use self::objects::Objects;
-use self::outcome::{Redirect, Trouble, classify};
+use self::outcome::{Trouble, is_unknown_command};
 pub use self::sentinel::SentinelDriver;
 use crate::connecting::TimeToConnect;
-use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, Node, Reply, Request};
+use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, NO_PRIMARY, Node, Reply, Request};
 use crate::login::Login;
 use crate::members::Member;
-use crate::section::Mistake;
+use crate::section::{Mistake, Section};
 
 /// Where a node listens unless it says otherwise.
 const PORT: u16 = 6379;
-/// Redirections of one command before it counts as refused.
-const REDIRECTIONS_MAX: usize = 5;
 
-/// Redis Cluster.
+/// Redis Cluster, or any RESP store with `GET` and `SET`.
 #[derive(Debug)]
 pub struct RedisDriver {
     login: Login,
     settings: Settings,
+    /// For the nodes that have no port of their own.
+    port: u16,
+    /// Text in the error with which a follower rejects a command without executing it.
+    not_leader: Option<String>,
+    has_primary: bool,
 }
 
 impl RedisDriver {
-    /// `config` is the login, or null.
+    /// `config` is the `redis` section, or null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -53,8 +61,32 @@ impl RedisDriver {
         settings: &BTreeMap<String, String>,
     ) -> Result<RedisDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
-        let login = Login::alone("redis", config, &mut mistakes);
-        Ok(RedisDriver { settings: Settings::read("redis", &login, settings, mistakes)?, login })
+        let (mut login, mut port, mut not_leader) = (Login::default(), PORT, None);
+        if !config.is_null()
+            && let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes)
+        {
+            login = Login::take(&mut section, &mut mistakes);
+            port = section.take_port(&mut mistakes).unwrap_or(PORT);
+            if let Some(json) = section.take("not-leader") {
+                not_leader = json.as_str().filter(|it| !it.trim().is_empty()).map(String::from);
+                let accepted = "text in a follower's error, such as `not leader`";
+                let invalid = || section.not_accepted("not-leader", json, accepted);
+                mistakes.extend(not_leader.is_none().then(invalid));
+            }
+            section.finish(&mut mistakes);
+        }
+        let has_primary = !settings.contains_key(NO_PRIMARY);
+        let settings = Settings::read("redis", &login, settings, mistakes)?;
+        Ok(RedisDriver { login, settings, port, not_leader, has_primary })
+    }
+
+    fn with_port(&self, node: &Node) -> Node {
+        Node { port: node.port.or(Some(self.port)), ..node.clone() }
+    }
+
+    fn with_ports(&self, cluster: &Cluster) -> Cluster {
+        let nodes = cluster.nodes.iter().map(|node| self.with_port(node)).collect();
+        Cluster { nodes, ..cluster.clone() }
     }
 }
 
@@ -105,23 +137,6 @@ fn reply(
     }
 }
 
-impl RedisDriver {
-    fn client(&self, cluster: &Cluster, node: &Node, objects: Option<Objects>) -> RedisClient {
-        RedisClient {
-            objects,
-            login: self.login.clone(),
-            own: node.endpoint(PORT).to_string(),
-            node: node.name.clone(),
-            cluster: cluster.clone(),
-            reads_replica: self.settings.reads_replica,
-            wait: self.settings.wait,
-            connections: HashMap::new(),
-            replica: None,
-            owners: HashMap::new(),
-        }
-    }
-}
-
 #[async_trait]
 impl Driver for RedisDriver {
     fn operations(&self) -> Vec<Function> {
@@ -129,12 +144,16 @@ impl Driver for RedisDriver {
     }
 
     fn client_port(&self) -> Option<u16> {
-        Some(PORT)
+        Some(self.port)
+    }
+
+    fn knows_primary(&self) -> bool {
+        self.has_primary
     }
 
     /// Connections are opened when a request needs them.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
-        Ok(Box::new(self.client(cluster, node, None)))
+        Ok(Box::new(RedisClient::new(self, cluster, node, None)))
     }
 
     fn types(&self) -> Vec<&str> {
@@ -147,7 +166,8 @@ impl Driver for RedisDriver {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
-        Ok(Box::new(self.client(
+        Ok(Box::new(RedisClient::new(
+            self,
             cluster,
             node,
             Some(Objects::new(data_type, cluster.lock_lease())),
@@ -156,178 +176,34 @@ impl Driver for RedisDriver {
 
     /// Every shard has a primary of its own: the one with the most slots stands for all.
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
-        topology::primary(&self.login, cluster).await
+        topology::primary(&self.login, &self.with_ports(cluster)).await
     }
 
     async fn primaries(&self, cluster: &Cluster) -> Result<Vec<Name>, String> {
-        topology::primaries(&self.login, cluster).await
+        topology::primaries(&self.login, &self.with_ports(cluster)).await
     }
 
     async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
-        Some(members::ask(&self.login, None, cluster, node).await)
+        let (cluster, node) = (self.with_ports(cluster), self.with_port(node));
+        match members::ask(&self.login, None, &cluster, &node).await {
+            Err(error) if is_unknown_command(&error) => None,
+            members => Some(members),
+        }
     }
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {
-        topology::require_cluster_mode(&self.login, cluster).await
+        topology::require_cluster_mode(&self.login, &self.with_ports(cluster)).await
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {
-        topology::version(&self.login, node).await
+        topology::version(&self.login, &self.with_port(node)).await
     }
 }
 
-/// A logical client with connections of its own: a request that hangs holds up no other client,
-/// and what it leaves behind goes with it.
-struct RedisClient {
-    /// `None`: registers.
-    objects: Option<Objects>,
-    login: Login,
-    /// Address of the client's own node.
-    own: String,
-    node: Name,
-    cluster: Cluster,
-    reads_replica: bool,
-    wait: u32,
-    connections: HashMap<String, MultiplexedConnection>,
-    /// To the client's own node, in the mode in which a replica answers.
-    replica: Option<MultiplexedConnection>,
-    /// Who answered for a key the last time.
-    owners: HashMap<Name, String>,
-}
-
-#[async_trait]
-impl Client for RedisClient {
-    async fn request(&mut self, request: &Request) -> Reply {
-        let command = match command(self.objects.as_ref(), request, self.wait > 0) {
-            Ok(command) => command,
-            Err(unsendable) => return unsendable,
-        };
-        let time = self.cluster.surroundings.time_to_connect();
-        if request.f == Function::ReplicaRead || request.f == Function::Read && self.reads_replica {
-            match self.send_here(&command, time).await {
-                Err(Trouble::Redirected(_)) if request.f == Function::ReplicaRead => {
-                    return Reply::Fail(NOT_HELD.to_string());
-                }
-                Err(Trouble::Redirected(redirect)) => {
-                    let owner = node_address(&self.cluster, redirect.address);
-                    self.owners.insert(request.key.clone(), owner);
-                }
-                answer => return self.reply(request, answer),
-            }
-        }
-        match self.send(&request.key, &command, time).await {
-            Ok((answer, address)) => match self.reply(request, Ok(answer)) {
-                Reply::Ok(value) if request.f != Function::Read => {
-                    self.confirm(&address, value).await
-                }
-                reply => reply,
-            },
-            Err(trouble) => self.reply(request, Err(trouble)),
-        }
-    }
-
-    async fn delete(&mut self, key: &Name) -> Result<(), String> {
-        let time = self.cluster.surroundings.time_to_connect();
-        let deleted = self.send(key, &register::deletion(key), time).await;
-        deleted.map(drop).map_err(Trouble::text)
-    }
-}
-
-impl RedisClient {
-    fn reply(&self, request: &Request, answer: Result<RedisValue, Trouble>) -> Reply {
-        reply(self.objects.as_ref(), request, answer)
-    }
-
-    async fn confirm(&mut self, address: &str, result: Value) -> Reply {
-        match self.connections.get_mut(address) {
-            Some(connection) => register::confirm(connection, self.wait, result).await,
-            None => Reply::Info(format!("lost the connection to {address}")),
-        }
-    }
-
-    /// Sends a command to the primary of `key` and returns the answer with who gave it.
-    async fn send(
-        &mut self,
-        key: &Name,
-        command: &Cmd,
-        time: TimeToConnect,
-    ) -> Result<(RedisValue, String), Trouble> {
-        let mut address = self.owners.remove(key).unwrap_or_else(|| self.own.clone());
-        let mut asking = false;
-        for _ in 0..=REDIRECTIONS_MAX {
-            match self.send_to(&address, command, asking, time).await {
-                Ok(reply) => {
-                    if !asking {
-                        self.owners.insert(key.clone(), address.clone());
-                    }
-                    return Ok((reply, address));
-                }
-                Err(Trouble::Redirected(Redirect { address: next, ask })) => {
-                    address = node_address(&self.cluster, next);
-                    asking = ask;
-                }
-                Err(trouble) => return Err(trouble),
-            }
-        }
-        Err(Trouble::Refused(format!("redirected {REDIRECTIONS_MAX} times, last to {address}")))
-    }
-
-    /// Sends a command once.
-    async fn send_to(
-        &mut self,
-        address: &str,
-        command: &Cmd,
-        asking: bool,
-        time: TimeToConnect,
-    ) -> Result<RedisValue, Trouble> {
-        refuse_across_a_cut(&self.cluster, &self.node, address).map_err(Trouble::Refused)?;
-        if !self.connections.contains_key(address) {
-            let connection = open(&self.login, address, time).await.map_err(Trouble::Refused)?;
-            self.connections.insert(address.to_string(), connection);
-        }
-        let connection = self.connections.get_mut(address).expect("it was opened above");
-        if asking {
-            let allow = redis::cmd("ASKING");
-            if let Err(why) = time.connect(address, allow.exec_async(connection)).await {
-                self.connections.remove(address);
-                return Err(Trouble::Refused(why));
-            }
-        }
-        command.query_async(connection).await.map_err(|error| {
-            let trouble = classify(address, &error);
-            if matches!(trouble, Trouble::Silent(_)) {
-                self.connections.remove(address);
-            }
-            trouble
-        })
-    }
-
-    /// Asks the client's own node, be it primary or replica of the key.
-    async fn send_here(
-        &mut self,
-        command: &Cmd,
-        time: TimeToConnect,
-    ) -> Result<RedisValue, Trouble> {
-        if self.replica.is_none() {
-            let mut connection =
-                open(&self.login, &self.own, time).await.map_err(Trouble::Refused)?;
-            if let Err(error) =
-                redis::cmd("READONLY").query_async::<RedisValue>(&mut connection).await
-                && !error.to_string().contains(topology::STANDALONE)
-            {
-                return Err(classify(&self.own, &error));
-            }
-            self.replica = Some(connection);
-        }
-        let connection = self.replica.as_mut().expect("it was opened above");
-        command.query_async(connection).await.map_err(|error| {
-            let trouble = classify(&self.own, &error);
-            if matches!(trouble, Trouble::Silent(_)) {
-                self.replica = None;
-            }
-            trouble
-        })
-    }
+/// The name of the node with this client address, or else the address.
+fn node_name(cluster: &Cluster, address: &str) -> Name {
+    let node = cluster.nodes.iter().find(|node| node.endpoint(PORT).to_string() == address);
+    node.map_or_else(|| address.into(), |node| node.name.clone())
 }
 
 /// The client address of the node that a server means by `HOST:PORT`. Unchanged if it means none.
@@ -340,12 +216,9 @@ fn node_address(cluster: &Cluster, advertised: String) -> String {
 
 /// A client that reaches every node must not follow a redirection across a cut.
 fn refuse_across_a_cut(cluster: &Cluster, from: &Name, address: &str) -> Result<(), String> {
-    let there = |node: &&Node| node.endpoint(PORT).to_string() == address;
-    match cluster.nodes.iter().find(there) {
-        Some(other) if cluster.barrier.is_between(from, &other.name) => {
-            Err(format!("redirected to {address}, which is partitioned from {from}"))
-        }
-        _ => Ok(()),
+    match cluster.barrier.is_between(from, &node_name(cluster, address)) {
+        true => Err(format!("redirected to {address}, which is partitioned from {from}")),
+        false => Ok(()),
     }
 }
 
@@ -361,7 +234,8 @@ pub(crate) async fn open(
 async fn connect(login: Login, address: String) -> RedisResult<MultiplexedConnection> {
     let config =
         AsyncConnectionConfig::new().set_connection_timeout(None).set_response_timeout(None);
-    let mut account = RedisConnectionInfo::default();
+    // Other RESP stores may have neither `CLIENT SETINFO` nor pipelining.
+    let mut account = RedisConnectionInfo::default().set_skip_set_lib_name();
     if let Some(user) = &login.user {
         account = account.set_username(user);
     }

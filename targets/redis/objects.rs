@@ -88,7 +88,7 @@ impl Objects {
         let is_read = matches!(request.f, Function::Read | Function::ReplicaRead);
         let answer = match answer {
             Ok(answer) => answer,
-            Err(trouble) if is_read => return Reply::Fail(trouble.text()),
+            Err(trouble) if is_read => return trouble.of_a_read(),
             Err(trouble) => return trouble.of_a_write(),
         };
         match (request.f.as_str(), answer) {

@@ -2,7 +2,7 @@
 
 use redis::{ErrorKind, RedisError, ServerErrorKind};
 
-use crate::driver::{NOT_LEADER, Reply};
+use crate::driver::{NOT_LEADER, Reply, UNSUPPORTED};
 
 /// Another server has the key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,17 +17,29 @@ pub struct Redirect {
 pub enum Trouble {
     /// Not executed here.
     Redirected(Redirect),
+    /// Rejected by a follower, so another node may be tried.
+    NotLeader(String),
     /// Definitely not executed: never sent, or rejected.
     Refused(String),
     /// Sent, without a definite response: it may have been executed.
     Silent(String),
+    /// The server does not have the command.
+    Unsupported(String),
 }
 
 impl Trouble {
     pub fn text(self) -> String {
         match self {
             Trouble::Redirected(redirect) => format!("redirected to {}", redirect.address),
-            Trouble::Refused(text) | Trouble::Silent(text) => text,
+            Trouble::NotLeader(text) => format!("{NOT_LEADER}{text}"),
+            Trouble::Refused(text) | Trouble::Silent(text) | Trouble::Unsupported(text) => text,
+        }
+    }
+
+    pub fn of_a_read(self) -> Reply {
+        match self {
+            Trouble::Unsupported(text) => Reply::Broken(format!("{UNSUPPORTED}{text}")),
+            other => Reply::Fail(other.text()),
         }
     }
 
@@ -35,7 +47,7 @@ impl Trouble {
     pub fn of_a_write(self) -> Reply {
         match self {
             Trouble::Silent(text) => Reply::Info(text),
-            definite => Reply::Fail(definite.text()),
+            definite => definite.of_a_read(),
         }
     }
 }
@@ -56,6 +68,27 @@ const REJECTIONS: [&str; 12] = [
     "WRONGTYPE",
 ];
 
+/// Whether an error says that the server lacks the command. RESP has no code for that.
+pub fn is_unknown_command(error: &str) -> bool {
+    const PHRASES: [&str; 8] = [
+        "unknown command",
+        "invalid command",
+        "unrecognized command",
+        "no such command",
+        "command not found",
+        "unsupported",
+        "not supported",
+        "not implemented",
+    ];
+    let error = error.to_lowercase();
+    PHRASES.iter().any(|phrase| error.contains(phrase))
+}
+
+/// The error as the server sent it. `None` if it is no response.
+pub fn error_response(error: &RedisError) -> Option<String> {
+    Some(format!("{} {}", error.code()?, error.detail().unwrap_or_default()).trim_end().into())
+}
+
 /// Classifies an error that occurred after a command was sent to `address`.
 ///
 /// Other codes are indeterminate, including the generic `ERR`: proxies and compatible servers use them for
@@ -74,7 +107,10 @@ pub fn classify(address: &str, error: &RedisError) -> Trouble {
         }
         _ if error.code() == Some("READONLY") => Trouble::Refused(format!("{NOT_LEADER}{text}")),
         _ if error.code().is_some_and(|code| REJECTIONS.contains(&code)) => Trouble::Refused(text),
-        _ => Trouble::Silent(text),
+        _ => match error_response(error).filter(|it| is_unknown_command(it)) {
+            Some(response) => Trouble::Unsupported(format!("{address}: {response}")),
+            None => Trouble::Silent(text),
+        },
     }
 }
 

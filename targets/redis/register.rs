@@ -2,9 +2,10 @@
 
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, Value as RedisValue};
-use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::history::{Function, Name, Value};
 
-use super::outcome::Trouble;
+use super::outcome::{Trouble, classify};
+use super::wire::query;
 use crate::driver::{Reply, Request};
 use crate::text::{text_value, unsendable, value_text};
 
@@ -62,14 +63,26 @@ pub fn reply(f: &Function, answer: Result<RedisValue, Trouble>) -> Reply {
             Ok(text) => Reply::Ok(text_value(&text)),
             Err(error) => Reply::Fail(format!("the value is not UTF-8: {error}")),
         },
-        Ok(RedisValue::Okay) if *f == Function::Write => Reply::Ok(Value::Nil),
+        Ok(RedisValue::SimpleString(text)) if is_read => Reply::Ok(text_value(&text)),
+        Ok(RedisValue::Int(number)) if is_read => Reply::Ok(Value::Int(number)),
+        Ok(response) if is_ok(&response) && (*f == Function::Write || *f == Function::DELETE) => {
+            Reply::Ok(Value::Nil)
+        }
         Ok(RedisValue::Int(0 | 1)) if *f == Function::DELETE => Reply::Ok(Value::Nil),
         Ok(RedisValue::Int(1)) if *f == Function::Cas => Reply::Ok(Value::Nil),
         Ok(RedisValue::Int(0)) if *f == Function::Cas => Reply::Mismatch,
         Ok(other) if is_read => Reply::Fail(format!("unexpected response to GET: {other:?}")),
         Ok(other) => Reply::Info(format!("unexpected response to {f}: {other:?}")),
-        Err(trouble) if is_read => Reply::Fail(trouble.text()),
+        Err(trouble) if is_read => trouble.of_a_read(),
         Err(trouble) => trouble.of_a_write(),
+    }
+}
+
+fn is_ok(response: &RedisValue) -> bool {
+    match response {
+        RedisValue::SimpleString(text) => text.eq_ignore_ascii_case("ok"),
+        RedisValue::BulkString(bytes) => bytes.eq_ignore_ascii_case(b"ok"),
+        other => *other == RedisValue::Okay,
     }
 }
 
@@ -77,6 +90,7 @@ pub fn reply(f: &Function, answer: Result<RedisValue, Trouble>) -> Reply {
 /// write by now, so too few of them leave it open whether it stays.
 pub async fn confirm(
     connection: &mut MultiplexedConnection,
+    node: &Name,
     replicas: u32,
     result: Value,
 ) -> Reply {
@@ -85,11 +99,15 @@ pub async fn confirm(
     }
     let mut command = redis::cmd("WAIT");
     command.arg(replicas).arg(WAIT_LIMIT_MS);
-    match command.query_async::<u32>(connection).await {
+    let response = query(connection, node, &command).await;
+    match response.and_then(|it| Ok(redis::from_redis_value::<u32>(it)?)) {
         Ok(confirmed) if confirmed >= replicas => Reply::Ok(result),
         Ok(confirmed) => Reply::Info(format!(
             "WAIT: only {confirmed} of {replicas} replicas acknowledged the write"
         )),
-        Err(error) => Reply::Info(format!("WAIT: {error}")),
+        Err(error) => match classify("WAIT", &error) {
+            unsupported @ Trouble::Unsupported(_) => unsupported.of_a_write(),
+            other => Reply::Info(other.text()),
+        },
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use redis::{Cmd, FromRedisValue};
 use splitbrain_checkers::history::Name;
 
+use super::outcome::is_unknown_command;
 use super::{PORT, open};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
@@ -15,7 +16,7 @@ use crate::primary::{answers, best_answer};
 pub const LIMIT: Duration = Duration::from_secs(3);
 
 /// In the error response of a server without cluster mode to a cluster command.
-pub(super) const STANDALONE: &str = "cluster support disabled";
+const STANDALONE: &str = "cluster support disabled";
 
 /// What a primary says of itself, ordered by how much it stands for the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,6 +44,11 @@ async fn claim(login: Login, node: Node) -> Result<Option<(Claim, Name)>, String
     command.arg("NODES");
     let claim = match ask::<String>(&login, &node.endpoint(PORT).to_string(), &command).await {
         Ok(answer) => own_claim(&answer),
+        Err(error) if is_unknown_command(&error) => {
+            return Err(format!(
+                "{error}. Without `CLUSTER NODES`, the target needs a `primary` command or `primary: false`"
+            ));
+        }
         Err(error) if !error.contains(STANDALONE) => return Err(error),
         Err(error) => match standalone_role(&info(&login, &node).await?) {
             Some(role) => (role == "master").then_some(Claim { slots: 0, epoch: 0 }),

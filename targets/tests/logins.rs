@@ -72,6 +72,8 @@ async fn etcd_with_client_certificates() {
     };
     scene.check("http", section(scene.identity()), &settings).await;
     subscribes(&scene, section(scene.identity()), &settings).await;
+    #[cfg(feature = "grpc")]
+    scene.check("grpc", crate::grpc::section(json!({ "tls": scene.identity() })), &settings).await;
     let ca = json!({ "ca": scene.file("ca.pem") });
     refused(&scene.ask("http", section(ca), &settings).await, "ertificate");
     // The system trusts other authorities.
@@ -138,6 +140,12 @@ async fn etcd_with_passwords() {
     refused(&scene.ask("http", wrong, &settings).await, "authentication failed");
     let login = section(json!({ "user": "root", "password": "hush" }));
     scene.check("http", login.clone(), &settings).await;
+    #[cfg(feature = "grpc")]
+    for (password, is_valid) in [("hush", true), ("wrong", false)] {
+        let section = crate::grpc::section(json!({ "user": "root", "password": password }));
+        let reply = scene.ask("grpc", section, &settings).await;
+        assert_eq!(reply == Reply::Ok(Value::Nil), is_valid, "{reply:?}");
+    }
 
     let (driver, cluster) = scene.driver("http", login, &settings);
     let mut client = driver.connect(&cluster, &cluster.nodes[0]).await.unwrap();

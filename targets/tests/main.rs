@@ -7,6 +7,8 @@ mod cassandra;
 #[cfg(feature = "dns")]
 mod dns;
 mod etcd;
+#[cfg(feature = "grpc")]
+mod grpc;
 mod logins;
 #[cfg(feature = "mysql")]
 mod mariadb;

@@ -22,6 +22,26 @@ fn planned_rate(run: &Run) -> f64 {
 }
 
 #[test]
+fn retries_are_printed_recorded_and_counted() {
+    let results = tempfile::tempdir().unwrap();
+    let workload = results.path().join("retries.yaml");
+    let yaml = "{ type: register, operations: { read: 1, write: 1 }, clients: 1, rate: 10/s, timeout: 300ms, \
+        retries: 2, phases: [healthy: 1s, { pause: n1, for: 2s }, healthy: 1s] }";
+    std::fs::write(&workload, yaml).unwrap();
+    let run =
+        run_as(results.path(), [workload.to_str().unwrap(), "-t", SLOW_STORE, "--show-requests"]);
+    let printed = String::from_utf8_lossy(&run.output.stderr);
+    for part in ["  > n1 PUT /", "  < n1 200", "  < n1 no response", ", retry 1: "] {
+        assert!(printed.contains(part), "{part}: {printed}");
+    }
+    assert!(run.verdict["retries"]["total"].as_u64() > Some(0), "{}", run.story());
+    assert!(
+        text(&run.folder.join("requests.jsonl"))
+            .contains(r#"{"retry":1,"node":"n1","request":"PUT /"#)
+    );
+}
+
+#[test]
 #[ignore = "long: make test-all"]
 fn a_built_in_workload_adapts_to_a_slow_store_and_its_replay_keeps_the_rate() {
     let results = tempfile::tempdir().unwrap();

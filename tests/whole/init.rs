@@ -70,3 +70,19 @@ fn the_example_test_reaches_the_services_of_a_compose_file() {
     let printed = follow(scene.path(), "");
     assert!(printed.starts_with("PASS"), "{printed}");
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn etcd_has_the_same_verdicts_through_grpc_as_through_the_built_in_driver() {
+    let scene = Scene::new();
+    assert_eq!(shell(scene.path(), "splitbrain init grpc").0, Some(0));
+    for flags in [
+        "--expect CP",
+        "--expect CP --target etcd",
+        "--expect mixed --set serializable=true",
+        "--expect mixed --target etcd --set read=serializable",
+    ] {
+        let (exit, printed) = shell(scene.path(), &format!("splitbrain run workload.yaml {flags}"));
+        assert_eq!(exit, Some(0), "{flags}: {printed}");
+    }
+}

@@ -69,6 +69,7 @@ mod search_command;
 mod services;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod shell;
 #[cfg(feature = "cassandra")]
 mod shop;
 #[cfg(feature = "postgres")]

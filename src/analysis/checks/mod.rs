@@ -178,6 +178,11 @@ impl PartialEq for CheckDef {
 impl Role {
     pub const LINEARIZABILITY: Role = Role::Model(ModelKind::Linearizability);
 
+    /// Whether it judges the values that clients wrote and read.
+    pub fn is_of_data(self) -> bool {
+        matches!(self, Role::Model(_) | Role::Convergence | Role::Durability)
+    }
+
     pub fn is_model(self) -> bool {
         matches!(self, Role::Model(_))
     }
@@ -207,8 +212,7 @@ pub(super) fn run_all(checks: &[&'static CheckDef], context: &Context<'_>) -> Ve
     let run = |def: &&'static CheckDef| {
         let mut result = (def.run)(def, context)?;
         // A missing operation could explain any violation in the data.
-        let is_of_data = matches!(def.role, Role::Model(_) | Role::Convergence | Role::Durability);
-        if is_of_data && context.recorded.reading.has_gaps() {
+        if def.role.is_of_data() && context.recorded.reading.has_gaps() {
             result = CheckResult::new(def, super::evidence::unreadable(result.finding));
         }
         // Such a result never claims that the check holds, and its reason does not depend on the rest of

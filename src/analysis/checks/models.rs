@@ -65,7 +65,7 @@ pub(super) fn options(context: &Context<'_>) -> Options<'static> {
 }
 
 fn initial_state(plan: &RunSpec) -> Value {
-    plan.workload.data_type.initial_state(plan.workload.sql.as_ref())
+    plan.workload.data_type.initial_state(plan.workload.script())
 }
 
 /// The checker that decides a check in this plan, with its options added to `base`. `None` unless

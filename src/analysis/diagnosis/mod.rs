@@ -11,6 +11,7 @@ mod structured;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Name, Time};
 
+use super::requests::Requests;
 use super::story::Story;
 use super::violations::Violation;
 use super::{CommandRun, Processes, Role, RunData};
@@ -45,6 +46,7 @@ pub struct Diagnosis {
     pub command: Option<CommandRun>,
     pub messages: Option<Messages>,
     pub(crate) exchange: Option<Exchange>,
+    pub(crate) requests: Requests,
     /// In time order.
     pub(crate) violations: Vec<Violation>,
     pub(crate) story: Story,
@@ -107,6 +109,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         story: Story::default(),
         messages: data.measurements.messages,
         exchange: None,
+        requests: Requests::default(),
         cluster,
         leaders,
     }

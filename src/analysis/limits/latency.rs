@@ -122,7 +122,7 @@ fn within(
         let count = text::thousands(samples.len() as u64);
         return Err(format!("{node} answered {count} {class} {window}: too few operations"));
     }
-    if run.plan.workload.sql.is_some() {
+    if run.plan.workload.script().is_some() {
         samples = without_pairs(samples);
     }
     let fastest = samples.iter().filter(|it| !it.timed_out).map(|it| it.latency).min();

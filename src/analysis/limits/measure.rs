@@ -226,6 +226,9 @@ fn agreed(run: &RunData, delays: &Delays) -> Answer {
     let amount = |time| delays.discount_within(whole(run), time).into();
     let (held, open) = held(run)?;
     match &held.agreement {
+        Agreement::Agreed { .. } if run.replicas.iter().any(|it| it.answers.leader_only) => {
+            Err("the followers refuse reads, so the replicas were not compared".into())
+        }
         Agreement::Agreed { after } => {
             let least = run.replicas.as_ref().and_then(|it| it.answers.time()).map(|it| it.0);
             let resolution =

@@ -61,7 +61,12 @@ fn share(
 pub(super) fn errors(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     let rule = ServiceRule::new(&run.history.operations, &run.partitions);
     let failed = |it: &Operation| !rule.is_served_within(it, run.availability.latency_bound);
-    share(run, &Vec::from_iter(covered(run, scope)), "operations", failed, delays)
+    let mut measured =
+        share(run, &Vec::from_iter(covered(run, scope)), "operations", failed, delays)?;
+    if run.plan.workload.load.retries > 0 {
+        measured.place += "; a retried write counts once, with its final result";
+    }
+    Ok(measured)
 }
 
 /// Writes that failed otherwise are left out, so that an outage does not lower the share.

@@ -24,6 +24,7 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::{self, Agreement, Breach, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Outcome, Time};
+use splitbrain_checkers::response::LEADER_ONLY;
 
 use crate::spec::{Check, RunSpec, hunt};
 use crate::store::exits::Exits;
@@ -41,8 +42,11 @@ pub use timing::Heal;
 /// `replicas` in `summary.json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Answers {
-    /// False if only the clients' reads at each node were compared.
+    /// False if only the clients' reads at each node were compared, or only the leader was read.
     pub inspected: bool,
+    /// Whether the followers refused reads, as they had before any fault.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leader_only: bool,
     /// `None` if it is undecided.
     pub agree: Option<bool>,
     /// Final values that no client wrote.
@@ -150,12 +154,18 @@ impl Replicas {
     ) -> Replicas {
         let (data_type, windows) = (plan.workload.data_type, events.windows);
         let polls = Polls::of(data_type, history);
-        let heals = timing::heals(&polls, history, windows, finals);
+        let mut errors = history.operations.iter().filter_map(|it| it.error.as_deref());
+        let leader_only = errors.any(|error| error.starts_with(LEADER_ONLY));
+        let heals = match leader_only {
+            true => Vec::new(),
+            false => timing::heals(&polls, history, windows, finals),
+        };
         let (impossible, invention) = invented(plan, history, finals);
         let invented = finals.phantoms.len() + impossible.len();
         let mut losses = losses::of(data_type.copies.unwrap_or_default(), &polls, finals, events);
         losses.retain(|loss| !impossible.contains(&loss.key));
-        let replicated = if plan.target.nodes.replicas().len() > 1 { windows } else { &[] };
+        let are_compared = plan.target.nodes.replicas().len() > 1 && !leader_only;
+        let replicated = if are_compared { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let earlier = earlier_heals::judge(plan, history, &polls, replicated, finals);
         let precedes_excuse =
@@ -170,7 +180,8 @@ impl Replicas {
             invention.clone().or_else(|| divergence::witness(&polls, at_deadline, &differences));
         let watched = timing::watched(history, Time(0)..Time::MAX).len();
         let answers = Answers {
-            inspected: plan.inspects_replicas()
+            leader_only,
+            inspected: plan.inspects_replicas() && !leader_only
                 || plan.target.nodes.replicas().len() == 1 && !plan.target.nodes.has_storage(),
             agree: match finals.agreement {
                 _ if diverged_after.is_some() => Some(false),
@@ -288,6 +299,9 @@ impl Answers {
             let diverged = text::thousands(divergence::keys(finals).count() as u64);
             let nodes = self.differing_nodes();
             return Some(format!("nodes disagree on {diverged} of {keys}: {nodes}"));
+        }
+        if self.leader_only {
+            return Some(format!("only the leader was read, on {keys}"));
         }
         let sample = self.sampled_keys.map(|it| format!(", a sample of {it}")).unwrap_or_default();
         let time =

@@ -182,10 +182,15 @@ impl Record<'_> {
                 None => groups.push((vec![node], counts)),
             }
         }
+        // A driver may send the requests of a follower's or a stopped node's clients elsewhere.
+        let is_bypassed = |node: &Name| {
+            let mut own = served.iter().filter(|it| is_at(it, node));
+            self.state(node, from) != Liveness::Up
+                || own.any(|it| self.run.diagnosis.requests.responder(it).is_some())
+        };
         let clauses = groups.iter().map(|(nodes, counts)| match *counts {
             [0, 0] => format!("{} had served nothing", self.list(nodes)),
-            // A driver may send the requests of a stopped node's clients elsewhere.
-            [reads, writes] if nodes.iter().any(|it| self.state(it, from) != Liveness::Up) => {
+            [reads, writes] if nodes.iter().any(is_bypassed) => {
                 format!(
                     "the clients of {} had completed {} and {}",
                     self.list(nodes),

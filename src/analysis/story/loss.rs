@@ -17,7 +17,7 @@ pub(super) fn finding(run: &RunData) -> Option<Finding> {
         return None;
     }
     let indices: HashSet<u64> = limits::lost_writes(run).into_iter().collect();
-    let all = &run.history.operations;
+    let all = &run.answered().operations;
     let lost = Vec::from_iter(all.iter().filter(|it| indices.contains(&it.index)));
     // The first and the last are often from just outside the fault.
     let write = *lost.get(lost.len() / 2)?;

@@ -204,7 +204,7 @@ fn split_brain<'r>(
 
 /// Each stale read with the write that it missed.
 fn stale_reads<'r>(record: &Record<'r>) -> impl Iterator<Item = (&'r Operation, &'r Operation)> {
-    let all = &record.run.history.operations;
+    let all = &record.run.answered().operations;
     record.run.diagnosis.violations.iter().filter_map(move |it| match it.proof {
         Proof::Stale { read, missed, .. } => Some((&all[read], &all[missed])),
         _ => None,
@@ -244,7 +244,7 @@ fn is_lagging(record: &Record<'_>, read: &Operation) -> bool {
     if record.leaders(read.invoke).into_iter().any(|it| is_at(read, it)) {
         return false;
     }
-    let on_key = record.run.history.operations.iter().filter(|it| it.key == read.key);
+    let on_key = record.run.answered().operations.iter().filter(|it| it.key == read.key);
     let writers: HashMap<&Value, &Operation> =
         on_key.filter_map(|it| Some((it.written()?, it))).collect();
     let old = writers.get(&read.output).map(|it| end(it));
@@ -371,7 +371,7 @@ pub(super) fn violated_before_faults(record: &Record<'_>, name: &str) -> Option<
     let proves = |violation: &&Violation| match &violation.proof {
         Proof::Stale { .. } => role == Some(Role::LINEARIZABILITY),
         Proof::Witness { check, last, .. } => {
-            check == name && observes(&record.run.history.operations[*last])
+            check == name && observes(&record.run.answered().operations[*last])
         }
         Proof::Process { check } => check == name,
         // Its time is that of the acknowledgement, not of the loss.

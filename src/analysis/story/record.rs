@@ -163,7 +163,7 @@ impl<'a> Record<'a> {
 
     /// The successful operations, in the order of their invocations.
     pub fn successes(&self) -> impl DoubleEndedIterator<Item = &'a Operation> + Clone + use<'a> {
-        self.run.history.operations.iter().filter(|it| it.outcome == Outcome::Ok)
+        self.run.answered().operations.iter().filter(|it| it.outcome == Outcome::Ok)
     }
 
     /// The successful reads of the operation's key.

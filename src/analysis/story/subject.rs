@@ -111,7 +111,7 @@ fn symptom<'a>(
     result: Option<&CheckResult>,
     witness: &'a Witness,
 ) -> Symptom<'a> {
-    let (all, violations) = (&record.run.history.operations, &record.run.diagnosis.violations);
+    let (all, violations) = (&record.run.answered().operations, &record.run.diagnosis.violations);
     let Some(last) = witness.operations.iter().max_by_key(|it| end(it)) else {
         return Symptom::Failure;
     };

@@ -35,7 +35,7 @@ struct Bound {
 impl<'a> Sum<'a> {
     /// `None` unless the operation read a sum.
     pub fn read_by(record: &Record<'a>, read: &Operation) -> Option<Sum<'a>> {
-        let on_key = record.run.history.operations.iter().filter(|it| it.key == read.key);
+        let on_key = record.run.answered().operations.iter().filter(|it| it.key == read.key);
         let updates = Vec::from_iter(on_key.filter(|it| is_write(it) && it.invoke <= end(read)));
         let are_all = |f: &str| updates.iter().all(|it| it.f.as_str() == f);
         let has_sets =

@@ -102,7 +102,7 @@ impl Record<'_> {
     pub fn first_violation(&self, subject: &Subject<'_>, check: &str, time: Time) -> Event {
         let violation = self.run.diagnosis.violations.iter().find(|it| it.time == time);
         let operation = violation.and_then(Violation::operation);
-        let operation = operation.map(|it| &self.run.history.operations[it]);
+        let operation = operation.map(|it| &self.run.answered().operations[it]);
         let mut text = format!("the {check} check was first violated before any fault");
         text.extend(operation.map(|it| format!(", when {}", self.operation(subject, it).text)));
         text += "; the other steps show a separate, later violation";

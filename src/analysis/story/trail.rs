@@ -131,7 +131,7 @@ impl<'a> Trail<'a> {
         }
         let others = witness.operations.iter().filter(|it| !is_same_observation(it, last));
         let mut others = Vec::from_iter(others);
-        others.extend(omitted_acquires(witness, &record.run.history));
+        others.extend(omitted_acquires(witness, record.run.answered()));
         others.sort_by_key(|it| end(it));
         let writers = others.iter().rev().filter_map(|it| writer(record, it, Time(0)));
         let writers = Vec::from_iter(writers.filter(|it| it.index != last.index));

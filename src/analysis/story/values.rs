@@ -136,7 +136,7 @@ fn likeliest<'a>(
     since: Time,
     is_candidate: impl Fn(&Operation) -> bool,
 ) -> Option<&'a Operation> {
-    let before = record.run.history.operations.iter().filter(|it| it.invoke <= end(observer));
+    let before = record.run.answered().operations.iter().filter(|it| it.invoke <= end(observer));
     let possible = before.filter(|it| it.outcome != Outcome::Fail || !it.is_delete());
     possible.filter(|it| it.key == observer.key && is_candidate(it)).max_by_key(|it| {
         (it.outcome != Outcome::Fail, since <= it.invoke, it.outcome == Outcome::Ok, it.invoke)

@@ -173,6 +173,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             network: Default::default(),
             config: Vec::new(),
             sql: None,
+            shell: None,
             members: Vec::new(),
             tolerance: Default::default(),
         },

@@ -16,7 +16,7 @@ pub(crate) fn of_run(data: &RunData) -> Vec<Violation> {
     if findings.is_empty() {
         return Vec::new();
     }
-    let mut locator = Locator::new(&data.history, &data.partitions);
+    let mut locator = Locator::new(data.answered(), &data.partitions);
     if data.findings.iter().any(CheckResult::shows_loss) {
         add_lost_writes(&mut locator, data);
     }

@@ -104,10 +104,23 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
         return Ok(checks);
     }
     let probes = async {
+        let mut reads = Vec::new();
         for node in &cluster.nodes {
             checks.push(connects(node).await);
-            if target.nodes.serving().contains(&node.name) {
+            if target.nodes.serving().contains(&node.name)
+                && target.operations.contains(&Function::Read)
+            {
+                reads.push(checks.len());
                 checks.push(explained(answers(&*driver, &cluster, node).await, target));
+            }
+        }
+        if only_leader_answers(reads.iter().map(|position| &checks[*position])) {
+            for position in reads {
+                let check = &mut checks[position];
+                if check.status == Status::Fail {
+                    let fix = "forward requests to the leader, or runs have no CAP verdict";
+                    (check.status, check.mend) = (Status::Warn, Some(fix.into()));
+                }
             }
         }
         // The leader may be that of a stream, which exists only meanwhile.
@@ -214,6 +227,12 @@ pub(super) async fn answers(driver: &dyn Driver, cluster: &Cluster, node: &Node)
         Ok(_) => Check::ok(&name, "a read succeeded"),
         Err(error) => Check::not(Status::Fail, &name, error, READ_FIX),
     }
+}
+
+/// Whether the results of [`answers`] are those of a store whose followers refuse reads.
+pub(super) fn only_leader_answers<'c>(reads: impl IntoIterator<Item = &'c Check>) -> bool {
+    let errors = reads.into_iter().map(|it| (it.status != Status::Ok).then_some(&it.found));
+    drivers::errors::is_leader_only(errors)
 }
 
 /// Sends one read or write on a new connection.

@@ -9,7 +9,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_targets::driver::{Cluster, Driver, Node, Request};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::examine::{PATIENCE, answers, connects, explained, leads, request};
+use super::examine::{PATIENCE, answers, connects, explained, leads, only_leader_answers, request};
 use super::keeper::{self, KeeperError};
 use super::{detours, open_machines, pods, processes, supervision};
 use crate::backend::access::local::LocalMachine;
@@ -80,11 +80,13 @@ impl Preflight<'_> {
             return NewTables::around(driver, cluster, &data_types, self.has_leader()).await;
         }
         let probes = async {
-            let reads =
-                |node| retried(async move || named(node, answers(driver, cluster, node).await));
-            self.explain(
-                join_all(drivers::serving(&self.plan.target, cluster).into_iter().map(reads)).await,
-            )?;
+            let serving = drivers::serving(&self.plan.target, cluster);
+            let read = |node| retried(async move || answers(driver, cluster, node).await);
+            let reads = join_all(serving.iter().copied().map(read)).await;
+            if only_leader_answers(&reads) {
+                return self.has_leader().await;
+            }
+            self.explain(serving.into_iter().zip(reads).map(|(node, read)| named(node, read)))?;
             self.has_leader().await?;
             self.shares_data().await
         };
@@ -139,6 +141,7 @@ impl Preflight<'_> {
         let RunSpec { workload, target, .. } = self.plan;
         let data_type = workload.data_type;
         workload.clients > 0
+            && workload.shell.is_none()
             && target.operations.contains(&Function::Read)
             && (data_type.is_of_registers()
                 || !target.types.has(data_type)

@@ -38,6 +38,8 @@ pub fn apply(target: &TargetSpec, network: &mut Network) -> io::Result<()> {
             Network::set_up_container(name, wiring.default_gateway(node))?;
             // The target's settings override Docker's defaults.
             Network::set_sysctl(name, &target.sysctl)?;
+        } else if let Some(via) = target.nodes.get(name).and_then(|it| wiring.default_gateway(it)) {
+            Network::add_default_route(name, via)?;
         }
         wiring.member(name).map_or(Ok(()), |own| Network::set_sysctl(name, &own.deployment.sysctl))
     };

@@ -24,6 +24,8 @@ use crate::variables::{PROJECT_NAME, host_path};
 
 pub(super) const WORKLOAD: &str = "workload.yaml";
 pub(super) const RECIPES: &str = "built-in";
+/// The working directory of `shell` commands.
+const SHELL: &str = "workdir";
 
 /// How the configuration in which the workload passes differs from that of the run.
 #[derive(Debug, Default)]
@@ -93,10 +95,15 @@ impl Bundle {
         of_target
             .iter()
             .try_for_each(|root| bundle.files.copy_named(root, WORKLOAD.as_ref(), &workload))?;
+        let of_shell = bundle.add_shell(plan)?;
         let command = Vec::from_iter(plan.command.iter().flat_map(UserCommand::words));
         bundle.files.copy_named(&here, "".as_ref(), &command.join(" "))?;
         let roots = Vec::from_iter(
-            of_target.iter().chain(&of_program).chain(plan.command.as_ref().map(|_| &here)),
+            of_target
+                .iter()
+                .chain(&of_program)
+                .chain(&of_shell)
+                .chain(plan.command.as_ref().map(|_| &here)),
         );
         let included = include.iter().map(|path| bundle.include(path, &roots, run));
         let included = included.collect::<Result<Vec<_>>>()?;
@@ -226,6 +233,21 @@ impl Bundle {
         Ok(paths)
     }
 
+    /// Copies the files that `shell` commands name, and returns their directories.
+    fn add_shell(&mut self, plan: &RunSpec) -> Result<Vec<Root>> {
+        let mut roots = Vec::new();
+        for shell in plan.workload.each().into_iter().filter_map(|it| it.shell) {
+            let root = Root { from: shell.directory.clone(), to: SHELL.into() };
+            shell
+                .all()
+                .try_for_each(|(_, it)| self.files.copy_named(&root, "".as_ref(), &it.text))?;
+            // The directory must exist even if they name no file.
+            self.files.add(format!("{SHELL}/.keep"), String::new());
+            roots.push(root);
+        }
+        Ok(roots)
+    }
+
     /// Makes a prerequisite of each of these paths that has not been copied.
     fn require(
         &mut self,
@@ -271,8 +293,9 @@ impl Bundle {
     }
 
     fn workload(&mut self, plan: &RunSpec, control: Option<&Control>) -> String {
-        let workload =
+        let mut workload =
             WorkloadSpec { phases: plan.workload.as_written().phases, ..plan.workload.clone() };
+        workload.change_each(|it| it.shell.iter_mut().for_each(|it| it.directory = SHELL.into()));
         let mut text = workload_yaml(&workload, &self.target, &settings_for_file(plan), "")
             .trim_start()
             .to_string();

@@ -46,7 +46,8 @@ impl Load<'_> {
         self.clients(workload);
         self.long_timeout(workload);
         // An existing cluster may have other users, and keeps what it is given.
-        if !self.space.plan.target.is_attached() {
+        // Commands may rely on values being integers.
+        if !self.space.plan.target.is_attached() && workload.shell.is_none() {
             self.data(workload);
         }
     }

@@ -45,6 +45,9 @@ pub(crate) struct BundleArgs {
     /// Directory in which `latest` is looked up, and for the bundle's runs
     #[arg(long, default_value = "results", value_name = "DIR")]
     results: PathBuf,
+    /// Let the `shell` commands that the run has stored execute
+    #[arg(long)]
+    allow_shell: bool,
     /// The command of the run, if it had one
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<String>,
@@ -96,6 +99,9 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
     let failures = Failure::of_workload(&worst.outcome, &run, &worst.plan)
         .with_context(|| format!("cannot read the findings in {shown}"))?;
     let failure = failures.into_iter().next().with_context(not_failed)?;
+    if !arguments.allow_shell && arguments.runs > 0 {
+        super::command::reject_stored_shell(&plan).map_err(anyhow::Error::msg)?;
+    }
     match (&mut plan.command, arguments.command.split_first()) {
         (Some(command), Some((program, rest))) => {
             (command.program, command.arguments) = (program.clone(), rest.to_vec())

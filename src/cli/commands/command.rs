@@ -9,10 +9,11 @@ use crate::faults::FaultSpec;
 use crate::plan::{load_faults, program};
 use crate::run::command::supervisor;
 use crate::run::console::{Console, Planner, Rejection};
+use crate::spec::RunSpec;
 use crate::spec::command::UserCommand;
-use crate::spec::{RunSpec, quoted};
 use crate::support::exit::Exit;
 use crate::support::text;
+use crate::workload::shell::ALLOW_FLAG;
 
 /// The command on the command line, if there is one.
 pub(super) fn given(options: &RunOptions) -> Option<UserCommand> {
@@ -63,9 +64,12 @@ pub(super) fn console(plan: &mut RunSpec) -> Result<Option<Console>, Exit> {
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
 /// may come from anywhere.
 pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Result<(), Exit> {
+    if !options.allow_shell && super::again::recorded(workload).is_some() {
+        reject_stored_shell(plan).map_err(refuse)?;
+    }
     let Some(command) = &plan.command else { return Ok(()) };
     if options.command.is_empty() {
-        let line = format!("splitbrain run {} {}", quoted(workload), command.as_replay_options());
+        let line = plan.replay(workload);
         return Err(refuse(format!(
             "the recorded run had a command, and a stored command is never executed. To reproduce \
              the run, pass it again:\n  | {}",
@@ -73,6 +77,25 @@ pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Res
         )));
     }
     executable(Some(command))
+}
+
+/// For a stored plan without [`ALLOW_FLAG`].
+pub(super) fn reject_stored_shell(plan: &RunSpec) -> Result<(), String> {
+    let mut lines = String::new();
+    for shell in plan.workload.each().into_iter().filter_map(|it| it.shell) {
+        let directory = format!("in {}", shell.directory.display());
+        let commands = shell.all().map(|(name, command)| format!("{name}: {}", command.text));
+        for entry in [directory].into_iter().chain(commands) {
+            lines.extend(entry.lines().map(|line| format!("\n  | {}", text::plain(line))));
+        }
+    }
+    match lines.is_empty() {
+        true => Ok(()),
+        false => Err(format!(
+            "the recorded run has shell commands, which never run by themselves:{lines}\nIf you \
+             trust them, add `{ALLOW_FLAG}`"
+        )),
+    }
 }
 
 /// Rejects a command that cannot be executed.

@@ -248,10 +248,13 @@ fn announcement(
         notices.dedup();
         (!notices.is_empty()).then(|| notices.join("; "))
     };
-    let keys = of_each(|it| drivers::key_notice(&it.target).filter(|_| it.workload.sql.is_none()));
+    let keys = of_each(|it| match it.workload.shell {
+        Some(_) => Some("whatever the `shell` commands write stays in the cluster".to_string()),
+        None => drivers::key_notice(&it.target).filter(|_| it.workload.sql.is_none()),
+    });
     let tables = of_each(|it| match it.workload.sql {
         Some(_) => Some("in a new schema `splitbrain_*`, dropped afterwards".to_string()),
-        None => drivers::table_notice(&it.target),
+        None => drivers::table_notice(&it.target).filter(|_| it.workload.shell.is_none()),
     });
     let is_planned = !matches!(faults, Faults::Interactive | Faults::Drawn);
     let kinds: BTreeSet<&str> = workload.faults().map(|fault| &*fault.fault).collect();

@@ -17,6 +17,7 @@ use crate::drivers::{self, NewTables, Patience};
 use crate::faults::Needs;
 use crate::run::driver_test::{Subject, failed};
 use crate::run::recording::start_hint::with_hint;
+use crate::run::{masking, show_requests};
 use crate::sandbox::{self, Inside, Network, Side};
 use crate::spec::TargetSpec;
 use crate::support::exit::Exit;
@@ -101,6 +102,12 @@ async fn checks(
             drivers::driver_for_existing(&drivers::emulation::for_driver_test(target).await).await?
         }
     };
+    let expanded = Expanded::of(target)?;
+    show_requests::start(|| {
+        let mut secrets = (*expanded.secrets).clone();
+        masking::add_driver_section(&mut secrets, &target.driver_config);
+        secrets.into()
+    });
     let mut cluster = drivers::cluster(target);
     cluster.nodes.retain(|node| target.nodes.serving().contains(&node.name));
     cluster.surroundings.logs = Some(folder.join("driver"));
@@ -108,6 +115,7 @@ async fn checks(
         driver: &*driver,
         cluster: &cluster,
         operations: &target.operations,
+        has_replica_reads: target.has_replica_reads(REGISTER.name),
         sandboxed: inside.is_some(),
         prefix: format!("splitbrain-driver-test-{:08x}-", rand::random::<u32>()),
         keys: RefCell::default(),
@@ -132,7 +140,7 @@ async fn checks(
     let network = Network::create_with(inside, &target.sysctl, target.hosts(false, false));
     let mut network = network.map_err(|error| error.to_string())?;
     wiring::apply(target, &mut network).map_err(|error| error.to_string())?;
-    let (network, expanded) = (network.into(), Expanded::of(target)?);
+    let network = network.into();
     let (faults, mut faulted) = mpsc::unbounded_channel();
     let reporting = Reporting { monitor: Default::default(), faults };
     let tested = async {

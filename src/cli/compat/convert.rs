@@ -39,7 +39,12 @@ pub(super) fn cost_args(arguments: &CostArguments) -> CostArgs {
 pub(super) fn driver_test_args(arguments: &DriverTestArguments) -> DriverTestArgs {
     let DriverTestArguments { target, set, json } = arguments;
     let flags = target_args(&None, set, &TargetSource::default());
-    DriverTestArgs { name: Some(target.clone()), target: flags, json: *json }
+    DriverTestArgs {
+        name: Some(target.clone()),
+        target: flags,
+        json: *json,
+        requests: Default::default(),
+    }
 }
 
 pub(super) fn list_args(&ListArguments { what, json }: &ListArguments) -> ListArgs {
@@ -84,7 +89,7 @@ fn basic(BasicCommand { command, options, hunt: hunt_options }: BasicCommand) ->
     match command {
         Command::Run(run) => CommandArgs::Run(WithTarget {
             target: target_args(&run.plan.target, &run.plan.set, &options.source),
-            arguments: RunArgs { run, options },
+            arguments: RunArgs { run, options, requests: Default::default() },
         }),
         Command::Plan(plan) => CommandArgs::Plan(WithTarget {
             target: target_args(&plan.target, &plan.set, &options.source),

@@ -25,6 +25,7 @@ impl From<&Plan> for RunSpec {
             load_flags,
             decisions,
             sql,
+            shell,
             network,
             latency,
             tolerance,
@@ -62,6 +63,7 @@ impl From<&Plan> for RunSpec {
                 await_recovery,
                 config: options,
                 sql,
+                shell,
                 tolerance,
                 members: workloads.into_iter().map(Into::into).collect(),
                 ..workload
@@ -165,6 +167,7 @@ impl From<&Workload> for WorkloadSpec {
             network: Default::default(),
             config: Vec::new(),
             sql: None,
+            shell: None,
             members: Vec::new(),
             tolerance: Default::default(),
         }
@@ -199,6 +202,7 @@ pub(super) fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
         await_recovery,
         config,
         sql,
+        shell,
         network,
         tolerance,
         members,
@@ -229,6 +233,7 @@ pub(super) fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
             options: config,
             tolerance,
             sql,
+            shell,
             workloads: members.into_iter().map(Into::into).collect(),
             ..Extras::default()
         },

@@ -23,7 +23,8 @@ use crate::spec::{
     ApiServerSite, ContainerSpec, Decisions, LogErrors, NodeRole, Overrides, PodSite, Replication,
     Service, Stack, Survey, Tolerance, Traits,
 };
-use crate::workload::sql::Script;
+use crate::workload::script::Script;
+use crate::workload::shell::Shell;
 
 const KEY: &str = "$splitbrain";
 
@@ -59,6 +60,8 @@ pub(super) struct Extras {
     pub latency: Option<String>,
     #[serde(skip_serializing_if = "is_default")]
     pub sql: Option<Script>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub shell: Option<Shell>,
     #[serde(skip_serializing_if = "is_default")]
     pub no_primary: bool,
     /// By node name. A node without an entry is a database node without a service.

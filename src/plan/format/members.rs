@@ -68,13 +68,20 @@ impl From<Member> for StoredMember {
 
 impl From<StoredMember> for Member {
     fn from(stored: StoredMember) -> Member {
-        let Extras { data, load, sql, tolerance, decisions, replication, traits, .. } =
+        let Extras { data, load, sql, shell, tolerance, decisions, replication, traits, .. } =
             stored.extras;
         let load = load.resolve("", &mut []);
         Member {
             name: stored.name,
             set: stored.set,
-            workload: WorkloadSpec { data, load, sql, tolerance, ..(&stored.workload).into() },
+            workload: WorkloadSpec {
+                data,
+                load,
+                sql,
+                shell,
+                tolerance,
+                ..(&stored.workload).into()
+            },
             client: ClientProfile {
                 settings: stored.settings,
                 operations: stored.operations,

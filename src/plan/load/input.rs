@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use splitbrain_targets::shell;
+
 use super::files::{self, Found};
 use super::kinds::Kind;
 use crate::document::mistakes::Mistake;
@@ -94,6 +96,21 @@ impl Opened {
         let root = document::parse(&source).expect("it is YAML");
         let found = Found { name: "inject".into(), kind: None, folder: None, source };
         Opened { found, root, kind: Kind::Workload }
+    }
+
+    /// Gives a target without a driver that of shell commands, so that its nodes get clients.
+    pub fn imply_shell_driver(&mut self, registry: &Registry) {
+        let (root, start) = (&self.root, self.root.bytes.start..self.root.bytes.start);
+        let mut of_driver = registry.drivers.iter().chain(&["driver", "extends"]);
+        // `doctor` and `heal` read the file of an existing cluster without a workload.
+        let is_implied = of_driver.all(|name| root.entry(name).is_none())
+            && !attached::is_attached(root)
+            && !compose::is_compose(&self.found.source.name, root);
+        if let (true, document::Kind::Map(entries)) = (is_implied, &mut self.root.kind) {
+            let value =
+                Node { bytes: start.clone(), kind: document::Kind::Text(shell::NAME.into()) };
+            entries.push(document::Entry { key: "driver".into(), key_bytes: start, value });
+        }
     }
 
     pub fn is_built_in(&self) -> bool {

@@ -62,6 +62,7 @@ fn conflict(one: &RunSpec, other: &RunSpec) -> Option<(String, String)> {
         |it: &RunSpec| it.may_ignore_keys() || it.target.types.is_keyless(it.workload.data_type);
     let settles = |it: &RunSpec| it.workload.phases.iter().any(PhaseSpec::is_settle);
     let (problem, accepted) = if one.workload.data_type == other.workload.data_type
+        && [one, other].iter().all(|it| it.workload.script().is_none())
         && is_keyless(one)
         && is_keyless(other)
     {

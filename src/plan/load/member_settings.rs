@@ -1,4 +1,4 @@
-//! The settings of one of several workloads. They may change its clients, but not the servers.
+//! Settings that change the clients, but not the servers. One of several workloads may have its own.
 
 use super::Context;
 use super::node_count::Assignment;
@@ -7,7 +7,8 @@ use crate::faults::restart::Settings;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::members::Selected;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Member, TargetSpec};
+use crate::spec::{Change, ChangeKind, Member, TargetSpec};
+use crate::workload::shell::{Shell, mentions, setting_variable};
 
 /// Removes each `NAME.SETTING=VALUE` from `all`, and returns those for this workload without its name.
 pub fn take_qualified(member: &Selected, all: &mut Vec<Assignment>) -> Vec<Assignment> {
@@ -48,6 +49,28 @@ pub fn apply(
         }
     }
     own
+}
+
+/// The settings that differ from their defaults, but only configure the driver that the commands replace.
+pub fn unused_by(
+    shell: &Shell,
+    context: &Context,
+    recipe: (&Reader, &Recipe),
+    settings: &Settings,
+) -> Vec<Change> {
+    let (chosen, defaults) = (resolved(context, recipe, settings), recipe.1.choose([]));
+    let unused = |(name, value): (&String, &String)| {
+        let variable = setting_variable(name);
+        if defaults.get(name) == Some(value) || shell.all().any(|it| mentions(it.1, &variable)) {
+            return None;
+        }
+        let mut usual = defaults.clone();
+        usual.extend(settings.clone().into_iter().filter(|it| it.0 != *name));
+        has_same_servers(chosen.as_ref()?, &resolved(context, recipe, &usual)?).then(|| {
+            ChangeKind::Setting.with(format!("`{name}={value}` does not change the servers, and no command mentions `${variable}`"))
+        })
+    };
+    settings.iter().filter_map(unused).collect()
 }
 
 /// Errors are reported later, for the final settings.

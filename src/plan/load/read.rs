@@ -24,7 +24,9 @@ use crate::plan::workload::members::{self, Selected};
 use crate::plan::workload::own_target::{self, Choice};
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Change, Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in};
+use crate::spec::{
+    Change, NodeRole, Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in,
+};
 
 /// The two files, as far as they could be read.
 pub struct Inputs {
@@ -154,7 +156,7 @@ pub fn files<'a>(
     let Choice { named: mut own, config, is_replaced, overridden } = own.unwrap_or_default();
     let original = workload.as_ref().filter(|_| !is_built_in).map(|it| Original::of(&it.value));
     let mut changes = if is_built_in { Vec::new() } else { overridden };
-    let target = match (&own.target, &workload) {
+    let mut target = match (&own.target, &workload) {
         (Some((written, bytes)), Some(Read { reader, .. })) if !names_target => {
             request.target = own_target(written, &request.workload, is_built_in, registry);
             input::open_target(reader, &request.target, bytes, registry, &mut mistakes)
@@ -162,6 +164,12 @@ pub fn files<'a>(
         }
         _ => target.filter(|file| file.is(Kind::Target, &line, &arguments.target)),
     };
+    // The faults of a session in progress are planned without its workload.
+    let has_clients = workload.as_ref().is_some_and(|it| it.value.workload.shell.is_some())
+        || pinned.unwrap_or_default().iter().any(|it| it.role == NodeRole::Database);
+    if let Some(file) = target.as_mut().filter(|_| has_clients && !request.target.attaches()) {
+        file.imply_shell_driver(registry);
+    }
     let mut recipe = target
         .map(|file| cache.recipe(|| input::read_recipe(file, &request.target, registry, pinned)));
     // Without its project, every error in the workload would be a consequence.
@@ -271,6 +279,14 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
         maelstrom.before_faults(&mut draft.value, &mut settings);
     }
     recipe.refuse_combinations(line, arguments, &settings);
+    if let Some(shell) = inputs.workload.as_ref().and_then(|it| it.value.workload.shell.as_ref()) {
+        inputs.changes.extend(member_settings::unused_by(
+            shell,
+            context,
+            (reader, recipe),
+            &settings,
+        ));
+    }
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
     recipe.validate_nodes(reader, &settings);
@@ -293,5 +309,8 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
         let warnings = recipe.config_warnings(target);
         target.stack.warnings.extend(warnings);
     });
+    if let Some(read) = &inputs.workload {
+        workload::script::shell::apply(&read.value.workload, &mut cluster, target.as_mut());
+    }
     Configured { cluster, target, unasked, origin }
 }

@@ -116,7 +116,9 @@ impl Loaded {
             workload.checks.clear();
         }
         let is_attached = plan.target.is_attached();
-        if is_attached && !written.contains(&Subject::Rate) {
+        // The default load of commands is already as much as they allow.
+        let has_shell = workload.shell.is_some();
+        if is_attached && !has_shell && !written.contains(&Subject::Rate) {
             workload.rate = None;
             adapt::default_rate::set_for_attached(
                 workload,
@@ -126,12 +128,12 @@ impl Loaded {
         }
         let fixed = Fixed {
             operations: written.contains(&Subject::Operations),
-            keys: written.contains(&Subject::Keys),
+            keys: written.contains(&Subject::Keys) || has_shell,
             key_choice: written.contains(&Subject::KeyChoice),
             timeout: written.contains(&Subject::Timeout) || written.contains(&Subject::LongTimeout),
             writes_per_key: written.contains(&Subject::WritesPerKey),
-            clients: written.contains(&Subject::Clients) || is_attached,
-            rate: written.contains(&Subject::Rate) || is_attached,
+            clients: written.contains(&Subject::Clients) || is_attached || has_shell,
+            rate: written.contains(&Subject::Rate) || is_attached || has_shell,
         };
         let mut stress = recipe.hunt.stress.clone();
         for (name, _) in plan.request.set.iter().filter_map(|setting| setting.split_once('=')) {

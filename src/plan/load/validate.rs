@@ -10,7 +10,8 @@ use crate::plan::rules::{self, Problem, Subject};
 use crate::plan::target::fault_options;
 use crate::plan::target::recipe::Recipe;
 
-use crate::plan::workload::{Draft, expectations, fault_flag, regions, sql};
+use crate::plan::workload::script::sql;
+use crate::plan::workload::{Draft, expectations, fault_flag, regions};
 use crate::spec::WorkloadSpec;
 use crate::spec::expect::Quantity;
 

@@ -58,9 +58,12 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
     let (nodes, mut mistakes) = (plan.target.nodes.topology(), Vec::new());
     for view in plan.views() {
         let workload = &view.workload;
-        let has_script = workload.sql.as_ref().is_some_and(|script| script.is_complete());
-        if crate::plan::workload::sql::has_script(workload.data_type) != has_script {
-            return Err(invalid_config(&"`type: sql` requires a transaction and an invariant"));
+        let has_script = workload.script().is_some_and(|script| script.is_complete());
+        if crate::plan::workload::script::has_script(workload.data_type) != has_script {
+            return Err(invalid_config(&format!(
+                "`type: {}` requires a transaction and an invariant",
+                workload.data_type.name
+            )));
         }
         for it in rules::problems(workload, Unclear::default(), &cluster(&view)) {
             let steps = path(&it.subject, &workload.phases);

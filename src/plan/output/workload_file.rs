@@ -6,7 +6,7 @@ use crate::faults::partition::shape::dealt;
 use crate::faults::{Choice, FaultTarget, Spelling};
 use crate::plan::workload::AUTO;
 use crate::plan::workload::load::UP_TO;
-use crate::plan::workload::sql;
+use crate::plan::workload::script;
 pub use crate::spec::phase_yaml::in_yaml;
 use crate::spec::phase_yaml::{joined, written_phase};
 use crate::spec::{Load, Partition, PhaseSpec, WorkloadSpec};
@@ -106,7 +106,8 @@ fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
         data,
         await_recovery: _,
         config: _,
-        sql,
+        sql: _,
+        shell: _,
         members: _,
     } = workload;
     let mut text = format!("type: {}\n", data_type.name);
@@ -160,7 +161,7 @@ fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
     for (name, value) in data.fields() {
         text += &format!("{name}: {value}\n");
     }
-    [load, text, sql.as_ref().map(sql::written).unwrap_or_default()]
+    [load, text, script::written(workload)]
 }
 
 /// The lines of `target` and `set`, as a workload and its `control` have them.

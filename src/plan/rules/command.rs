@@ -30,9 +30,19 @@ pub(crate) fn problems(
     let target = &cluster.description;
     let advice =
         |with_command: String| if cluster.is_shared { ADD_DRIVER.into() } else { with_command };
+    if cluster.lacks_driver() && workload.shell.is_some() {
+        let message = format!("{target} does not say which service is the `$HOST` of the commands");
+        let accepted = match cluster.attached {
+            true => "add `--target shell`, and select the service",
+            false => "use a target file with `compose: FILE` and `service: NAME`",
+        };
+        add(Subject::Type, &message, accepted);
+        return problems;
+    }
     if cluster.lacks_driver() && workload.clients > 0 {
         let message = format!("{target} has no driver, so it cannot run clients");
-        let accepted = format!("{ADD_DRIVER}, or keep only `phases` and {ADD_COMMAND}");
+        let accepted =
+            format!("{ADD_DRIVER}, add `shell` commands, or keep only `phases` and {ADD_COMMAND}");
         add(Subject::Type, &message, &advice(accepted));
         return problems;
     }

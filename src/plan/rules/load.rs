@@ -2,6 +2,7 @@
 
 use super::{Cluster, Problems, Subject};
 use crate::spec::{Check, WorkloadSpec};
+use crate::workload::shell::MOST_PROCESSES;
 
 pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Problems) {
     for (phase, rate) in workload.phase_rates() {
@@ -40,6 +41,10 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
             message,
             "use `timeout: TIME` instead of `long-timeout: TIME`",
         );
+    }
+    if workload.shell.is_some() && workload.clients > MOST_PROCESSES {
+        let message = format!("`shell` runs at most {MOST_PROCESSES} commands at a time per node");
+        problems.add(Subject::Clients, message, "use fewer clients");
     }
     let is_emulated = cluster.operations.is_some() && !cluster.types.has(workload.data_type);
     if workload.load.retries > 0 && is_emulated {

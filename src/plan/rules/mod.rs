@@ -263,7 +263,7 @@ fn operations(
         return;
     };
     let data_type = workload.data_type;
-    if !data_type.is_of_registers() {
+    if !data_type.is_of_registers() || workload.shell.is_some() {
         if cluster.types.has(data_type) {
             restrictions(workload, cluster, problems);
         } else if !data_type.can_be_built_on(able) {
@@ -309,7 +309,10 @@ fn restrictions(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Probl
     }
     if cluster.types.is_keyless(data_type) {
         let name = data_type.name;
-        let message = format!("{target} stores a single {name}: its requests have no `{{key}}`");
+        let message = match workload.shell {
+            Some(_) => format!("the commands work on a single {name}: none mentions `$KEY`"),
+            None => format!("{target} stores a single {name}: its requests have no `{{key}}`"),
+        };
         if workload.keys > 1 {
             problems.add(Subject::Keys, &*message, "use `keys: 1`");
         }

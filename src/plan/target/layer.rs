@@ -35,7 +35,7 @@ pub const ERRORS: Field = ("errors", "[\"panic:\"]", Shape::List(&Shape::Text));
 /// Fields that a setting may change, with an example of each.
 pub const LAYER: [Field; 44] = [
     ("nodes", "3", Shape::Either(&[Shape::Count, Shape::Text])),
-    ("operations", "[read, write, cas]", Shape::List(&Shape::Word(|| FUNCTIONS.to_vec()))),
+    OPERATIONS,
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
     replication::DIVERGES,
@@ -103,6 +103,12 @@ const READY: Schema = Schema {
 };
 
 /// What clients can be asked to do at a node of a target.
+pub const OPERATIONS: Field = (
+    "operations",
+    "[read, write, cas]",
+    Shape::Either(&[Shape::Words(|| FUNCTIONS.to_vec()), Shape::Word(|| FUNCTIONS.to_vec())]),
+);
+
 const FUNCTIONS: [&str; 5] = ["read", "write", "cas", "replica-read", "delete"];
 
 /// What a setting can change.
@@ -361,6 +367,10 @@ fn beside(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Vec<(Strin
 }
 
 fn operations(reader: &Reader, node: &Node) -> Option<Vec<Function>> {
+    // A driver may have only other data types.
+    if matches!(&node.kind, Kind::List(items) if items.is_empty()) {
+        return Some(Vec::new());
+    }
     let names = texts(reader, node, "operations", "[read, write, cas]");
     let mut complete = !names.is_empty();
     for (name, bytes) in names.iter().filter(|(name, _)| !FUNCTIONS.contains(&name.as_str())) {

@@ -45,7 +45,7 @@ pub fn join(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
 }
 
 /// Finishes the login in a target's section, once it is known where the file is: passwords are texts
-/// as they were written, and paths begin in the file's folder.
+/// as they were written, and paths begin in the file's folder. So do those of `proto`.
 pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
     let Some(folder) = recipe.folder.clone() else { return };
     let Some(Entry { value: Node { kind: Kind::Map(entries), .. }, .. }) = &mut recipe.section
@@ -59,9 +59,7 @@ pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
         match &mut entry.value.kind {
             Kind::Map(places) => {
                 for place in places.iter_mut().filter(|place| is_path(&entry.key, &place.key)) {
-                    if let Kind::Text(path) = &mut place.value.kind {
-                        *path = folder.join(at_home(path)).to_string_lossy().into_owned();
-                    }
+                    resolve_paths(&mut place.value, &folder);
                 }
             }
             Kind::Number(_) | Kind::Bool(_) if entry.key != "tls" => {
@@ -71,8 +69,22 @@ pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
             _ => {}
         }
     }
+    for entry in entries.iter_mut().filter(|entry| entry.key == "proto") {
+        resolve_paths(&mut entry.value, &folder);
+    }
     let file = folder.join(Path::new(&source.name).file_name().unwrap_or_default());
     recipe.file = (!is_inherited).then_some(file);
+}
+
+fn resolve_paths(node: &mut Node, directory: &Path) {
+    match &mut node.kind {
+        Kind::List(items) => items.iter_mut().for_each(|item| resolve_paths(item, directory)),
+        Kind::Text(path) => {
+            let relative = path.trim_start_matches("{target-dir}/");
+            *path = directory.join(at_home(relative)).to_string_lossy().into_owned();
+        }
+        _ => {}
+    }
 }
 
 /// Validates the references to Kubernetes Secrets.

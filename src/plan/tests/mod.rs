@@ -23,6 +23,7 @@ mod roles;
 mod schedule;
 mod sections;
 mod services;
+mod shell;
 mod sql;
 mod stored;
 mod sweep;
@@ -84,7 +85,7 @@ const VERSIONS: &str =
 pub fn registry<'a>(targets: &'a [(&'a str, &'a str)]) -> Registry<'a> {
     Registry {
         targets,
-        drivers: &["http", "redis", "zookeeper", "sql", "postgres"],
+        drivers: &["http", "redis", "zookeeper", "sql", "postgres", "shell"],
         check_section: &check_section,
         find_container: &|_, name| match name {
             "store-1" => Ok((71, Some([172, 18, 0, 2].into()))),

@@ -3,8 +3,8 @@
 use super::super::{plan_file, workload_yaml};
 use super::{TARGET, WORKLOAD, good, load_texts, with};
 use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
-use crate::workload::sql::Script;
-use crate::workload::sql::script::{Generator, Text};
+use crate::workload::script::Script;
+use crate::workload::script::{Generator, Text};
 
 const SHOP: &str = r#"type: sql
 setup: |
@@ -57,7 +57,7 @@ fn the_plan_has_the_script_with_its_lines_and_a_final_check() {
     ));
     let script = script(&plan);
     let line = |text: &Text, word: &str| text.line_at(text.text.find(word).unwrap()).0;
-    let (setup, select) = (&script.setup[0], &script.transactions[0].steps[0].sql);
+    let (setup, select) = (&script.setup[0], &script.transactions[0].steps[0].source);
     assert_eq!(["CREATE", "INSERT", "VALUES"].map(|word| line(setup, word)), [3, 5, 6]);
     assert_eq!(["SELECT", "FROM"].map(|word| line(select, word)), [13, 14]);
     assert_eq!(line(&script.invariants[0].query, "NULL"), 21);
@@ -115,7 +115,10 @@ fn a_workload_that_could_test_nothing_is_rejected() {
     let no_clear = with(SHOP, "  clear: DELETE FROM items\n", "");
     let (no_invariants, _) = SHOP.split_once("invariants:").unwrap();
     for (workload, expected) in [
-        (with(&no_clear, "weight: 3", "weight: 0"), "no transaction has a positive weight"),
+        (
+            with(&no_clear, "weight: 3", "weight: 0"),
+            "nothing in `transactions` has a positive weight",
+        ),
         (format!("{no_invariants}phases: [{{ healthy: 1s }}]"), "missing field `invariants`"),
         (format!("{no_invariants}invariants: {{}}\nphases: [{{ healthy: 1s }}]"), "is empty"),
         (format!("{SHOP}operations: {{ transaction: 1 }}"), "without `invariant` operations"),

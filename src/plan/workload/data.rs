@@ -21,6 +21,8 @@ const LONG_FORM: Schema =
 
 /// The smallest size has room for any number that a client writes.
 const SIZES: (usize, usize) = (16, 16 << 20);
+/// Linux limits a variable to 128 KiB, and that of a transaction has several values.
+const MOST_IN_VARIABLE: usize = 16 << 10;
 const MOST_KEYS: usize = 10_000_000;
 /// Of a preload that is given as an amount, if the workload has no `value-size`.
 const DEFAULT_SIZE: usize = 1 << 10;
@@ -109,7 +111,8 @@ impl DataFields {
         }
         if let Some(preload) = self.data.preload {
             let own_size = preload.value_size.filter(|size| Some(*size) != self.data.value_size);
-            let problem = too_large(own_size).or_else(|| preload_problem(preload, target));
+            let problem =
+                too_large(own_size).or_else(|| preload_problem(preload, workload, target));
             if let Some((message, accepted)) = problem {
                 reader.refuse(&self.preload_bytes, message, accepted);
             }
@@ -126,16 +129,26 @@ fn padding_problem(workload: &WorkloadSpec, target: &TargetSpec) -> Option<(Stri
         let message = format!("`type: {name}` does not support `value-size`");
         return Some((message, format!("use {instead}, or one of the types {}", types.join(", "))));
     }
+    if workload.shell.is_some() && workload.data.value_size > Some(MOST_IN_VARIABLE) {
+        let accepted = format!("at most {}", bytes::format(MOST_IN_VARIABLE));
+        return Some(("`value-size` is too large for a command's environment".into(), accepted));
+    }
     (data_type.on_cas.is_some() && !target.types.has(data_type)).then(|| {
         let message = format!("`value-size` requires a native {name}, which {} lacks", target.name);
         (message, format!("use {instead}, or `type: register`"))
     })
 }
 
-fn preload_problem(preload: Preload, target: &TargetSpec) -> Option<(String, String)> {
+fn preload_problem(
+    preload: Preload,
+    workload: &WorkloadSpec,
+    target: &TargetSpec,
+) -> Option<(String, String)> {
     let name = &target.name;
     let total = preload.keys.saturating_mul(preload.value_size.unwrap_or(SIZES.0));
-    let (message, accepted) = if !has_registers(target) {
+    let (message, accepted) = if workload.shell.is_some() {
+        ("`shell` does not support `preload`".into(), "write the data in `setup`".into())
+    } else if !has_registers(target) {
         (
             format!("`preload` writes registers, which {name} does not have"),
             "remove `preload`".into(),

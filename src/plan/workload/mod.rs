@@ -23,10 +23,10 @@ mod random;
 pub mod regions;
 mod repeat;
 pub mod replay;
+pub mod script;
 mod selectors;
 pub mod services;
 pub mod spelling;
-pub mod sql;
 pub mod timing;
 
 use std::collections::BTreeMap;
@@ -44,10 +44,12 @@ use crate::plan::yaml::replication;
 use crate::plan::yaml::shape::{Shape, names};
 use crate::plan::yaml::values;
 use crate::spec::{Check, PhaseSpec, RatePolicy, WorkloadSpec, built_in};
-use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
+use crate::workload::shell::COMMANDS;
+use crate::workload::{self, AUTO_WRITES_PER_KEY, HOLD, REGISTER_TYPE, REGISTRY, Transaction};
 use adapt::mode::{self, Mode};
 use data::DataFields;
 use own_target::{CONTROL, OwnTargets};
+use script::shell::{SHELL, WORKDIR};
 
 /// No transaction has more steps.
 const MOST_STEPS: usize = 1000;
@@ -65,8 +67,8 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 39] = [
-    ("type", "register", Shape::Word(|| REGISTRY.iter().map(|data_type| data_type.name).collect())),
+pub const FIELDS: [Field; 41] = [
+    ("type", "register", Shape::Word(|| workload::all().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
     ("writes-per-key", "50", Shape::Either(&[Shape::Count, Shape::Word(|| vec![AUTO])])),
@@ -103,9 +105,11 @@ pub const FIELDS: [Field; 39] = [
     ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
     crate::plan::target::config::FIELD,
     ("control", "{ set: { read: linearizable } }", Shape::Fields(&CONTROL)),
-    sql::SETUP,
-    sql::TRANSACTIONS,
-    sql::INVARIANTS,
+    script::SETUP,
+    script::sql::TRANSACTIONS,
+    script::INVARIANTS,
+    SHELL,
+    WORKDIR,
     members::FIELD,
     (LABELS[0], "leader-crash", Shape::Text),
     (LABELS[1], "The leader crashes twice.", Shape::Text),
@@ -179,6 +183,7 @@ impl Draft {
                 network: Default::default(),
                 config: Vec::new(),
                 sql: None,
+                shell: None,
                 members: Vec::new(),
                 tolerance: Default::default(),
             },
@@ -249,9 +254,12 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         return draft;
     };
     draft.entries = fields.all().to_vec();
-    let types: Vec<_> = REGISTRY.iter().map(|data_type| (data_type.name, *data_type)).collect();
+    let types: Vec<_> = workload::all().map(|data_type| (data_type.name, data_type)).collect();
     draft.is_untyped = fields.all().iter().all(is_of_schedule);
-    if !draft.is_untyped
+    if let (Some(entry), None) = (fields.get(SHELL.0), fields.get("type")) {
+        draft.workload.data_type = COMMANDS;
+        draft.put(Subject::Type, &entry.key_bytes);
+    } else if !draft.is_untyped
         && fields.get(members::FIELD.0).is_none()
         && let Some(entry) = fields.require("type")
         && let Some(data_type) =
@@ -274,6 +282,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
         reader.text(&entry.value, &entry.key, fields.example(&entry.key));
     }
     numbers(reader, &fields, &mut draft);
+    script::read(reader, &fields, &mut draft);
     if draft.is_untyped {
         draft.omit_clients();
     }
@@ -282,7 +291,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     }
     if let Some(entry) = fields.require("phases") {
         phases::read(reader, entry, &mut draft);
-        sql::add_final_checks(&mut draft);
+        script::add_final_checks(&mut draft);
     }
     if draft.adapts() {
         // It was written for any target, so its `leader` is never a service of that name.
@@ -300,7 +309,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     draft.data = data::read(reader, &fields);
     draft.workload.data = draft.data.data;
     reject_fields_of_other_types(reader, &fields, &draft);
-    sql::read(reader, &fields, &mut draft);
+    script::require_use(reader, &fields, &draft);
     draft.own_targets = own_target::read(reader, &fields);
     draft
 }
@@ -333,11 +342,15 @@ fn reject_fields_of_other_types(reader: &Reader, fields: &Fields, draft: &Draft)
     };
     let features = data_type.features();
     features.unsupported_fields.iter().for_each(|name| reject(name, "remove it"));
+    let has_shell = draft.workload.shell.is_some();
+    let is_own =
+        |name: &str| features.own_fields.contains(&name) || has_shell && name == script::SETUP.0;
     for other in REGISTRY {
-        for name in
-            other.features().own_fields.iter().filter(|it| !features.own_fields.contains(it))
-        {
-            reject(name, &format!("use `type: {}`, or remove it", other.name));
+        for name in other.features().own_fields.iter().filter(|it| !is_own(it)) {
+            match has_shell && COMMANDS.features().own_fields.contains(name) {
+                true => reject(name, "remove `type`, or this field"),
+                false => reject(name, &format!("use `type: {}`, or remove it", other.name)),
+            }
         }
     }
 }

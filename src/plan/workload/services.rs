@@ -66,7 +66,7 @@ fn spares_database(faults: &[FaultSpec], topology: &Topology) -> bool {
 /// Without a driver, a workload with `adapt` keeps only its schedule. A workload without a `type` gets one that
 /// the driver supports, because a run probes the database nodes even without clients.
 pub fn fit_clients(draft: &mut Draft, cluster: &Cluster) {
-    if cluster.lacks_driver() && draft.adapts() {
+    if cluster.lacks_driver() && draft.adapts() && draft.workload.shell.is_none() {
         let phases = std::mem::take(&mut draft.workload.phases);
         draft.workload = Draft::new(&draft.workload.name, draft.seed).workload;
         draft.workload.phases = phases;

@@ -49,7 +49,9 @@ pub fn example(path: &[String]) -> Option<(&str, String)> {
         };
         let Some(inner) = forms(schema).into_iter().find_map(field) else { break };
         schema = inner;
-        value = value.and_then(|map| get(map, step)).or_else(|| own_example(schema));
+        // gRPC shares the fields of HTTP, but not their examples.
+        let own = own_example(schema).filter(|_| driver != "grpc");
+        value = value.and_then(|map| get(map, step)).or(own);
         found = value.map_or(found, |value| (step, value));
     }
     let (name, value) = found;

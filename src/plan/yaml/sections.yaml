@@ -108,6 +108,16 @@ mongodb:
       examples: [app]
     auth-source: { type: string, description: "The database in which the user is defined. Default: `admin`.", examples: [app] }
 
+redis:
+  examples: [{ port: 7480 }]
+  properties:
+    <<: *login
+    port: { type: integer, description: "The client port of nodes that have none of their own. Default: 6379.", examples: [7480] }
+    not-leader:
+      type: string
+      description: "Text in the error with which a follower rejects a command without executing it. The client then tries the other nodes."
+      examples: [not the leader]
+
 redis-replication:
   examples: [{ database: 2 }]
   properties: &redis
@@ -145,6 +155,10 @@ external:
       examples: [true]
       type: boolean
       description: "Whether each request lists the nodes that a partition has cut off. Default: false."
+    request-ids:
+      examples: [true]
+      type: boolean
+      description: "Whether each request has a `client-id` and a `request-id`, which a retry repeats. Default: false."
 
 texts:
   anyOf: [{ type: string }, { type: array, items: { type: string } }]
@@ -159,7 +173,7 @@ condition:
     - properties: &condition
         status:
           is: status
-          description: "An HTTP status, a range such as 500-599, or a list of them."
+          description: "An HTTP status, a range such as 500-599, a gRPC status such as NOT_FOUND, or a list of them."
           examples: [409]
         contains: { is: texts, description: "Text that the body contains, or a list of texts.", examples: [conflict] }
         matches:
@@ -204,7 +218,10 @@ requests:
 
 request:
   properties: &request
-    method: { enum: [GET, PUT, POST, DELETE, PATCH, HEAD], description: "The HTTP method.", examples: [GET] }
+    method:
+      anyOf: [{ enum: [GET, PUT, POST, DELETE, PATCH, HEAD] }, { type: string, pattern: "[./]" }]
+      description: "The HTTP method, or the gRPC method as package.Service/Method."
+      examples: [GET]
     url: &url
       type: string
       description: >-
@@ -214,7 +231,7 @@ request:
       examples: [{ Accept: application/json }]
       type: object
       additionalProperties: { type: string }
-      description: Request headers, with placeholders.
+      description: Request headers or gRPC metadata, with placeholders.
     body:
       description: "The request body, with placeholders. A string is sent as it is, a map or a list as JSON."
       examples: [{ consistent: true }]
@@ -271,7 +288,11 @@ http:
         url: "http://{address}/{key}", body: "{value}" } }
   properties:
     <<: *login
-    port: { type: integer, description: "The client port of the nodes. Required for {address}.", examples: [8080] }
+    port: { type: integer, description: "The client port of the nodes. Required for {address} and gRPC.", examples: [8080] }
+    proto:
+      is: texts
+      description: "Only for `grpc`: a .proto file or a list of them, relative to this file. Default: server reflection."
+      examples: [kv.proto]
     variables:
       examples: [{ stale: { from: read, map: { linearizable: false, serializable: true } } }]
       type: object
@@ -434,7 +455,8 @@ http:
           is: condition
           description: "The responding node leads unless this condition matches."
           examples: [{ contains: follower }]
-        pointer: { type: string, description: "JSON pointer to the leader's name or IP address." }
+        pointer: { type: string, description: "JSON pointer to the leader's name or IP address, or to the value for `equals`." }
+        equals: { description: "The responding node leads if `pointer` finds this value.", examples: [true] }
     leader:
       examples: [{ status: 421, address: /leader }]
       description: A follower's rejection, and how to find the leader to which the request is then sent.
@@ -545,5 +567,11 @@ http:
                     key: { is: value, description: "Where an event has its key." }
                     value: { is: value, description: "Where an event has its value." }
                     deleted: { is: condition, description: "Matches the event of a deletion." }
+
+grpc:
+  is: http
+  examples:
+    - { port: 50051, proto: kv.proto, read: { method: kv.Store/Get, body: { key: "{key}" }, value: { pointer: /value },
+        missing: NOT_FOUND }, write: { method: kv.Store/Put, body: { key: "{key}", value: "{value}" } } }
 
 reference-store: { is: http }

@@ -15,7 +15,7 @@ use crate::spec::format::encode_types;
 use crate::spec::phase_yaml::written_phase;
 use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
 use crate::support::duration;
-use crate::workload::sql::Script;
+use crate::workload::script::Script;
 use crate::workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
 /// The input whose value has a line for each phase.
@@ -159,6 +159,7 @@ impl Inputs {
             // The target has them, with those of its own file.
             config: _,
             sql,
+            shell,
             tolerance,
         } = workload;
         let line =
@@ -194,13 +195,13 @@ impl Inputs {
         for (name, value) in data.fields() {
             self.add(Source::Workload, name, value);
         }
-        sql.iter().for_each(|script| self.add_sql(script));
+        sql.iter().chain(shell.iter().map(|it| &it.script)).for_each(|it| self.add_script(it));
         self.add(Source::Workload, "network", (!network.is_empty()).then(|| network.to_string()));
         self.add(Source::Workload, "await-recovery", await_recovery.then_some(true));
     }
 
     /// Without the file's name and line numbers.
-    fn add_sql(&mut self, script: &Script) {
+    fn add_script(&mut self, script: &Script) {
         let setup: Vec<&str> = script.setup.iter().map(|sql| sql.text.trim()).collect();
         self.add(Source::Workload, "setup", setup);
         for transaction in &script.transactions {
@@ -361,11 +362,11 @@ mod tests {
     use super::*;
     use crate::analysis::synthetic;
     use crate::spec::command::UserCommand;
-    use crate::workload::sql::script::{Step, Text, Transaction};
+    use crate::workload::script::{Step, Text, Transaction};
 
     fn with_sql(run: &mut RunData, sql: &str, line: usize) {
         let sql = Text { text: sql.into(), line, breaks: Vec::new() };
-        let steps = vec![Step { sql, ..Step::default() }];
+        let steps = vec![Step { source: sql, ..Step::default() }];
         let take = Transaction { name: "take".into(), weight: 1, parameters: Vec::new(), steps };
         let (file, transactions) = (format!("{line}.yaml"), vec![take]);
         run.plan.workload.sql = Some(Script { file, transactions, ..Script::default() });

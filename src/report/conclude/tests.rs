@@ -1,6 +1,7 @@
 //! Recorded runs, judged from their files: the exit code, the terminal, the page, JUnit, the badge and
 //! both JSON files give the same outcome.
 
+mod requests;
 mod roles;
 
 use std::fs;

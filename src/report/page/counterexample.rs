@@ -1,5 +1,5 @@
-//! One counterexample: its explanation, its diagram, its SQL and the logs around it. A narrow screen gets
-//! a list instead of a diagram that is laid out by time.
+//! One counterexample: its explanation, its diagram, its SQL, its requests and the logs around it. A narrow
+//! screen gets a list instead of a diagram that is laid out by time.
 
 use askama::Template;
 
@@ -37,6 +37,15 @@ pub fn render(
 impl Article<'_> {
     fn by_transaction(&self) -> Option<String> {
         transactions::svg(self.recording, &self.example.witness, &self.item.id)
+    }
+
+    /// The CSS class of the list of operations, if there is one. Only the list has their requests.
+    fn list_class(&self) -> Option<&'static str> {
+        let rows = &self.example.operations;
+        if rows.iter().any(|it| !it.requests.is_empty()) {
+            return Some("requests");
+        }
+        (!rows.is_empty() && self.by_transaction().is_none()).then_some("narrow")
     }
 
     fn by_time(&self) -> String {

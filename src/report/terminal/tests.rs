@@ -171,6 +171,7 @@ fn a_long_counterexample_keeps_its_last_operation() {
         node: "n1".into(),
         request: format!("write {number}"),
         response: "x".repeat(1_000),
+        requests: Vec::new(),
     };
     example.operations = (1..=10).map(row).collect();
     let lines = counterexample(&example, Screen::PLAIN);

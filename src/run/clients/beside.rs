@@ -28,6 +28,7 @@ use super::{ClientContext, Command, Duties, Mode, Rate, Told, retries};
 use crate::run::generator::Generator;
 
 use crate::support::error::HarnessFault;
+use crate::workload::shell::MOST_PROCESSES;
 
 /// After a failed operation in a closed loop: what refuses at once is not asked in a busy loop.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_millis(10);
@@ -107,6 +108,7 @@ impl Beside {
             // Each background process keeps a connection.
             it.operations_per_node.saturating_sub(background.len()).max(1).min(wanted)
         });
+        let limit = if workload.shell.is_some() { limit.min(MOST_PROCESSES) } else { limit };
         let long_waits = LongWaits::new(workload.load.long_timeout, limit);
         Rc::new(Beside {
             collisions: Collisions::new(shared.seed.wrapping_add(node.index as u64)).into(),
@@ -161,6 +163,7 @@ impl Beside {
                         () = reply.closed() => {}
                     }
                 }
+                Command::Run(work) => work.await,
                 Command::EndLongWaits => self.long_waits.end(),
                 Command::Drain(reply) => {
                     while self.in_flight.get() > 0 {
@@ -266,8 +269,12 @@ impl Beside {
         }
     }
 
-    /// The most final reads in flight, if this run or the one that it replays has lowered the rate.
+    /// The most final reads in flight, if they are commands, or if this run or the one that it replays has
+    /// lowered the rate.
     pub fn final_reads_limit(&self) -> Option<usize> {
+        if self.shared.workload.shell.is_some() {
+            return Some(self.shared.workload.clients);
+        }
         let (workload, rate) = (&self.shared.workload, self.rate.borrow().usual?);
         let is_lowered = workload.load.lowered_from().is_some()
             || workload.phase_rates().is_empty() && workload.rate.is_some_and(|it| rate < it);

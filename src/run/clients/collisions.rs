@@ -16,6 +16,7 @@ use super::beside::Beside;
 use super::process::{LogicalProcess, Task};
 use crate::spec::expect;
 use crate::workload::lockstep;
+use crate::workload::shell::MOST_PROCESSES;
 
 /// So many executions of each transaction get a partner at first, since some races need the initial rows.
 const FIRST_PAIRS: u32 = 5;
@@ -66,7 +67,9 @@ impl Beside {
         let source = shared.objects.source()?;
         let is_serial = self.limit == 1 && shared.cluster.nodes.len() == 1;
         let connections = shared.cluster.connection_limit();
-        if is_serial || connections.is_some_and(|it| in_flight >= it.operations_per_node) {
+        let is_full = shared.workload.shell.is_some() && in_flight >= MOST_PROCESSES;
+        if is_serial || is_full || connections.is_some_and(|it| in_flight >= it.operations_per_node)
+        {
             return None;
         }
         let mut collisions = self.collisions.borrow_mut();

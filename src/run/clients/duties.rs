@@ -1,13 +1,16 @@
 //! What the clients of each database node do: run the workload, read the node's replica, both or neither.
 
+mod reads;
+
 use std::collections::BTreeMap;
 use std::sync::{PoisonError, RwLock};
 
-use splitbrain_checkers::history::Name;
+use splitbrain_checkers::history::{Function, Name};
 use splitbrain_targets::driver::Node;
 
+use self::reads::Reads;
 use super::ClientContext;
-use crate::spec::Topology;
+use crate::spec::{TargetSpec, Topology};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Duties {
@@ -15,9 +18,33 @@ pub(crate) struct Duties {
     pub reads_replica: bool,
 }
 
-/// By node. One without an entry has both.
 #[derive(Default)]
-pub(crate) struct NodeDuties(RwLock<BTreeMap<Name, Duties>>);
+pub(crate) struct NodeDuties {
+    /// A node without an entry has both.
+    by_node: RwLock<BTreeMap<Name, Duties>>,
+    pub reads: Reads,
+    /// The target's `operations`, if the driver cannot tell which ones its program implements.
+    listed: Option<Vec<Function>>,
+    /// Whether that list may be only the default, and the warm-up has objects to probe instead.
+    pub(super) may_lack_registers: bool,
+}
+
+impl NodeDuties {
+    pub fn of(target: &TargetSpec) -> NodeDuties {
+        let is_external = target.has_driver("external");
+        NodeDuties {
+            by_node: RwLock::default(),
+            reads: Reads::of(target),
+            listed: is_external.then(|| target.operations.clone()),
+            may_lack_registers: is_external && !target.warm_up.is_zero(),
+        }
+    }
+
+    /// Whether the target lists this register operation.
+    pub(super) fn lists(&self, f: &Function) -> bool {
+        self.listed.as_ref().is_none_or(|all| all.contains(f))
+    }
+}
 
 impl ClientContext {
     /// Takes effect for the clients that are spawned afterwards.
@@ -30,14 +57,14 @@ impl ClientContext {
             let reads_replica = replicas.contains(node) && (runs_workload || compares_replicas);
             (node.clone(), Duties { runs_workload, reads_replica })
         });
-        *self.duties.0.write().unwrap_or_else(PoisonError::into_inner) = duties.collect();
+        *self.duties.by_node.write().unwrap_or_else(PoisonError::into_inner) = duties.collect();
         if let Some(mut canaries) = self.objects.canaries() {
             canaries.set_replicas(replicas.len());
         }
     }
 
     pub(super) fn duties_of(&self, node: &Node) -> Duties {
-        let duties = self.duties.0.read().unwrap_or_else(PoisonError::into_inner);
+        let duties = self.duties.by_node.read().unwrap_or_else(PoisonError::into_inner);
         duties
             .get(&node.name)
             .copied()

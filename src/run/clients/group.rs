@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{ClientContext, NodeClients};
+use crate::run::shell::Commands;
 use crate::spec::TargetSpec;
 use crate::store::RunFolder;
 
@@ -13,6 +14,7 @@ pub(crate) struct ClientGroup {
     pub folder: RunFolder,
     pub shared: Arc<ClientContext>,
     pub clients: Vec<NodeClients>,
+    pub(in crate::run) commands: Option<Arc<Commands>>,
 }
 
 impl ClientGroup {

@@ -37,6 +37,8 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::FutureExt;
+use futures::future::BoxFuture;
 use splitbrain_checkers::history::{Name, Operation};
 use splitbrain_targets::driver::{Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -44,6 +46,7 @@ use tokio::time::Instant;
 
 pub(crate) use self::context::{ClientContext, MaybeOwned};
 use self::duties::Duties;
+pub(super) use self::duties::NodeDuties;
 pub(crate) use self::group::ClientGroup;
 pub(super) use self::service::{Probe, ServiceProbe};
 use self::suspension::Suspension;
@@ -102,6 +105,8 @@ enum Command {
     Probe(Vec<Probe>, oneshot::Sender<Vec<Result<(), String>>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
+    /// Await this in the clients' network namespace.
+    Run(BoxFuture<'static, ()>),
     /// Let the background processes finish, until this deadline at most.
     FinishBackground(Instant, oneshot::Sender<()>),
 }
@@ -208,6 +213,14 @@ impl NodeClients {
         let count = probes.len();
         let responses = self.call(|reply| Command::Probe(probes, reply)).await;
         responses.unwrap_or_else(|error| vec![Err(error); count])
+    }
+
+    /// Awaits `work` on the clients' thread, so that the processes that it starts are in their network.
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> Result<T, String> {
+        self.call(|reply| Command::Run(work.map(|result| drop(reply.send(result))).boxed())).await
     }
 
     async fn call<T>(

@@ -55,12 +55,18 @@ impl Beside {
                     probes.clear();
                     Some(error)
                 }
+                None if probes.is_empty() => return Ok(()),
                 None => None,
             };
             for Probe { driver, request, process } in &mut probes {
                 let error = match self.ask(driver, process, request).await {
                     Reply::Mismatch if request.f == Function::Read => {
                         return Err("a read returned a mismatch".into());
+                    }
+                    Reply::Ok(result) if request.f != Function::Read => {
+                        let objects = &self.shared.warm_up_objects;
+                        self.release(driver, process, objects, (request, &result)).await;
+                        return Ok(());
                     }
                     Reply::Ok(_) | Reply::Mismatch => return Ok(()),
                     Reply::Fail(error)
@@ -71,6 +77,9 @@ impl Beside {
                     Reply::Broken(error) => return Err(error),
                     Reply::Fail(error) | Reply::Info(error) => error,
                 };
+                if self.shared.duties.reads.is_usual_refusal(&error) {
+                    return Ok(());
+                }
                 first_error.get_or_insert(error);
             }
             if Instant::now() >= deadline {
@@ -88,17 +97,19 @@ impl Beside {
     }
 
     /// The read of the workload's type if the database implements that type, then a register read. A
-    /// type without a read is probed with an update if there are no registers to read. A node that serves no
+    /// type without a read is probed with an update if there may be no registers to read. A node that serves no
     /// clients gets replica reads.
     fn probes(&self) -> Vec<Probe<'_>> {
         let shared = &*self.shared;
         let (data_type, objects) = (shared.workload.data_type, &shared.warm_up_objects);
         let update = || {
-            let has_registers = shared.registers.operations().contains(&Function::Read);
+            let has_registers = self.has_register(&Function::Read) && !self.may_lack_registers();
             let f = data_type.functions().last().filter(|_| !has_registers)?;
             Some(objects.request(&f, 0, &mut ChaCha8Rng::seed_from_u64(0)))
         };
-        let is_native = shared.registers.types().contains(&data_type.name);
+        // The commands of a `shell` workload must not run before their `setup`.
+        let is_native =
+            shared.registers.types().contains(&data_type.name) && shared.workload.shell.is_none();
         let own_read = || match self.duties.runs_workload {
             true => data_type.read(objects.keys().first()?).or_else(update),
             false => Some(data_type.question(Function::ReplicaRead, objects.keys().first()?)),
@@ -113,14 +124,27 @@ impl Beside {
         let f = if self.duties.runs_workload { Function::Read } else { Function::ReplicaRead };
         let read = Request { f, key: key.into(), value: Value::Nil };
         let own = own.map(|request| Probe::new(&shared.driver, request));
-        own.into_iter().chain([Probe::new(&shared.registers, read)]).collect()
+        let reads_register =
+            self.has_register(&Function::Read) || own.is_none() && shared.workload.shell.is_none();
+        own.into_iter().chain(reads_register.then(|| Probe::new(&shared.registers, read))).collect()
+    }
+
+    fn has_register(&self, f: &Function) -> bool {
+        self.shared.registers.operations().contains(f) && self.shared.duties.lists(f)
+    }
+
+    /// A driver program need not implement registers for a workload of one of its own types.
+    fn may_lack_registers(&self) -> bool {
+        let shared = &*self.shared;
+        shared.duties.may_lack_registers
+            && shared.registers.types().contains(&shared.workload.data_type.name)
     }
 
     /// Writes a register until the write can be read or the time is up. Without registers there is
     /// nothing to wait for.
     pub(super) async fn first_write(&self, within: Duration) -> Result<(), String> {
         let registers = &self.shared.registers;
-        if !registers.operations().contains(&Function::Write) {
+        if !self.has_register(&Function::Write) || !self.shared.duties.lists(&Function::Read) {
             return Ok(());
         }
         let deadline = Instant::now() + within;
@@ -133,7 +157,11 @@ impl Beside {
         loop {
             let written = self.ask(registers, &mut process, &write).await;
             let held = self.ask(registers, &mut process, &read).await;
-            if matches!(&held, Reply::Ok(value) if *value != Value::Nil) {
+            let is_done = match &held {
+                Reply::Ok(value) => *value != Value::Nil,
+                _ => self.may_lack_registers(),
+            };
+            if is_done {
                 return Ok(());
             }
             if Instant::now() >= deadline {

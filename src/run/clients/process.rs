@@ -1,5 +1,6 @@
 //! A logical process: one operation at a time, from its invocation to its completion.
 
+use std::io;
 use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use splitbrain_checkers::history::{
 };
 use splitbrain_checkers::response::{FROM_READ, Response};
 use splitbrain_targets::driver::{Client, Driver, Reply, Request, SessionToken};
-use splitbrain_targets::exchange::{self, ClientId, Ids};
+use splitbrain_targets::exchange::{self, ClientId, Exchange, Ids};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::beside::Beside;
@@ -25,6 +26,8 @@ use super::{ClientContext, Mode};
 use crate::drivers::errors::tagged;
 use crate::run::record::Entry;
 use crate::run::recovery::service_of;
+use crate::run::request_log::Sent;
+use crate::run::show_requests::Attempt;
 use crate::store::probes::Sample;
 use crate::support::error::HarnessFault;
 
@@ -128,23 +131,16 @@ impl Beside {
         request: &Request,
         due: Option<Time>,
         mode: Mode,
-        mut long_wait: Option<LongWait<'_>>,
+        long_wait: Option<LongWait<'_>>,
     ) -> Ended {
         let mut entry = self.invocation(process.number, request, due);
-        let recorded = mode == Mode::Recorded;
-        if recorded {
-            self.record(entry.clone());
-        }
+        let recorded = (mode == Mode::Recorded).then(|| self.record(entry.clone())).flatten();
         let start = self.shared.clock.now();
         let index = self.shared.tally.seen.invoked(&entry, start);
         let is_write = Class::of(&request.f) == Some(Class::Write);
         let retries = if is_write { self.shared.workload.load.retries } else { 0 };
-        let ids = Ids::next_of(process.id);
-        let attempt = async || {
-            let asked = self.ask_with(&self.shared.driver, process, request, long_wait.take());
-            exchange::attempt(ids, false, asked).await.0
-        };
-        let reply = with_retries(retries, attempt).await;
+        let (reply, attempts) =
+            self.send(&self.shared.driver, process, request, retries, long_wait).await;
         let (mut kind, value, mut error) = completion(request, reply);
         let is_acknowledged = kind == Kind::Ok && is_write;
         if is_acknowledged && process.client.as_ref().is_some_and(|it| it.has_only_read()) {
@@ -187,10 +183,10 @@ impl Beside {
         entry.error = error;
         entry.intended = None;
         self.shared.tally.seen.completed(index, &entry, end);
-        if recorded {
+        if let Some(operation) = recorded {
             self.count(kind);
-
             self.record(entry);
+            self.record_requests(operation, &attempts, true);
         }
         process.has_succeeded |= kind == Kind::Ok;
         if kind == Kind::Info {
@@ -206,8 +202,31 @@ impl Beside {
         process: &mut LogicalProcess,
         request: &Request,
     ) -> Reply {
-        let ids = Ids::next_of(process.id);
-        exchange::attempt(ids, false, self.ask_with(driver, process, request, None)).await.0
+        self.send(driver, process, request, 0, None).await.0
+    }
+
+    /// Returns the result, and the exchanges of each attempt.
+    async fn send(
+        &self,
+        driver: &Arc<dyn Driver>,
+        process: &mut LogicalProcess,
+        request: &Request,
+        retries: u32,
+        mut long_wait: Option<LongWait<'_>>,
+    ) -> (Reply, Vec<Vec<Exchange>>) {
+        let (ids, mut attempts) = (Ids::next_of(process.id), Vec::new());
+        let reads = &self.shared.duties.reads;
+        let sent = reads.to_send(request);
+        let attempt = async || {
+            let asked = self.ask_with(driver, process, &sent, long_wait.take());
+            let (reply, exchanges) = exchange::attempt(ids, true, asked).await;
+            let (node, retry) = (&self.node.name, attempts.len());
+            Attempt { node, request, retry, exchanges: &exchanges, reply: Some(&reply) }.show();
+            attempts.push(exchanges);
+            reply
+        };
+        let reply = with_retries(retries, attempt).await;
+        (reads.to_record(request, reply), attempts)
     }
 
     /// A `long_wait` extends the time for the response, but not that for connecting.
@@ -309,11 +328,23 @@ impl Beside {
         }
     }
 
-    fn record(&self, entry: Entry) {
-        if let Err(error) = self.shared.recorder.record(entry) {
+    /// Returns the event's index.
+    fn record(&self, entry: Entry) -> Option<u64> {
+        self.written(self.shared.recorder.record_indexed(entry)).map(|(index, _)| index)
+    }
+
+    fn record_requests(&self, operation: u64, attempts: &[Vec<Exchange>], is_load: bool) {
+        let sent = Sent { operation, node: &self.node.name, attempts, is_load };
+        self.written(self.shared.recorder.record_requests(&sent));
+    }
+
+    /// An error ends the run.
+    fn written<T>(&self, result: io::Result<T>) -> Option<T> {
+        if let Err(error) = &result {
             // A closed channel means that the run is over already.
             let _ = self.shared.faults.send(HarnessFault::History(error.to_string()));
         }
+        result.ok()
     }
 
     fn count(&self, kind: Kind) {
@@ -363,15 +394,17 @@ impl Beside {
     ) -> Operation {
         let (number, invoke) = (process.number, self.shared.clock.now());
         let entry = self.invocation(number, &request, None);
-        self.record(entry.clone());
-        let reply = self.ask(&self.shared.driver, process, &request).await;
+        let recorded = self.record(entry.clone());
+        let (reply, attempts) = self.send(&self.shared.driver, process, &request, 0, None).await;
         let (kind, output, error) = completion(&request, reply);
         let completed =
             Entry { kind, value: output.clone(), error: error.clone(), ..entry.clone() };
         let outcome = completed.outcome();
         self.record(completed);
+        if let Some(operation) = recorded {
+            self.record_requests(operation, &attempts, false);
+        }
         Operation {
-            // Only the recorder knows the index.
             index: u64::MAX,
             process: number,
             node: entry.node,

@@ -15,7 +15,7 @@ fn pauses(retries: u32) -> impl Iterator<Item = Duration> {
 
 /// How long an operation takes if every attempt times out.
 pub(super) fn longest(timeout: Duration, retries: u32) -> Duration {
-    timeout + pauses(retries).map(|pause| pause + timeout).sum()
+    timeout + pauses(retries).map(|pause| pause + timeout).sum::<Duration>()
 }
 
 /// Only a success decides an indeterminate operation: after a refusal, an earlier attempt may still apply.

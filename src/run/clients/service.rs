@@ -31,6 +31,8 @@ const REFUSED: &str = "refused as a conflict or mismatch";
 pub(in crate::run) enum Probe {
     Service(ServiceProbe),
     Suspect(Stalled),
+    /// A replica read of this key, before the workload.
+    Replica(Name),
 }
 
 pub(in crate::run) struct ServiceProbe {
@@ -52,9 +54,15 @@ struct Connection<'a> {
 
 impl Beside {
     pub(super) async fn probe(&self, probe: Probe) -> Result<(), String> {
-        // A server may have no connection to spare.
-        self.idle.borrow_mut().clear();
+        // A server may have no connection to spare, but the workload needs those of the warm-up.
+        if !matches!(probe, Probe::Replica(_)) {
+            self.idle.borrow_mut().clear();
+        }
         match probe {
+            Probe::Replica(key) => {
+                let read = self.shared.workload.data_type.question(Function::ReplicaRead, &key);
+                self.connection(self.shared.driver.clone()).send(&read).await.map(drop)
+            }
             Probe::Service(probe) => self.probe_service(probe).await,
             Probe::Suspect(Stalled::Key(key)) => self.probe_key(&key).await,
             Probe::Suspect(Stalled::Read(key)) => self.probe_read(&key).await,
@@ -92,6 +100,7 @@ impl Beside {
             let Err(error) = result else { return Ok(()) };
             match Response::from_tag(&error) {
                 Response::NotHeld => return Ok(()),
+                Response::Mismatch if data_type.has_user_constraints() => return Ok(()),
                 response if response.is_failure() => return Err(error),
                 _ => refusal = error,
             }
@@ -139,6 +148,22 @@ impl Beside {
         }
     }
 
+    /// Releases the lock that a probe has acquired with this request and result, if it has.
+    pub(super) async fn release(
+        &self,
+        driver: &Arc<dyn Driver>,
+        process: &mut LogicalProcess,
+        objects: &Objects,
+        (request, result): (&Request, &Value),
+    ) {
+        if self.shared.workload.data_type.is_held()
+            && let Some((_, release)) = objects.ended(request, Kind::Ok, result)
+        {
+            // If this fails, the lease expires.
+            self.ask(driver, process, &release).await;
+        }
+    }
+
     fn of_write(&self, result: Result<(), String>) -> Result<(), String> {
         unexplained(result, self.shared.workload.data_type.has_user_constraints())
     }
@@ -160,12 +185,7 @@ impl Connection<'_> {
     /// Sends an operation on one of these objects, and releases a lock that it acquires.
     async fn send_for(&mut self, objects: &Objects, request: &Request) -> Result<(), String> {
         let value = self.send(request).await?;
-        if self.beside.shared.workload.data_type.is_held()
-            && let Some((_, release)) = objects.ended(request, Kind::Ok, &value)
-        {
-            // Otherwise the lease expires.
-            let _ = self.send(&release).await;
-        }
+        self.beside.release(&self.driver, &mut self.process, objects, (request, &value)).await;
         Ok(())
     }
 

@@ -7,8 +7,10 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Name;
 
-use crate::spec::{NodeRole, NodeSpec, Nodes, PhaseSpec, RunSpec};
+use crate::drivers::relays;
+use crate::spec::{NodeRole, NodeSpec, Nodes, PhaseSpec, RunSpec, TargetSpec};
 use crate::store::RunFolder;
+use crate::support::moves::AddressBook;
 use splitbrain_targets::loopback::actual;
 
 const PROXIES: [&str; 6] =
@@ -20,35 +22,46 @@ const RESERVED: [&str; 6] =
 
 type Variables = Vec<(String, String)>;
 
-/// `usual_port` is the driver's, for nodes that have none of their own.
-pub fn variables(
-    plan: &RunSpec,
-    usual_port: Option<u16>,
-    leader: Option<Name>,
-    folder: &RunFolder,
-) -> Vec<(String, OsString)> {
-    let nodes = &plan.target.nodes;
+/// The variables that only `-- COMMAND` gets.
+pub(super) fn of_schedule(plan: &RunSpec, folder: &RunFolder) -> Vec<(String, OsString)> {
     let phases = plan.workload.phases.iter().filter(|phase| !phase.is_settle());
     let seconds = phases.map(PhaseSpec::length).sum::<Duration>().as_secs_f64().ceil();
-    let mut ours = of_nodes(nodes, usual_port, leader);
-    ours.push(("DURATION".into(), seconds.to_string()));
-    let ours = ours.into_iter().map(|(name, value)| (name, value.into()));
-    let ours = ours.chain([("DONE".into(), folder.schedule_done().into())]);
-    let ours = ours.chain(env::current_exe().map(|path| ("EXECUTABLE".into(), path.into())));
-    let mut all: Vec<(String, OsString)> =
-        ours.map(|(name, value)| (format!("SPLITBRAIN_{name}"), value)).collect();
+    let mut all =
+        vec![prefixed("DURATION", seconds.to_string()), prefixed("DONE", folder.schedule_done())];
+    all.extend(env::current_exe().map(|path| prefixed("EXECUTABLE", path)));
     // Python buffers output to a pipe, which would give every line the time of the exit.
     if env::var_os("PYTHONUNBUFFERED").is_none() {
         all.push(("PYTHONUNBUFFERED".into(), "1".into()));
     }
+    all
+}
+
+fn prefixed(name: &str, value: impl Into<OsString>) -> (String, OsString) {
+    (format!("SPLITBRAIN_{name}"), value.into())
+}
+
+/// The current addresses. `usual_port` is the driver's, for nodes that have none of their own.
+pub fn of_cluster(
+    target: &TargetSpec,
+    addresses: &AddressBook,
+    usual_port: Option<u16>,
+    leader: Option<Name>,
+) -> Vec<(String, OsString)> {
+    // An earlier fault may have given a container another address.
+    let (mut nodes, moves) = (target.nodes.clone(), addresses.moves());
+    for node in nodes.all_mut() {
+        *node = relays::for_clients(node);
+        node.ip = moves.current_v4(node.ip);
+    }
+    let ours = of_nodes(&nodes, usual_port, leader).into_iter();
+    let mut all = Vec::from_iter(ours.map(|(name, value)| prefixed(&name, value)));
     // A proxy cannot be reached from the sandbox.
-    if !plan.target.is_attached() && PROXIES.iter().any(|name| env::var_os(name).is_some()) {
+    if !target.is_attached() && PROXIES.iter().any(|name| env::var_os(name).is_some()) {
         let names = ["no_proxy", "NO_PROXY"];
         let before = names.iter().find_map(|name| env::var(name).ok()).filter(|it| !it.is_empty());
         if before.as_deref() != Some("*") {
             let hosts = nodes.all().iter().map(|node| format!("{},{}", node.name, actual(node.ip)));
-            let networks =
-                plan.target.stack.deployments.values().flat_map(|it| it.networks.values());
+            let networks = target.stack.deployments.values().flat_map(|it| it.networks.values());
             let hosts = hosts.chain(BTreeSet::from_iter(networks.flatten().cloned()));
             let value = before.into_iter().chain(hosts).collect::<Vec<_>>().join(",");
             all.extend(names.map(|name| (name.into(), value.clone().into())));

@@ -8,7 +8,6 @@ use tokio::sync::watch;
 use super::host_traffic::HostTraffic;
 use super::{Observer, RunningCommand, environment, failed};
 use crate::backend::attach::Managed;
-use crate::drivers::relays;
 use crate::run::console::protocol::SOCKET_VARIABLE;
 use crate::run::console::{Console, ControlSocket};
 use crate::run::session::Session;
@@ -72,14 +71,9 @@ impl<'a> Launcher<'a> {
             true => session.look_up_leader().await.unwrap_or_default(),
             false => None,
         };
-        // An earlier fault may have given a container another address.
-        let (mut plan, moves) = (run.current_plan().clone(), run.addresses.moves());
-        for node in plan.target.nodes.all_mut() {
-            *node = relays::for_clients(node);
-            node.ip = moves.current_v4(node.ip);
-        }
-        let mut variables =
-            environment::variables(&plan, run.drivers[0].client_port(), leader, run.folder);
+        let (plan, port) = (run.current_plan(), run.drivers[0].client_port());
+        let mut variables = environment::of_cluster(&plan.target, &run.addresses, port, leader);
+        variables.extend(environment::of_schedule(plan, run.folder));
         variables.push((SOCKET_VARIABLE.into(), self.socket.map_or("", |it| &it.name).into()));
         if command.after_recovery {
             File::create(run.folder.schedule_done()).map_err(failed)?;

@@ -4,7 +4,7 @@
 //! controller: a thread that reads the pipes  <- socket ->  supervisor process  ->  command
 //! ```
 
-mod environment;
+pub(super) mod environment;
 mod host_traffic;
 mod launcher;
 pub(crate) mod supervisor;

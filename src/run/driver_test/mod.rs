@@ -28,6 +28,7 @@ use tokio::time::timeout;
 
 use crate::backend::attach::leads;
 use crate::backend::doctor::{Check, Status};
+use crate::drivers::errors::is_leader_only;
 use crate::workload;
 use session::{Session, Wrong};
 
@@ -49,6 +50,8 @@ pub struct Subject<'a> {
     pub cluster: &'a Cluster,
     /// What the target can do.
     pub operations: &'a [Function],
+    /// False if replica reads are ordinary reads.
+    pub has_replica_reads: bool,
     /// Whether the packets of the cluster may be dropped.
     pub sandboxed: bool,
     /// Keys begin with it; a cluster that runs already may hold those of an earlier test.
@@ -60,8 +63,16 @@ pub struct Subject<'a> {
 impl Subject<'_> {
     /// Tests everything. What depends on something that failed is left out.
     pub async fn test(&self) -> Vec<Check> {
-        if !self.driver.operations().contains(&Function::Write) && !self.driver.types().is_empty() {
+        if !self.has_registers() {
             let mut checks = Vec::new();
+            if self.has(&Function::Read) {
+                checks.push(check("reads", self.reads().await));
+            }
+            if self.driver.types().is_empty() {
+                let found = "not tested: the target lacks `read` or `write`, and has no other type";
+                let fix = "list what the driver implements in `operations` or `types`";
+                checks.push(Check::not(Status::Fail, "writes", found, fix));
+            }
             self.test_types(&self.cluster.nodes[0], &mut checks).await;
             return checks;
         }
@@ -84,13 +95,22 @@ impl Subject<'_> {
         checks
     }
 
+    fn has(&self, f: &Function) -> bool {
+        self.operations.contains(f) && self.driver.operations().contains(f)
+    }
+
+    fn has_registers(&self) -> bool {
+        self.has(&Function::Read) && self.has(&Function::Write)
+    }
+
     /// The rest, at a node that takes writes.
     async fn test_at(&self, writer: &Node, checks: &mut Vec<Check>) {
         if self.operations.contains(&Function::Cas) {
-            checks.push(check("cas", self.compares_and_sets(writer).await));
+            let result = self.compares_and_sets(writer).await;
+            checks.push(result.map_or_else(|e| e.optional("cas"), |found| Check::ok("cas", found)));
         }
         if self.operations.contains(&Function::DELETE) {
-            checks.push(self.deletes(writer).await.unwrap_or_else(|e| e.check(delete::NAME)));
+            checks.push(self.deletes(writer).await.unwrap_or_else(|e| e.optional(delete::NAME)));
         }
         checks.push(check("concurrency", self.many_at_once(writer).await));
         if self.sandboxed {
@@ -111,7 +131,7 @@ impl Subject<'_> {
                 None if data_type.is_of_registers() => continue,
                 None => self.keeps(data_type, writer).await,
             };
-            checks.push(result.unwrap_or_else(|wrong| wrong.check(data_type.name)));
+            checks.push(result.unwrap_or_else(|wrong| wrong.optional(data_type.name)));
         }
         if self.driver.knows_primary() {
             checks.push(leads(self.driver, self.cluster).await);
@@ -153,11 +173,33 @@ impl Subject<'_> {
         remaining
     }
 
+    /// Whether all followers refuse this kind of read.
+    async fn only_leader_serves(&self, f: Function, key: &str) -> Result<bool, Wrong> {
+        let mut errors = Vec::new();
+        for node in &self.cluster.nodes {
+            errors.push(match self.session(node).ask(f.clone(), key, Value::Nil).await? {
+                Reply::Fail(why) | Reply::Info(why) => Some(why),
+                _ => None,
+            });
+        }
+        Ok(is_leader_only(errors.iter().map(Option::as_ref)))
+    }
+
     /// Whether every node tells its own copy, which only `convergent` needs.
     async fn own_copies(&self, writer: &Node) -> Result<Check, Wrong> {
         const NAME: &str = "local replicas";
+        let not_inspected = |why: &str| {
+            let fix = "add a `replica-read` of local state if the store has one, so that diverged replicas show";
+            Ok(Check::not(Status::Warn, NAME, format!("replicas are not inspected: {why}"), fix))
+        };
+        if !self.has_replica_reads {
+            return not_inspected("the target has no `replica-read`");
+        }
         let (key, value) = (self.key("copies"), Value::Int(1));
         self.session(writer).write(&key, &value).await?;
+        if self.only_leader_serves(Function::ReplicaRead, &key).await? {
+            return not_inspected("only the leader serves reads");
+        }
         let mut is_held = false;
         for node in &self.cluster.nodes {
             let mut session = self.session(node);
@@ -169,8 +211,7 @@ impl Subject<'_> {
                     node.name,
                     session::said(&last)
                 );
-                let mend = "make replica-read return the node's local replica, or `convergent` \
-                            cannot be checked";
+                let mend = "make replica-read return the node's local replica, or set `replica-reads: false`";
                 return Ok(Check::not(Status::Warn, NAME, found, mend));
             }
             is_held |= !elsewhere;

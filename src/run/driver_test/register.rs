@@ -9,6 +9,7 @@ use tokio::time::{Instant, sleep};
 
 use super::session::{Wrong, said};
 use super::{SEEN, START, Subject};
+use crate::drivers::errors::is_not_leader;
 
 /// Pause between two attempts while the cluster starts.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -30,19 +31,27 @@ pub(super) struct Writes<'a> {
 impl Subject<'_> {
     /// At every node, a key that nobody wrote holds nothing.
     pub(super) async fn reads(&self) -> Result<String, Wrong> {
-        let deadline = Instant::now() + START;
+        let (began, key) = (Instant::now(), self.key("nothing"));
         for node in &self.cluster.nodes {
             let mut session = self.session(node);
             loop {
-                match session.ask(Function::Read, &self.key("nothing"), Value::Nil).await? {
+                match session.ask(Function::Read, &key, Value::Nil).await? {
                     Reply::Ok(Value::Nil) => break,
-                    Reply::Fail(_) | Reply::Info(_) if Instant::now() < deadline => {
+                    Reply::Fail(why) | Reply::Info(why)
+                        if is_not_leader(&why)
+                            && began.elapsed() >= SEEN
+                            && self.only_leader_serves(Function::Read, &key).await? =>
+                    {
+                        break;
+                    }
+                    Reply::Fail(_) | Reply::Info(_) if began.elapsed() < START => {
                         sleep(PAUSE).await;
                     }
                     Reply::Fail(why) | Reply::Info(why) => {
                         return Err(Wrong::new(
                             format!("{}: no read succeeded within {START:?}: {why}", node.name),
-                            "a healthy cluster that the driver can reach",
+                            "a healthy cluster that the driver can reach, or `operations: []` for a driver \
+                             without registers",
                         ));
                     }
                     other => {

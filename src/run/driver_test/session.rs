@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Value};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request, UNSUPPORTED};
+use splitbrain_targets::exchange::{self, Ids};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::START;
 use super::register::said_fail;
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::errors::{is_shadowed_condition, split_accepted};
+use crate::run::show_requests::Attempt;
 
 /// How long an answer of a healthy cluster may take. An external driver that never answers is
 /// found out a little earlier, and then says more.
@@ -27,6 +29,20 @@ pub struct Wrong {
 impl Wrong {
     pub fn new(did: impl Into<String>, accepted: impl Into<String>) -> Wrong {
         Wrong { did: did.into(), accepted: accepted.into() }
+    }
+
+    /// As [`Wrong::check`], for a feature that a store need not have.
+    pub fn optional(self, name: &str) -> Check {
+        let advice = match name {
+            "cas" | "delete" => {
+                "set the target's `operations` to those that it has, such as `[read, write]`"
+            }
+            _ => "use workloads of other types",
+        };
+        match self.did.split_once(": ").filter(|(_, did)| did.starts_with(UNSUPPORTED)) {
+            Some((_, did)) => Check::not(Status::Warn, name, did, advice),
+            None => self.check(name),
+        }
     }
 
     pub fn check(self, name: &str) -> Check {
@@ -82,7 +98,11 @@ impl<'a> Session<'a> {
             let reply = client.request(&request).await;
             (Some(client), reply)
         };
-        match timeout(limit, asked).await {
+        let (result, exchanges) =
+            exchange::attempt(Ids::fresh(), true, timeout(limit, asked)).await;
+        let (node, reply) = (&self.node.name, result.as_ref().ok().map(|(_, reply)| reply));
+        Attempt { node, request: &request, retry: 0, exchanges: &exchanges, reply }.show();
+        match result {
             Err(_) => Ok(None),
             Ok((_, Reply::Broken(why))) => {
                 let (did, accepted) = split_accepted(&why);

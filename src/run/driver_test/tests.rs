@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
-use splitbrain_targets::driver::{Client, Request, SHADOWED};
+use splitbrain_targets::driver::{Client, Request, SHADOWED, UNSUPPORTED};
 
 use super::*;
 
@@ -49,18 +49,25 @@ impl Client for Busy {
     }
 }
 
+/// It lists no register operation.
+fn subject<'a>(driver: &'a dyn Driver, cluster: &'a Cluster) -> Subject<'a> {
+    Subject {
+        driver,
+        cluster,
+        operations: &[],
+        has_replica_reads: true,
+        sandboxed: false,
+        prefix: String::new(),
+        keys: RefCell::default(),
+    }
+}
+
 /// The errors of the checks that write.
 async fn errors(error: &str, applies_rejected: bool) -> Vec<String> {
     let driver = Busy { keys: Arc::default(), error: error.into(), applies_rejected };
     let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
-    let subject = Subject {
-        driver: &driver,
-        cluster: &Cluster::new(vec![node.clone()], BTreeMap::new()),
-        operations: &[],
-        sandboxed: false,
-        prefix: String::new(),
-        keys: RefCell::default(),
-    };
+    let cluster = Cluster::new(vec![node.clone()], BTreeMap::new());
+    let subject = subject(&driver, &cluster);
     let errors = [
         subject.compares_and_sets(&node).await.err(),
         subject.many_at_once(&node).await.err(),
@@ -80,5 +87,44 @@ async fn a_retry_hides_neither_an_applied_failure_nor_a_shadowed_condition() {
     {
         let errors = errors(error, is_applied).await;
         assert!(errors.len() == 3 && errors.iter().all(|it| it.contains(expected)), "{errors:?}");
+    }
+}
+
+/// A counter that can be read, and gives this reply to every increment.
+#[derive(Clone)]
+struct Stuck(Reply);
+
+#[async_trait]
+impl Driver for Stuck {
+    fn types(&self) -> Vec<&str> {
+        vec!["counter"]
+    }
+
+    async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
+        Ok(None)
+    }
+
+    async fn connect(&self, _: &Cluster, _: &Node) -> Result<Box<dyn Client>, String> {
+        Ok(Box::new(self.clone()))
+    }
+}
+
+#[async_trait]
+impl Client for Stuck {
+    async fn request(&mut self, request: &Request) -> Reply {
+        if request.f == Function::Read { Reply::Ok(Value::Nil) } else { self.0.clone() }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_type_whose_updates_never_succeed_is_not_ok() {
+    let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
+    let cluster = Cluster::new(vec![node], BTreeMap::new());
+    for (reply, status, found) in [
+        (Reply::Info("ERR".into()), Status::Fail, "n1: no add succeeded: ERR"),
+        (Reply::Broken(format!("{UNSUPPORTED}INCRBY")), Status::Warn, "not supported: INCRBY"),
+    ] {
+        let checks = subject(&Stuck(reply), &cluster).test().await;
+        assert_eq!((checks[0].status, &*checks[0].found), (status, found));
     }
 }

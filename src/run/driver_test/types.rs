@@ -1,16 +1,18 @@
 //! Data types that a database has by its own means: what clients are answered at once, on a healthy cluster, has
 //! to be what the type promises.
 
-use std::sync::mpsc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::Name;
-use splitbrain_targets::driver::Node;
-use tokio::time::timeout;
+use splitbrain_checkers::history::{Function, Name};
+use splitbrain_targets::driver::{Client, Node, Reply, Request};
+use tokio::time::{Instant, sleep, timeout};
 
-use super::Subject;
 use super::session::Wrong;
+use super::{SEEN, Subject};
 use crate::backend::doctor::{Check, Status};
 use crate::workload::{
     DataType, DriverTest, Heard, Keys, Objects, Transaction, WorkloadType, rehearse,
@@ -20,6 +22,28 @@ use crate::workload::{
 const CLIENTS: usize = 4;
 /// How long they may take.
 const LIMIT: Duration = Duration::from_secs(60);
+
+/// The pause between two attempts while the cluster starts.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// The first error of each operation, or `None` once it has had a regular response.
+type Errors = Arc<Mutex<BTreeMap<Function, Option<String>>>>;
+
+struct Observed(Box<dyn Client>, Errors);
+
+#[async_trait]
+impl Client for Observed {
+    async fn request(&mut self, request: &Request) -> Reply {
+        let reply = self.0.request(request).await;
+        let (mut errors, f) =
+            (self.1.lock().unwrap_or_else(PoisonError::into_inner), request.f.clone());
+        match &reply {
+            Reply::Fail(why) | Reply::Info(why) => _ = errors.entry(f).or_insert(Some(why.clone())),
+            _ => _ = errors.insert(f, None),
+        }
+        reply
+    }
+}
 
 impl Subject<'_> {
     /// Runs the type's own test at this node.
@@ -38,23 +62,42 @@ impl Subject<'_> {
         }
     }
 
-    /// Lets clients at this node work on two objects of the type. A promise that is broken may be none of the
-    /// database's, as where transactions are isolated less.
+    /// Without registers, no earlier check has waited for a leader or found it, so each node is tried for a while.
     pub(super) async fn keeps(
         &self,
         data_type: &'static dyn WorkloadType,
         node: &Node,
     ) -> Result<Check, Wrong> {
-        let name = data_type.name;
+        let (began, mut result) = (Instant::now(), self.rehearse_at(data_type, node, 0).await);
+        for (attempt, node) in (1..).zip(self.cluster.nodes.iter().cycle()) {
+            if result.is_ok() || self.has_registers() || began.elapsed() >= SEEN {
+                break;
+            }
+            sleep(PAUSE).await;
+            result = self.rehearse_at(data_type, node, attempt).await.or(result);
+        }
+        result
+    }
+
+    /// Lets clients at this node work on two objects of the type. A promise that is broken may be none of the
+    /// database's, as where transactions are isolated less.
+    async fn rehearse_at(
+        &self,
+        data_type: &'static dyn WorkloadType,
+        node: &Node,
+        attempt: usize,
+    ) -> Result<Check, Wrong> {
+        let (name, errors) = (data_type.name, Errors::default());
         let count = if self.driver.has_keys(name) { 2 } else { 1 };
         let (announce, used) = mpsc::channel();
         let heard: Heard = Box::new(move |key| _ = announce.send(key.clone()));
-        let keys = Keys::new(&format!("{}{name}-", self.prefix), count, None, Some(heard));
+        let keys = Keys::new(&format!("{}{name}{attempt}-", self.prefix), count, None, Some(heard));
         let objects = Objects::of(data_type, keys, &Transaction::default());
         let rehearsed = timeout(LIMIT, async {
-            let mut clients = Vec::new();
+            let mut clients: Vec<Box<dyn Client>> = Vec::new();
             for _ in 0..CLIENTS {
-                clients.push(self.driver.connect_for(name, self.cluster, node).await?);
+                let client = self.driver.connect_for(name, self.cluster, node).await?;
+                clients.push(Box::new(Observed(client, errors.clone())));
             }
             rehearse(data_type, &objects, clients, 0).await
         });
@@ -67,6 +110,12 @@ impl Subject<'_> {
             }
             Ok(rehearsed) => rehearsed.map_err(wrong)?,
         };
+        let errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
+        // A set may be grow-only.
+        let mut required = errors.iter().filter(|(f, _)| f.as_str() != "remove");
+        if let Some((f, why)) = required.find_map(|(f, error)| Some((f, error.as_ref()?))) {
+            return Err(wrong(format!("no {f} succeeded: {why}")));
+        }
         match (rehearsed.validity, rehearsed.failure) {
             (Validity::Invalid { witness }, _) => {
                 let mend = format!(

@@ -82,12 +82,15 @@ impl Prober<'_> {
             // The run has started, so the probe has passed.
             self.record(&(node.clone(), Service::Ready), now..now, Ok(()));
         }
+        let compares_replicas = workload.data_type.copies.is_some() && workload.clients > 0;
+        let has_settle = workload.phases.iter().any(PhaseSpec::is_settle);
+        if compares_replicas && has_settle && topology.replicas().len() > 1 {
+            self.group.shared.duties.reads.probe_replicas(self.group).await;
+        }
         // An external driver needs to know replica reads only for `settle`.
         let is_supported = !self.group.target.is_attached()
-            && (!self.group.target.has_driver("external")
-                || workload.phases.iter().any(PhaseSpec::is_settle));
-        if has_faults && is_supported && workload.data_type.copies.is_some() && workload.clients > 0
-        {
+            && (!self.group.target.has_driver("external") || has_settle);
+        if has_faults && is_supported && compares_replicas {
             let each = topology.replicas().into_iter().map(|node| (node, Service::ReplicaReads));
             self.probe(each.collect(), None).await;
         }

@@ -18,9 +18,12 @@ pub struct Separate {
 }
 
 impl Separate {
-    /// `None` if the data type cannot use one, and for Maelstrom, whose client IDs must be unique.
+    /// `None` if the workload cannot use one, and for Maelstrom, whose client IDs must be unique.
     pub fn start(target: &TargetSpec, shared: &ClientContext) -> Option<Arc<dyn Driver>> {
-        if shared.workload.data_type.features().needs_prepared_driver || target.is_maelstrom() {
+        if shared.workload.data_type.features().needs_prepared_driver
+            || shared.workload.shell.is_some()
+            || target.is_maelstrom()
+        {
             return None;
         }
         let mut cluster = shared.cluster.clone();

@@ -99,6 +99,7 @@ pub async fn play_sampled(
     processes.boot(&folder, Reporting { monitor: monitor.clone(), faults: faults.clone() });
     let (fail_fast, stop) = FailFast::new(or_crash(watch::channel(false).1, monitor.clone()));
     let run = Run {
+        scratch: None,
         plan,
         with_roles: OnceLock::new(),
         started: Instant::now(),

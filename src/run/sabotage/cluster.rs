@@ -56,6 +56,15 @@ pub struct Design {
     pub has_learner: bool,
     /// Whether the replica of n3 is empty, as that of an arbiter is.
     pub has_empty_replica: bool,
+    pub refusal: Option<Refusal>,
+}
+
+/// What its followers refuse.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Refusal {
+    ReplicaReads,
+    ReplicaReadsAfterLastHeal,
+    Everything,
 }
 
 /// What remains after the last heal.
@@ -222,6 +231,14 @@ impl State {
         };
         if self.is_damaged(node, request) || is_behind || self.random.random_bool(errors) {
             return Some(rejection);
+        }
+        let is_refused = design.refusal.is_some_and(|refusal| match refusal {
+            Refusal::ReplicaReads => is_replica_read,
+            Refusal::ReplicaReadsAfterLastHeal => is_replica_read && self.partitions_left == 0,
+            Refusal::Everything => true,
+        });
+        if is_refused && node != self.leader {
+            return Some((Reply::Fail("503 not the leader".into()), Duration::ZERO));
         }
         let has_stale_reads = design.has_stale_reads || view.setting("read") == "local";
         let is_local = is_replica_read || is_read && has_stale_reads;

@@ -11,6 +11,7 @@ mod feed;
 mod figures;
 mod gossip;
 mod harness;
+mod leader_only;
 mod new_type;
 mod probes;
 mod process;

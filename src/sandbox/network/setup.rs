@@ -18,7 +18,7 @@ use crate::sandbox::hosts::{COMMAND_HOST, Hosts};
 use crate::sandbox::ids::Ids;
 use crate::sandbox::sysctl;
 use crate::sandbox::topology::{
-    BRIDGE_IP, NO_TCP_BY_DEFAULT_ROUTE, hosts_file, links_batch, node_batch, second_ip_of,
+    BRIDGE_IP, hosts_file, links_batch, node_batch, second_ip_of, unreachable_batch,
 };
 
 impl Network {
@@ -98,8 +98,14 @@ impl Network {
     ) -> Result<(), NetworkError> {
         let last = Ids::current().last_group().min(i32::MAX.unsigned_abs());
         sysctl::write(node, "net.ipv4.ping_group_range", &format!("0 {last}"))?;
-        let Some(gateway) = gateway else { return Ok(()) };
-        if let Err(error) = run_ip(NO_TCP_BY_DEFAULT_ROUTE) {
+        gateway.map_or(Ok(()), |gateway| Network::add_default_route(node, gateway))
+    }
+
+    /// Adds it to the calling thread's network namespace, which is that of `node`. It leads nowhere, but many
+    /// servers find their own address through it.
+    pub(crate) fn add_default_route(node: &Name, gateway: Ipv4Addr) -> Result<(), NetworkError> {
+        let resolvers = fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
+        if let Err(error) = run_ip(&unreachable_batch(&resolvers)) {
             tracing::warn!("connections of {node} to other networks will time out: {error}");
         }
         run_ip(&format!("route add default via {gateway} dev eth0\n"))

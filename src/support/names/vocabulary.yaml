@@ -32,6 +32,11 @@
     - words: driver start image service http external
       advice: move it to the target file. `splitbrain init` writes an example of both files
     - { words: distribution key-distribution zipf zipfian hot-key, advice: remove it. Fewer `keys` cause more contention }
+    - words: command commands cmd script lua eval exec request query bash
+      means: shell
+      advice: "use `shell`, which runs your own command for each operation: `shell: { add: redis-cli -e -h $HOST incr $KEY }`"
+    - { words: retry max-retries attempt idempotency, means: retries }
+    - { words: cwd directory working-directory, means: workdir }
     - { aliases: title about, means: description }
     - { words: api-version metadata spec option, advice: remove it. `splitbrain init` writes an example workload }
     - { words: kind test, aliases: workload data-type, means: type }
@@ -86,6 +91,9 @@
     - { words: dns dns-chaos, means: name }
     - { words: membership join leave grow shrink scale decommission, means: member }
     - { words: exec shell script cmd custom, means: run }
+    - &http-errors
+      words: http http-chaos status error abort
+      advice: "pause the service's database for real error responses, or use `link: { to: clients, lost-responses: 30% }` with `retries: 3`"
     - words: failover switchover step-down transfer-leader snapshot compact defragment defrag
       means: admin
       advice: "use an admin operation such as `admin: transfer-leader` or `admin: snapshot`"
@@ -109,6 +117,7 @@
     - { words: flap flapping, means: flaky }
     - { words: direction stream upstream downstream asymmetric, means: one-way to }
     - { words: source, means: from }
+    - *http-errors
     - { words: variance variation, means: jitter }
     - words: toxicity probability percent correlation
       advice: "remove it. Random options take a share of the packets, as in `loss: 5%`"
@@ -236,6 +245,9 @@
     - { words: total balance, aliases: total-balance constant-total no-negative-balance no-overdraft, means: bank }
     - { aliases: unique uniqueness no-duplicates, means: unique-ids at-most-once }
     - { aliases: exactly-once, means: total-queue }
+    - words: exactly-once idempotent idempotency no-duplicates at-most-once
+      means: set-full
+      advice: "use `set-full`, which finds lost and duplicated elements, and add `retries: 3`"
     - { words: exclusive fencing fifo ordered no-stale-reads, aliases: mutex mutual-exclusion, means: linearizable }
 
 # Fields of a target that splitbrain starts
@@ -418,6 +430,9 @@
     - { words: kafka stream, means: log }
     - { words: fifo total-queue, means: queue }
     - { words: account transfer, means: bank }
+    - words: redis lua mongo mongodb command commands
+      means: stock
+      advice: "use a data type such as `counter`, with your own commands in `shell`"
     # Targets
     - { words: pg postgresql, means: postgres }
     - { words: mysql, means: mariadb mysql-group galera }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use splitbrain_checkers::convergence::DataType::{Counter, Set};
 use splitbrain_checkers::history::{Function, NOT_HELD, Name, Operation, Outcome, Value};
+use splitbrain_checkers::response::LEADER_ONLY;
 use tokio::time::{Instant, sleep};
 
 use super::SettleClient;
@@ -29,7 +30,7 @@ const ROUNDS: usize = 2;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Copy {
     Holds(Value),
-    /// It has no part in this key (another shard's node).
+    /// It has no part in this key (another shard's node), or is a follower that need not serve reads.
     NotHeld,
     NoAnswer,
 }
@@ -39,6 +40,7 @@ impl Copy {
         match (read.outcome, read.error.as_deref()) {
             (Outcome::Ok, _) => Copy::Holds(read.output),
             (_, Some(NOT_HELD)) => Copy::NotHeld,
+            (_, Some(error)) if error.starts_with(LEADER_ONLY) => Copy::NotHeld,
             _ => Copy::NoAnswer,
         }
     }

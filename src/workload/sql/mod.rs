@@ -9,11 +9,9 @@ mod lexer;
 mod ordering;
 mod probe;
 mod program;
-mod requests;
 mod rules;
 mod run;
 mod schema;
-pub mod script;
 mod setup;
 mod statement;
 #[cfg(test)]
@@ -23,31 +21,27 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Value;
-use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
 use splitbrain_targets::driver::Driver;
 use splitbrain_targets::sql::Dialect;
 
 use super::audit::{Audit, Trail};
 use super::final_reads::Settle;
+use super::script::{self, Script};
 use super::setup::{Prepared, Setup, SetupFailure};
-use super::{DataType, Features, PLAIN, Properties, WorkloadType};
+use super::{DataType, Features, Properties, WorkloadType};
 use crate::support::error::HarnessFault;
 pub use lexer::is_name;
 pub use ordering::is_number;
 pub use program::Program;
 use schema::{SchemaDropper, schema_prefix};
-pub use script::Script;
 pub use statement::SqlMistake;
 
 static INFO: DataType = DataType {
     name: "sql",
     about: "your own SQL transactions and invariants; the built-in example finds write skew",
     workload: include_str!("../../../workloads/sql.yaml"),
-    operations: &[(TRANSACTION, 4), (INVARIANT, 1)],
-    needed: &[TRANSACTION, INVARIANT],
     promise: "no invariant query returns a row",
-    model: "invariants",
-    ..PLAIN
+    ..script::INFO
 };
 
 pub static SQL: Sql = Sql { info: &INFO };
@@ -64,17 +58,7 @@ impl WorkloadType for Sql {
     }
 
     fn properties(&self) -> &Properties {
-        &Properties {
-            // Only the invariants know what the tables must hold.
-            stores_data: false,
-            overwrites: false,
-            can_hide_loss: false,
-            has_bounded_size: false,
-            can_be_padded: false,
-            is_held: false,
-            has_user_constraints: true,
-            needs_settle: true,
-        }
+        &script::PROPERTIES
     }
 
     fn audit(&self, _: &Trail<'_>) -> Option<Audit> {
@@ -111,7 +95,7 @@ impl WorkloadType for Sql {
     }
 
     async fn final_reads(&self, settle: Settle<'_>) -> Result<(), HarnessFault> {
-        run::final_checks(&settle).await;
+        script::final_checks(&settle).await;
         Ok(())
     }
 
@@ -132,20 +116,12 @@ impl WorkloadType for Sql {
     ) -> Vec<(&'static str, String)> {
         const SETUP: &str =
             "in a new schema, where the server checks all SQL before the first fault";
-        let Some(Script { transactions, invariants, .. }) = script else { return Vec::new() };
-        let transactions =
-            transactions.iter().map(|it| format!("{} (weight {})", it.name, it.weight));
-        let invariants: Vec<&str> = invariants.iter().map(|it| &*it.name).collect();
-        vec![
-            ("setup", SETUP.into()),
-            ("transactions", transactions.collect::<Vec<_>>().join(", ")),
-            ("collisions", "some transactions start in pairs, with equal parameters".into()),
-            ("invariants", invariants.join(", ")),
-        ]
+        let lines = script.into_iter().flat_map(|it| it.describe("transactions"));
+        [("setup", SETUP.into())].into_iter().chain(lines).collect()
     }
 
     fn describe_settle(&self) -> &'static str {
-        "final check of every invariant"
+        script::SETTLE
     }
 
     fn describe_support(&self, _: bool, _: bool) -> Option<String> {

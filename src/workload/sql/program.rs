@@ -6,12 +6,12 @@ use splitbrain_targets::sql::Dialect;
 
 use super::condition::Condition;
 use super::rules::{self, Section};
-use super::script::{self, Parameter, Script, Text};
 use super::statement::{SqlMistake, Statement};
+use crate::workload::script::{self, Parameter, Requests, Script, Text};
 
 /// A script that is ready to be executed.
-#[derive(Debug)]
 pub struct Program {
+    pub(super) requests: Requests,
     pub(super) file: String,
     pub(super) setup: Vec<Statement>,
     pub(super) transactions: Vec<Transaction>,
@@ -22,7 +22,6 @@ pub struct Program {
 #[derive(Debug)]
 pub(super) struct Transaction {
     pub name: String,
-    pub weight: u32,
     pub parameters: Vec<Parameter>,
     pub steps: Vec<Step>,
 }
@@ -70,7 +69,13 @@ impl Program {
         let transactions = script.transactions.iter().map(|it| compiler.transaction(it)).collect();
         let invariants = script.invariants.iter().filter_map(|it| compiler.invariant(it)).collect();
         match compiler.mistakes.is_empty() {
-            true => Ok(Program { file: script.file.clone(), setup, transactions, invariants }),
+            true => Ok(Program {
+                requests: Requests::new(script).with_probe(super::probe::request),
+                file: script.file.clone(),
+                setup,
+                transactions,
+                invariants,
+            }),
             false => Err(compiler.mistakes),
         }
     }
@@ -103,7 +108,7 @@ impl Compiler {
     fn transaction(&mut self, written: &script::Transaction) -> Transaction {
         let mut known: Vec<&str> = written.parameters.iter().map(|it| &*it.name).collect();
         let mut steps = Vec::new();
-        for script::Step { sql, condition, into, rows, delay } in &written.steps {
+        for script::Step { source: sql, condition, into, rows, delay } in &written.steps {
             let mut condition = condition.as_ref().and_then(|text| self.condition(text, &known));
             let mut statements = self.statements(sql, Section::Transaction, &known);
             known.extend(into.iter().chain(rows).map(String::as_str));
@@ -119,8 +124,8 @@ impl Compiler {
                 delay: *delay,
             }));
         }
-        let script::Transaction { name, weight, parameters, .. } = written.clone();
-        Transaction { name, weight, parameters, steps }
+        let script::Transaction { name, parameters, .. } = written.clone();
+        Transaction { name, parameters, steps }
     }
 
     fn condition(&mut self, text: &Text, known: &[&str]) -> Option<Condition> {

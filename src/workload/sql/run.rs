@@ -1,27 +1,18 @@
-//! The steps that `type: sql` adds to a run: the setup before the clients start, and the final checks.
+//! Prepares a run of `type: sql`, before its clients start.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use futures::future::join_all;
-use splitbrain_checkers::history::Outcome;
-use splitbrain_targets::driver::Request;
 use splitbrain_targets::sql::Dialect;
-use tokio::time::{Instant, sleep_until};
 
 use super::client::SqlDriver;
-use super::requests::Requests;
 use super::schema::schema_prefix;
 use super::setup::{SetupError, set_up};
 use super::{Program, Script, SqlMistake};
 use crate::support::progress::Update;
 use crate::support::text;
-use crate::workload::final_reads::{Settle, SettleClient};
+use crate::workload::Objects;
+use crate::workload::script::Requests;
 use crate::workload::setup::{Prepared, Setup, SetupFailure};
-use crate::workload::{Objects, RequestSource};
-
-/// The pause before a final check is retried.
-const PAUSE: Duration = Duration::from_millis(200);
 
 /// Creates a schema and runs the script's `setup` in it. The clients and the probes get a driver that works
 /// in that schema and has no registers, so the run never creates their table.
@@ -44,8 +35,8 @@ pub async fn prepare(
     let objects = |requests: Requests| Objects::from_source(setup.data_type, Box::new(requests));
     Ok(Prepared {
         database: Arc::new(driver),
-        objects: objects(Requests::new(program.clone())),
-        warm_up_objects: objects(Requests::new(program).read_only()).for_warm_up(),
+        objects: objects(program.requests.clone()),
+        warm_up_objects: objects(program.requests.clone().read_only()).for_warm_up(),
     })
 }
 
@@ -60,23 +51,4 @@ fn rejection(file: &str, mistakes: &[SqlMistake]) -> SetupFailure {
     }
     let errors = serde_json::json!({ "file": file, "errors": mistakes });
     SetupFailure::Workload { message, errors }
-}
-
-/// Evaluates every invariant from every node, and retries those that fail until the limit has passed.
-pub async fn final_checks(settle: &Settle<'_>) {
-    let Some(checks) = settle.objects.source().map(RequestSource::final_reads) else { return };
-    let deadline = Instant::now() + settle.limit;
-    join_all(settle.nodes.iter().map(|node| check_from(*node, checks.clone(), deadline))).await;
-}
-
-async fn check_from(node: &dyn SettleClient, mut open: Vec<Request>, deadline: Instant) {
-    loop {
-        let results = node.send(open.clone()).await;
-        let failed = open.into_iter().zip(results).filter(|(_, it)| it.outcome != Outcome::Ok);
-        open = failed.map(|(request, _)| request).collect();
-        if open.is_empty() || Instant::now() >= deadline {
-            return;
-        }
-        sleep_until(deadline.min(Instant::now() + PAUSE)).await;
-    }
 }

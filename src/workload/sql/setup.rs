@@ -11,7 +11,6 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::client::{self, Failure, READY_TABLE, SqlDriver};
 use super::program::{Effect, Step, Transaction};
-use super::requests::Requests;
 use super::schema::{list_schemas, session};
 use super::statement::{SqlMistake, Statement};
 use crate::support::text;
@@ -241,10 +240,10 @@ impl Setup<'_> {
 
     /// Runs it and rolls it back, which finds parameters of the wrong type.
     async fn try_transaction(&mut self, transaction: &Transaction) -> Result<(), String> {
-        let requests = Requests::new(self.driver.program.clone());
+        let requests = self.driver.program.requests.clone();
         let mut random = ChaCha8Rng::seed_from_u64(0);
         for _ in 0..TRIALS {
-            let parameters = requests.parameters(transaction, &mut random);
+            let parameters = requests.parameters(&transaction.parameters, &mut random);
             let trial = async {
                 let ended = client::run(&mut *self.session, transaction, &parameters).await;
                 self.session.rollback().await;

@@ -11,18 +11,18 @@ use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::sql::{Access, Dialect, Error, ErrorKind, Rows, Session};
 
 use super::client::SqlDriver;
-use super::requests::Requests;
-use super::script::{Generator, Invariant, Parameter, Step, Text, Transaction};
 use super::setup::{SetupError, set_up};
 use super::*;
 use crate::workload::RequestSource;
+use crate::workload::script::Requests;
+use crate::workload::script::{Generator, Invariant, Parameter, Step, Text, Transaction};
 
 fn text(line: usize, text: &str) -> Text {
     Text { text: text.into(), line, breaks: Vec::new() }
 }
 
 fn shop() -> Script {
-    let step = |line, sql| Step { sql: text(line, sql), ..Step::default() };
+    let step = |line, sql| Step { source: text(line, sql), ..Step::default() };
     let steps = vec![
         Step { into: vec!["left".into()], ..step(3, "SELECT n FROM stock WHERE item = :item") },
         Step { condition: Some(text(4, "left is null")), ..step(4, "ROLLBACK") },
@@ -141,7 +141,7 @@ impl Scene {
     }
 
     fn requests(&self) -> Requests {
-        Requests::new(self.driver.program.clone())
+        self.driver.program.requests.clone()
     }
 
     async fn send(&self, request: &Request) -> Reply {
@@ -286,7 +286,7 @@ fn statements_that_leave_the_schema_or_the_transaction_are_rejected() {
         match in_setup {
             true => script.setup.push(text(9, sql)),
             false => {
-                script.transactions[0].steps.push(Step { sql: text(9, sql), ..Step::default() })
+                script.transactions[0].steps.push(Step { source: text(9, sql), ..Step::default() })
             }
         }
         Program::compile(&script, dialect).is_ok()

@@ -23,7 +23,7 @@ use splitbrain_targets::driver::Request;
 
 use super::audit::{Audit, Trail};
 use super::final_reads::Settle;
-use super::sql::Script;
+use super::script::Script;
 use super::{
     Asked, BackgroundProcess, DataType, DriverTest, Features, FieldError, KeyField, Keys, Objects,
     PLAIN, Properties, WorkloadType,

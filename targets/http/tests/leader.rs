@@ -1,8 +1,11 @@
 //! Stores that write at one node only, each with its own way to refuse elsewhere, as small servers.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use super::*;
+use crate::driver::NOT_LEADER;
+use crate::exchange::{self, Ids};
 
 /// Three nodes, of which the first leads.
 struct Store {
@@ -17,8 +20,12 @@ async fn serve(answer: String, count: Arc<AtomicUsize>) -> u16 {
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
         loop {
-            answer_next(&listener, &answer).await;
-            count.fetch_add(1, Ordering::Relaxed);
+            let (mut stream, _) = listener.accept().await.unwrap();
+            // A client cancels its other lookups once it has found the leader.
+            if let Ok(1..) = stream.read(&mut [0; 4096]).await {
+                count.fetch_add(1, Ordering::Relaxed);
+                let _ = stream.write_all(answer.as_bytes()).await;
+            }
         }
     });
     port
@@ -29,6 +36,16 @@ fn answer(status: &str, header: &str, body: &str) -> String {
     format!(
         "HTTP/1.1 {status}\r\n{header}connection: close\r\ncontent-length: {length}\r\n\r\n{body}"
     )
+}
+
+fn section(leader: Json) -> Json {
+    json!({
+        "port": 1,
+        "read": { "method": "GET", "url": "http://{address}/{key}", "missing": 404 },
+        "write": { "method": "PUT", "url": "http://{address}/{key}", "body": "{value}" },
+        "primary": { "method": "GET", "url": "http://{address}/status", "pointer": "/leads", "equals": true },
+        "leader": leader
+    })
 }
 
 impl Store {
@@ -52,13 +69,7 @@ impl Store {
 
     /// What a client of n2 is told of a write, and whether the leader was asked.
     async fn write(&self, leader: Json) -> (Reply, bool) {
-        let config = json!({
-            "port": 1,
-            "write": { "method": "PUT", "url": "http://{address}/{key}", "body": "{value}" },
-            "primary": { "method": "GET", "url": "http://{address}/status", "contains": "\"leads\":true" },
-            "leader": leader
-        });
-        let driver = HttpDriver::new(&config, &settings()).unwrap();
+        let driver = HttpDriver::new(&section(leader), &settings()).unwrap();
         let mut client = driver.connect(&self.cluster, &self.cluster.nodes[1]).await.unwrap();
         let before = self.led.load(Ordering::Relaxed);
         let request = Request { f: Function::Write, key: "x".into(), value: Value::Int(7) };
@@ -120,4 +131,76 @@ async fn what_the_database_said_is_quoted() {
         why.starts_with("not leader: n2: 421 {\"leader\"") && why.contains("not a node of this"),
         "{why}"
     );
+}
+
+/// n1 is dead, the client's n2 rejects everything, and n3 is the leader.
+async fn after_failover(dead_port: u16, ask: &str) -> (HttpDriver, Cluster) {
+    let Store { mut cluster, .. } = Store::new(|_| answer("503 Unavailable", "", "follower")).await;
+    cluster.nodes[2].port = cluster.nodes[0].port.replace(dead_port);
+    (HttpDriver::new(&section(json!({ "status": 503, "ask": ask })), &settings()).unwrap(), cluster)
+}
+
+/// With a new client, as after a timeout.
+async fn at_n2((driver, cluster): &(HttpDriver, Cluster), f: Function) -> Reply {
+    let mut client = driver.connect(cluster, &cluster.nodes[1]).await.unwrap();
+    client.request(&Request { f, key: "x".into(), value: 7.into() }).await
+}
+
+#[tokio::test]
+async fn clients_leave_a_dead_leader() {
+    for ask in ["all", "primary"] {
+        let paused = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = paused.local_addr().unwrap().port();
+        let store = after_failover(port, ask).await;
+        let _open = tokio::select! {
+            accepted = paused.accept() => accepted.ok(),
+            _ = at_n2(&store, Function::Write) => None,
+        };
+        let next = tokio::time::timeout(Duration::from_secs(2), at_n2(&store, Function::Write));
+        assert_eq!(next.await, Ok(Reply::Ok(Value::Nil)), "{ask}");
+
+        let crashed = tokio::net::TcpSocket::new_v4().unwrap();
+        crashed.bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let mut store = after_failover(crashed.local_addr().unwrap().port(), ask).await;
+        store.1.surroundings.timeout = Duration::from_secs(60);
+        assert_eq!(at_n2(&store, Function::Write).await, Reply::Ok(Value::Nil), "{ask}");
+    }
+}
+
+#[tokio::test]
+async fn an_indeterminate_write_is_not_sent_to_another_node() {
+    let store = after_failover(serve(String::new(), Arc::default()).await, "all").await;
+    assert!(matches!(at_n2(&store, Function::Write).await, Reply::Info(_)));
+    assert_eq!(at_n2(&store, Function::Write).await, Reply::Ok(Value::Nil));
+}
+
+#[tokio::test]
+async fn a_rejected_replica_read_is_not_forwarded() {
+    let Store { cluster, led } = Store::new(|_| answer("200 OK", "", "follower")).await;
+    let mut section = section(json!({ "contains": "follower", "ask": "all" }));
+    let store = |section: &Json| (HttpDriver::new(section, &settings()).unwrap(), cluster.clone());
+    let reply = at_n2(&store(&section), Function::ReplicaRead).await;
+    assert!(matches!(&reply, Reply::Fail(why) if why.starts_with(NOT_LEADER)), "{reply:?}");
+    section["replica-read"] = section["read"].clone();
+    assert_eq!(at_n2(&store(&section), Function::ReplicaRead).await, Reply::Ok("follower".into()));
+    assert_eq!(led.load(Ordering::Relaxed), 0);
+}
+
+#[tokio::test]
+async fn a_forwarded_request_keeps_its_ids_and_is_reported_without_credentials() {
+    let Store { cluster, .. } = Store::new(|_| answer("503 Unavailable", "", "")).await;
+    let mut section = section(json!({ "status": 503, "ask": "primary" }));
+    section["write"]["headers"] = json!({ "X-Id": "{client}-{request}", "X-Api-Key": "hush" });
+    let own_name = BTreeMap::from([("client".into(), "mine".into())]);
+    for (settings, client) in [(settings(), "3"), (own_name, "mine")] {
+        let store = (HttpDriver::new(&section, &settings).unwrap(), cluster.clone());
+        let ids = Ids { client: 3, request: 9 };
+        let (_, all) = exchange::attempt(ids, true, at_n2(&store, Function::Write)).await;
+        let all = all.iter().map(|it| (&*it.node, &it.request, it.response.as_deref().unwrap()));
+        let request = &format!("PUT /x [x-id: {client}-9] 7");
+        assert_eq!(
+            Vec::from_iter(all),
+            [("n2", request, "503"), ("n1", request, r#"200 {"leads":true}"#)]
+        );
+    }
 }

@@ -7,7 +7,6 @@ mod messages;
 mod subscription;
 mod write;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -21,6 +20,7 @@ use super::condition::{self, Answer, Condition, Unsaid};
 use super::pointer::Pointer;
 use super::template::{Arguments, Scope};
 use crate::driver::{Client, Node, Reply, Request};
+use crate::exchange::Ids;
 use crate::section::{Mistake, Section};
 
 /// The name of the section.
@@ -34,15 +34,11 @@ pub struct Watch {
 }
 
 impl Watch {
-    pub fn read(
-        mut section: Section,
-        constants: &BTreeMap<String, Json>,
-        mistakes: &mut Vec<Mistake>,
-    ) -> Option<Watch> {
+    pub fn read(mut section: Section, base: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Watch> {
         let write = subsection(&mut section, "write", mistakes)
-            .and_then(|inside| Write::read(inside, constants, mistakes));
+            .and_then(|inside| Write::read(inside, base, mistakes));
         let subscribe = subsection(&mut section, "subscribe", mistakes)
-            .and_then(|inside| Subscribe::read(inside, constants, mistakes));
+            .and_then(|inside| Subscribe::read(inside, base, mistakes));
         section.finish(mistakes);
         Some(Watch { write: write?, subscribe: subscribe? })
     }
@@ -68,9 +64,8 @@ pub struct WatchClient {
 impl Client for WatchClient {
     async fn request(&mut self, request: &Request) -> Reply {
         let WatchClient { watch, link, node, address, subscription, .. } = self;
-        let (key, nil) = (&request.key, &Value::Nil);
-        let arguments =
-            Arguments { node, address, key, value: nil, expected: nil, new: nil, taken: &[] };
+        let key = &request.key;
+        let arguments = Arguments { key, ids: Ids::take(), ..Arguments::at(node, address) };
         // Taken out, so that a failed or cancelled operation ends the subscription.
         match (request.f.as_str(), subscription.take()) {
             ("put" | "delete" | "batch", open) => {
@@ -168,12 +163,15 @@ fn revision_at(pointer: &Pointer, answer: &Answer) -> Result<i64, String> {
 fn items_at(pointer: &Pointer, answer: &Answer) -> Result<Vec<Answer>, String> {
     let items = pointer.find(answer).and_then(Json::as_array);
     let items = items.ok_or_else(|| format!("no list at {}", pointer.render(answer)))?;
-    let item = |json: &Json| Answer {
+    let set_fields = answer.set_fields.as_ref().and_then(|it| it.pointer(&pointer.render(answer)));
+    let item = |(index, json): (usize, &Json)| Answer {
+        protocol: answer.protocol,
+        set_fields: set_fields.map(|items| items[index].clone()),
         status: answer.status,
         headers: Default::default(),
         body: json.to_string(),
         json: Some(json.clone()),
         request: answer.request.clone(),
     };
-    Ok(items.iter().map(item).collect())
+    Ok(items.iter().enumerate().map(item).collect())
 }

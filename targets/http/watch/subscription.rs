@@ -1,6 +1,5 @@
 //! Opens and reads a subscription.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hyper::header::HeaderMap;
@@ -47,13 +46,13 @@ pub struct Subscription {
 impl Subscribe {
     pub fn read(
         mut section: Section,
-        constants: &BTreeMap<String, Json>,
+        base: &Scope,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Subscribe> {
-        let scope = Scope { slots: primary::SLOTS, taken: &[], constants };
+        let scope = Scope { slots: primary::SLOTS, taken: &[], ..*base };
         let handshake = Call::read_get(&mut section, &scope, mistakes);
         let from = ["from".to_string()];
-        let scope = Scope { slots: &[Slot::Key], taken: &from, constants };
+        let scope = Scope { slots: &[Slot::Key], taken: &from, ..*base };
         let mut message = |field, scope: &Scope, mistakes: &mut Vec<Mistake>| {
             let json = section.require(field, "the JSON of the message", mistakes)?;
             Some(Tree::read(json, &section.path(field), scope, mistakes))

@@ -1,7 +1,5 @@
 //! One request that puts and deletes keys in one revision.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
@@ -31,17 +29,13 @@ pub struct Write {
 }
 
 impl Write {
-    pub fn read(
-        mut section: Section,
-        constants: &BTreeMap<String, Json>,
-        mistakes: &mut Vec<Mistake>,
-    ) -> Option<Write> {
-        let scope = Scope { slots: &[Slot::Key, Slot::Value], taken: &[], constants };
+    pub fn read(mut section: Section, base: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Write> {
+        let scope = Scope { slots: &[Slot::Key, Slot::Value], taken: &[], ..*base };
         let put = read_tree("put", &mut section, &scope, &[], mistakes);
         let scope = Scope { slots: &[Slot::Key], ..scope };
         let delete = read_tree("delete", &mut section, &scope, &[], mistakes);
         let changes = ["changes".to_string()];
-        let scope = Scope { slots: primary::SLOTS, taken: &changes, constants };
+        let scope = Scope { slots: primary::SLOTS, taken: &changes, ..*base };
         let call = Call::read(&mut section, &scope, mistakes);
         if let Some(call) = &call {
             refuse_unused(&[], &call.slots(), &changes, section.own_path(), mistakes);
@@ -74,7 +68,7 @@ impl Write {
         });
         let taken = [rendered.collect::<Json>()];
         let arguments = Arguments { taken: &taken, ..*arguments };
-        let answer = match self.operation.call.send(link, &arguments).await {
+        let answer = match self.operation.call.exchange(link, &arguments).await {
             Ok(answer) => answer,
             Err(silence) => return self.operation.judge_silence(silence),
         };

@@ -19,7 +19,10 @@ use crate::driver::{Client, Cluster, Node, Reply, Request};
 use crate::redis::objects::Objects;
 use crate::redis::outcome::{Trouble, classify};
 use crate::redis::topology::{field, info};
-use crate::redis::{PORT, command, node_address, open, refuse_across_a_cut, register, reply};
+use crate::redis::wire::query;
+use crate::redis::{
+    PORT, command, node_address, node_name, open, refuse_across_a_cut, register, reply,
+};
 
 /// How long a server of an existing cluster counts as a primary without being asked again. A demoted server
 /// keeps its connections, and may accept writes.
@@ -28,6 +31,7 @@ const ROLE_LIFETIME: Duration = Duration::from_secs(1);
 /// A server with the connection to it.
 struct Server {
     address: String,
+    node: Name,
     connection: MultiplexedConnection,
     /// When it was last asked for its role.
     asked: Instant,
@@ -65,7 +69,7 @@ impl Server {
     }
 
     async fn send(&mut self, command: &Cmd) -> Result<RedisValue, Trouble> {
-        let answer = command.query_async(&mut self.connection).await;
+        let answer = query(&mut self.connection, &self.node, command).await;
         answer.map_err(|error| classify(&self.address, &error))
     }
 }
@@ -135,7 +139,7 @@ impl SentinelClient {
         let answer = self.send_to_primary(command).await;
         match (reply(self.objects.as_ref(), request, answer), &mut self.primary) {
             (Reply::Ok(value), Some(primary)) => {
-                register::confirm(&mut primary.connection, self.wait, value).await
+                register::confirm(&mut primary.connection, &primary.node, self.wait, value).await
             }
             (reply, _) => reply,
         }
@@ -168,7 +172,12 @@ impl SentinelClient {
             let mut select = redis::cmd("SELECT");
             time.connect(&address, select.arg(self.database).exec_async(&mut connection)).await?;
         }
-        Ok(Server { address, connection, asked: Instant::now() })
+        Ok(Server {
+            node: node_name(&self.cluster, &address),
+            address,
+            connection,
+            asked: Instant::now(),
+        })
     }
 
     /// The named server may be a replica that accepts writes: a link in a chain, or a deposed primary.

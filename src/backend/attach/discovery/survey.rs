@@ -115,7 +115,7 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
 /// `None` for a driver that works with any store.
 fn product(target: &TargetSpec, identities: &[Identity]) -> Option<String> {
     let variant = identities.iter().find_map(|it| it.own.as_ref()?.status.variant);
-    let driver = target.driver.as_deref().filter(|it| !["http", "external"].contains(it));
+    let driver = target.driver.as_deref().filter(|it| !["http", "grpc", "external"].contains(it));
     variant.or(driver).map(Into::into)
 }
 

@@ -33,6 +33,8 @@ pub(crate) struct InitArgs {
 pub(crate) enum Template {
     /// A store with an HTTP API, whose requests the target file describes
     Http,
+    /// A store with a gRPC API; the example is etcd
+    Grpc,
     /// A store with any other protocol, and a driver program for it
     External,
     /// The services of a Compose file, and a test that uses them
@@ -109,10 +111,18 @@ fn project(arguments: &InitArgs, directory: &Path) -> Result<Project, Exit> {
             "no Compose file was found. Run this in the directory of compose.yaml, or add `--file FILE`",
         )),
         _ if arguments.file.is_some() => Err(refuse("`--file` applies only to `init compose`")),
-        (Template::Http, _) => Ok(store(include_str!("templates/http.yaml"), None)),
+        (Template::Http, _) => Ok(example_store(include_str!("templates/http.yaml"), None)),
+        (Template::Grpc, _) => {
+            let api = new_file(
+                "kv.proto",
+                "an API to replace with yours",
+                include_str!("templates/kv.proto"),
+            );
+            Ok(store(include_str!("templates/grpc.yaml"), [api]))
+        }
         (Template::External, _) => {
             let driver = new_file("driver.py", "its driver", include_str!("templates/driver.py"));
-            Ok(store(include_str!("templates/external.yaml"), Some(driver)))
+            Ok(example_store(include_str!("templates/external.yaml"), Some(driver)))
         }
     }
 }
@@ -121,24 +131,25 @@ fn new_file(name: &str, about: &'static str, text: &str) -> NewFile {
     NewFile { name: name.into(), about, text: text.into() }
 }
 
-/// `section` is the driver's part of the target file.
-fn store(section: &str, driver: Option<NewFile>) -> Project {
+/// The example store in Python. `section` is the driver's part of the target file.
+fn example_store(section: &str, driver: Option<NewFile>) -> Project {
     let target = format!("{}\n{section}", include_str!("templates/store.yaml"));
+    let program = include_str!("templates/store.py");
+    let program = new_file("example-store.py", "a store to replace with yours", program);
+    store(&target, [program].into_iter().chain(driver))
+}
+
+fn store(target: &str, others: impl IntoIterator<Item = NewFile>) -> Project {
     let files = [
-        new_file(TARGET, "the target: how to start a node, read and write", &target),
+        new_file(TARGET, "the target: how to start a node, read and write", target),
         new_file(
             WORKLOAD,
             "the workload: clients, faults and checks",
             include_str!("templates/workload.yaml"),
         ),
-        new_file(
-            "example-store.py",
-            "a store to replace with yours",
-            include_str!("templates/store.py"),
-        ),
     ];
     Project {
-        files: files.into_iter().chain(driver).collect(),
+        files: files.into_iter().chain(others).collect(),
         commands: &["driver-test cluster.yaml", "run workload.yaml"],
     }
 }

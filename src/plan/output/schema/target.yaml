@@ -20,7 +20,7 @@ recipe attached when:
   warm-up: "Duration of the unrecorded operations before the first phase. Default: 1s."
   diverges: "`true`, or the faults after which replicas stay different by design. A built-in recipe's applies only where AP, mixed or neither is expected."
   repair-time: How long replicas may take to catch up. It is added to the workload's `settle`.
-  replica-reads: "`false` if the driver cannot read a node's local replica. The summary then says so."
+  replica-reads: "`false` if the driver cannot read a node's local replica. Ordinary reads are then compared, and the summary says so."
   leader-reads: The values of the setting `read`, besides `primary` and `leader`, with which the leader serves every read.
   max-value-size: "The largest `value-size` that the database accepts. Default: no limit."
   primary: "`false` if the cluster has no leader, or a command that finds it. Default: the driver finds it."

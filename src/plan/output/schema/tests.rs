@@ -172,7 +172,7 @@ fn mistakes_in_a_drivers_section_are_invalid() {
     for (text, invalid) in [
         ("http: { prot: 80 }", "/http/prot: unknown"),
         ("http: { read: { methd: GET } }", "/http/read/methd: unknown"),
-        ("http: { read: { method: FETCH } }", "/http/read/method: enum"),
+        ("http: { read: { method: FETCH } }", "/http/read/method: anyOf"),
         ("http: { read: { missing: { absnt: /a } } }", "/http/read/missing: anyOf"),
         ("external: { cmd: ./driver }", "/external/cmd: unknown"),
         ("redis: { pasword: a }", "/redis/pasword: unknown"),

@@ -39,9 +39,14 @@ workload:
   set: Settings of the target, as with `--set`.
   config: "The server's own options by the vendor's names, the path or the text of its configuration file, or a list of these. A key that names a node or a service holds the options of that."
   control: The target, settings or server options with which the workload should pass, for `--control`.
-  setup: "For `type: sql`: the statements that create and fill the tables."
+  setup: "For `type: sql`: the statements that create and fill the tables. With `shell`: the commands that run first."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
-  invariants: "For `type: sql`: queries by name, which must never return a row."
+  invariants: "For `type: sql`: queries by name, which must never return a row. With `shell`: commands that must print nothing."
+  shell: >-
+    A Bash command for each operation of the `type`, which gets `$HOST`, `$KEY` and `$VALUE`. Without a `type`, the
+    commands have any names, and `invariants` checks their effect.
+  workdir: The directory in which the `shell` commands run. The default is that of this file.
+  retries: How often a client repeats an indeterminate write, with the same request ID. It must take effect at most once.
   workloads: >-
     Several workloads by name, which share the cluster and the phases. Each has its own clients and checks. Its `set`
     overrides the top-level `set` and `--set`, but cannot change the servers. On an existing cluster, they share the
@@ -62,6 +67,11 @@ workload:
     The node that a client uses: its own (`sticky`, the default), the next after an error (`failover`), or a random one
     for each request (`per-request`).
   network: Delays between the nodes for the whole run. They are not a fault, so partitions keep their CAP verdict.
+
+shell:
+  weight: How often the command runs, relative to the others.
+  parameters: Environment variables by name, each a range, a list, `unique` or `uuid`.
+  run: The command.
 
 named-workload:
   scenario: A built-in workload whose clients and checks this one takes, instead of a `type`.

@@ -1,11 +1,12 @@
 //! The clients, their load and the checks.
 
 use super::page::Page;
-use crate::plan::workload::sql::written;
+use crate::plan::workload::script::written;
 use crate::spec::expect::Expectation;
 use crate::spec::{Clients, Routing, RunSpec, WorkloadSpec};
 use crate::support::duration::format as time;
 use crate::support::text;
+use crate::workload::shell::MOST_PROCESSES;
 use crate::workload::{HOLD, Transaction};
 
 pub(super) fn print(page: &mut Page, plan: &RunSpec) {
@@ -54,12 +55,19 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
         })
         .collect();
     page.line("operations", &shares.join(", "));
-    let WorkloadSpec { data_type, keys, writes_per_key, sql, .. } = workload;
-    for (label, text) in data_type.describe_objects(*keys, *writes_per_key, sql.as_ref()) {
+    let WorkloadSpec { data_type, keys, writes_per_key, .. } = workload;
+    for (label, text) in data_type.describe_objects(*keys, *writes_per_key, workload.script()) {
         page.line(label, &text);
     }
-    if let Some(script) = sql.as_ref().filter(|_| page.with_commands) {
-        written(script).lines().for_each(|line| page.put(&text::plain(line)));
+    if let Some(shell) = &workload.shell {
+        let directory = text::plain(&shell.directory.to_string_lossy());
+        page.line(
+            "shell",
+            &format!("in {directory}, at most {MOST_PROCESSES} commands at a time per node"),
+        );
+    }
+    if page.with_commands {
+        written(workload).lines().for_each(|line| page.put(&text::plain(line)));
     }
     if workload.load.key_choice.is_targeted() {
         page.line("key choice", "hot and cold keys, and reads of the latest acknowledged writes");
@@ -88,6 +96,14 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     timeout
         .extend(workload.load.long_timeout.map(|it| format!(" ({} for some requests)", time(it))));
     page.line("timeout", &format!("{timeout}, then the outcome is indeterminate"));
+    if let retries @ 1.. = workload.load.retries {
+        page.line(
+            "retries",
+            &format!(
+                "up to {retries} of an indeterminate write, which must take effect at most once"
+            ),
+        );
+    }
     let checks: Vec<&str> = workload.checks.iter().map(|check| check.as_str()).collect();
     page.line("checks", &checks.join(", "));
     let expected: Vec<String> = workload.expect.iter().map(Expectation::to_string).collect();

@@ -4,6 +4,7 @@ mod consistency;
 mod downtime;
 mod hits;
 mod leader;
+mod requests;
 mod samples;
 
 use crate::spec::RunSpec;
@@ -20,7 +21,8 @@ pub fn warnings(plan: &RunSpec) -> Vec<String> {
         lines.extend(warning.or_else(|| Some(format!("note: `{limit}` {}", case.note()?))));
     }
     lines.extend(leader::counts_from_the_heal(&plan.workload, &hits));
-    lines.extend(consistency::reads_no_replica(plan));
+    lines.extend(consistency::reads_no_replica(plan).filter(|_| plan.workload.shell.is_none()));
+    lines.extend(requests::warnings(plan).map(|it| format!("warning: {it}")));
     lines.extend(plan.isolation_warning().map(|it| format!("warning: {it}")));
     lines
 }

@@ -45,7 +45,7 @@ pub const FIELDS: [Field; 30] = [
     kube::FIELD,
     supporting::FIELD,
     APPLICATIONS,
-    ("operations", "[read, write, cas]", Shape::List(&Shape::Text)),
+    super::layer::OPERATIONS,
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
     replication::DIVERGES,

@@ -20,10 +20,12 @@ use crate::spec::format::decode_types;
 /// its requests depend on. The file's own settings, which `recipe` has by now, take precedence.
 pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut Recipe) {
     let Some(entry) = fields.require("driver") else { return };
-    let targets = registry.targets.iter().map(|(name, _)| name);
-    let known: Vec<(&str, &str)> =
-        registry.drivers.iter().chain(targets).map(|name| (*name, *name)).collect();
-    let Some(driver) = reader.word(&entry.value, "driver", &known) else { return };
+    let Some(driver) = reader.text(&entry.value, "driver", "http") else { return };
+    let driver = &*driver;
+    if !registry.drivers.contains(&driver) && registry.targets.iter().all(|it| it.0 != driver) {
+        let message = format!("unknown driver `{driver}`");
+        return reader.refuse(&entry.value.bytes, message, registry.instead_of_driver(driver));
+    }
     recipe.driver_bytes = entry.value.bytes.clone();
     let is_driver = registry.drivers.contains(&driver);
     recipe.driver = driver.to_string();
@@ -139,7 +141,10 @@ impl Recipe {
         let settings = self.choose([]);
         let make = |section| splitbrain_targets::make_driver(&self.driver, &section, &settings);
         // An invalid section is reported elsewhere, and should not also hide the port.
-        make(self.section()).or_else(|_| make(serde_json::Value::Null)).ok()?.client_port()
+        match make(self.section()).or_else(|_| make(serde_json::Value::Null)) {
+            Ok(driver) => driver.client_port(),
+            Err(_) => self.section()["port"].as_u64()?.try_into().ok(),
+        }
     }
 
     /// Whether the driver itself interprets the setting, which shows in that it rejects an unknown value.

@@ -19,15 +19,17 @@ pub fn of_file(root: &Node) -> Vec<String> {
     for layer in [root].into_iter().chain(nested.flat_map(|entry| children(&entry.value))) {
         entries(layer).iter().for_each(|field| check_field(field, &mut warnings));
     }
-    if let Some(http) = root.entry("http") {
+    if let Some(http) = root.entry("http").or(root.entry("grpc")) {
         check_requests(http, &mut warnings);
         let operations = root.entry("operations").map(|it| texts(&it.value)).unwrap_or_default();
         let has = |request: &str| http.value.entry(request).is_some();
         let inherits = root.entry("extends").is_some();
         for name in ["cas", "delete"] {
             if operations.contains(&name) && has("write") && !has(name) && !inherits {
-                warnings
-                    .push(format!("`operations` has `{name}`, but `http` has no `{name}` request"));
+                warnings.push(format!(
+                    "`operations` has `{name}`, but `{}` has no `{name}` request",
+                    http.key
+                ));
             }
         }
     }
@@ -124,9 +126,14 @@ fn check_requests(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) 
                 "`fail` of `{key}` matches status 200 and takes precedence over `ok`"
             ));
         }
-        if matches(504) && !key.contains("read") && text_of("method") != Some("GET") {
+        let statuses = fail.value.one_or_many().iter().filter_map(|it| it.as_text());
+        let mut timeouts = statuses.filter(|it| ["DEADLINE_EXCEEDED", "CANCELLED"].contains(it));
+        if let Some(status) = timeouts.next().or(matches(504).then_some("504"))
+            && !key.contains("read")
+            && text_of("method") != Some("GET")
+        {
             warnings.push(format!(
-                "`fail` of `{key}` matches status 504, after which a write may have been applied. \
+                "`fail` of `{key}` matches status {status}, after which a write may have been applied. \
                  This causes false violations. List only responses that guarantee no effect"
             ));
         }

@@ -198,7 +198,8 @@ impl Recipe {
             folder: self.folder.clone(),
             driver: self.driver(),
             driver_config: self.driver_config(),
-            no_primary: self.driver == "external" && layer.primary == Some(false),
+            no_primary: matches!(&*self.driver, "external" | "redis")
+                && layer.primary == Some(false),
             adopts_table: false,
             admin: Commands::new(),
             hooks: Hooks::default(),

@@ -47,6 +47,15 @@ impl Services {
             (Some(_), None, [only]) => only.role = NodeRole::Database,
             // The unknown driver has been reported.
             (Some(_), None, _) if recipe.driver.is_empty() => {}
+            (Some(driver), None, _) if recipe.driver == splitbrain_targets::shell::NAME => {
+                let names = Vec::from_iter(self.names()).join(", ");
+                let message = "cannot determine which service is the `$HOST` of the commands";
+                reader.refuse(
+                    &driver.key_bytes,
+                    message,
+                    format!("add `service` with one or several of {names}"),
+                );
+            }
             (Some(driver), None, _) => self.select_recognised(reader, driver, recipe),
             (None, Some(entry), _) => {
                 let accepted = "add `driver`, or remove `service`";

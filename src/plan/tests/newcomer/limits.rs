@@ -354,7 +354,7 @@ fn every_question_of_the_examples_plans_without_warnings() {
         let (name, text) =
             (path.file_name().unwrap().to_str().unwrap(), std::fs::read_to_string(&path).unwrap());
         assert!(index.contains(&format!("({name})")), "README.md lacks {name}");
-        if text.contains("target: postgres") && is_left_out("postgres") {
+        if ["postgres", "mongodb", "grpc"].iter().any(|it| text.contains(it) && is_left_out(it)) {
             continue;
         }
         for control in [false, true].into_iter().filter(|it| !it || text.contains("\ncontrol:")) {

@@ -6,6 +6,7 @@ use super::Case;
 pub const TARGETS: &[Case] = &[
     ("nodes: 3", "nodez: 3", 3, 1, "unknown field `nodez` in a target", "did you mean `nodes`?"),
     ("within: 30s", "withn: 30s", 14, 55, "unknown field `withn` in `ready`", "`within`"),
+    ("driver: http", "driver: thrift", 1, 9, "unknown driver `thrift`", "`shell:` commands"),
     ("driver: http", "driver: htp", 1, 9, "unknown driver `htp`", "did you mean `http`?"),
     ("http: { read", "redis: {}\nhttp: { read", 15, 1, "`redis:` does not match", "driver: redis"),
     ("method: GET", "method: GETT", 15, 25, "no such method", "GET"),

@@ -51,6 +51,7 @@ pub fn to_target(draft: &mut Draft, cluster: &Cluster) {
     }
     let supports = |function| cluster.operations.as_ref().map(|all| all.contains(&function));
     if may_change(Subject::Operations)
+        && workload.shell.is_none()
         && (supports(Function::Write), supports(Function::Cas)) == (Some(true), Some(false))
         && let Some(weight) = workload.operations.remove(&Function::Cas)
     {

@@ -229,6 +229,7 @@ fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
         hold: lender.hold,
         timeout: lender.timeout,
         sql: lender.sql,
+        shell: lender.shell,
     };
 }
 

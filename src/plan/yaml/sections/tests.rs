@@ -64,8 +64,9 @@ fn check(
 #[test]
 fn every_field_has_an_example_that_its_driver_accepts() {
     let (mut failures, mut accepted) = (Vec::new(), 0);
-    // The reference store has the section of `http`.
-    for driver in splitbrain_targets::drivers().into_iter().filter(|it| *it != "reference-store") {
+    // These have the fields of `http`.
+    let is_like_http = |driver: &str| ["grpc", "reference-store"].contains(&driver);
+    for driver in splitbrain_targets::drivers().into_iter().filter(|it| !is_like_http(it)) {
         let path = [driver.to_string()];
         let mut section = value_of(&path);
         (section["user"], section["password"]) = (json!("app"), json!("secret"));

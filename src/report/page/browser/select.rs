@@ -219,7 +219,7 @@ impl<'a> Selection<'_, 'a> {
     }
 
     fn operation(&self, position: usize) -> &'a Operation {
-        &self.recording.history.operations[position]
+        &self.recording.answered().operations[position]
     }
 
     /// The entry, and the positions in the history of the operations that it needs.

@@ -118,6 +118,7 @@ impl Scene {
             backend.handles(),
             monitor,
             vec![ClientGroup {
+                commands: None,
                 target: plan.target.clone(),
                 folder: folder.clone(),
                 shared: context,

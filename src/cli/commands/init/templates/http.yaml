@@ -12,6 +12,7 @@ http:
     method: PUT
     url: http://{address}/kv/{key}
     body: "{value}"              # a map is sent as JSON: { value: "{value}" }
+    # headers: { Idempotency-Key: "{client}-{request}" }
     fail: 503
   # Optional: compare-and-set. Sets, queues and locks are built on it.
   cas:
@@ -24,5 +25,8 @@ http:
   primary: { method: GET, url: "http://{address}/role", contains: leader }
   # Reads a node's local replica without forwarding, so that divergence shows:
   # replica-read: { method: GET, url: "http://{address}/local/{key}", missing: 404 }
-  # If followers redirect writes to the leader:
+  # Leader forwarding, if followers reject requests. The rejection must guarantee
+  # that nothing was applied. Choose one:
   # leader: { redirect: 307 }
+  # leader: { status: 421, address: /leader }     # the JSON response names it
+  # leader: { contains: not leader, ask: all }    # tries each node

@@ -3,20 +3,41 @@
 use splitbrain_checkers::history::Value;
 
 use super::parameters::{UNIQUE, UUID};
+use crate::spec::WorkloadSpec;
 use crate::support::{duration, text};
-use crate::workload::sql::script::{Generator, Parameter, Step, Transaction};
-use crate::workload::sql::{Script, is_number};
+use crate::workload::script::{Generator, Parameter, Script, Step, Transaction};
+use crate::workload::sql::is_number;
 
-/// `setup`, `transactions` and `invariants`, which [`read`](super::read) reads back.
-pub fn written(script: &Script) -> String {
-    let mut lines = vec!["setup:".to_string()];
-    lines.extend(script.setup.iter().map(|sql| format!("  - {}", quoted(&sql.text))));
-    lines.push("transactions:".into());
+/// The fields with the workload's SQL or commands, which [`read`](super::read) reads back.
+pub fn written(workload: &WorkloadSpec) -> String {
+    let Some(shell) = &workload.shell else {
+        return workload
+            .sql
+            .iter()
+            .map(|it| fields(it, "transactions", Transaction::written))
+            .collect();
+    };
+    let command = |it: &Transaction| {
+        let run = String::from_iter(it.steps.iter().map(|it| quoted(&it.source.text)));
+        match workload.script() {
+            Some(_) => [it.head(), vec![format!("run: {run}")]].concat(),
+            None => vec![run],
+        }
+    };
+    let directory = quoted(&shell.directory.to_string_lossy());
+    format!("workdir: {directory}\n{}", fields(&shell.script, "shell", command))
+}
+
+/// `name` is the field with the transactions, and `item` gives the lines of one.
+fn fields(script: &Script, name: &str, item: impl Fn(&Transaction) -> Vec<String>) -> String {
+    let mut lines = Vec::from_iter(script.setup.first().map(|_| "setup:".to_string()));
+    lines.extend(script.setup.iter().map(|it| format!("  - {}", quoted(&it.text))));
+    lines.push(format!("{name}:"));
     for transaction in &script.transactions {
         lines.push(format!("  {}:", quoted(&transaction.name)));
-        lines.extend(transaction.written().iter().map(|line| format!("    {line}")));
+        lines.extend(item(transaction).iter().map(|line| format!("    {line}")));
     }
-    lines.push("invariants:".into());
+    lines.extend(script.invariants.first().map(|_| "invariants:".into()));
     for invariant in &script.invariants {
         lines.push(format!("  {}: {}", quoted(&invariant.name), quoted(&invariant.query.text)));
     }
@@ -24,21 +45,25 @@ pub fn written(script: &Script) -> String {
 }
 
 impl Transaction {
-    /// The lines of its item in `transactions`.
-    pub(crate) fn written(&self) -> Vec<String> {
+    fn head(&self) -> Vec<String> {
         let parameters = self.parameters.iter();
         let parameters = parameters.map(|it| format!("{}: {}", quoted(&it.name), generator(it)));
-        let mut lines = vec![
+        vec![
             format!("weight: {}", self.weight),
             format!("parameters: {{ {} }}", joined(parameters)),
-            "statements:".into(),
-        ];
+        ]
+    }
+
+    /// The lines of its item in `transactions`.
+    pub(crate) fn written(&self) -> Vec<String> {
+        let mut lines = self.head();
+        lines.push("statements:".into());
         lines.extend(self.steps.iter().map(|it| format!("  - {{ {} }}", step(it))));
         lines
     }
 }
 
-fn step(Step { sql, condition, into, rows, delay }: &Step) -> String {
+fn step(Step { source: sql, condition, into, rows, delay }: &Step) -> String {
     let fields = [
         condition.as_ref().map(|condition| format!("if: {}", quoted(&condition.text))),
         Some(format!("sql: {}", quoted(&sql.text))),

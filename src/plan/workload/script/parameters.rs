@@ -4,8 +4,8 @@ use splitbrain_checkers::history::Value;
 
 use crate::document::{Entry, Kind, Node};
 use crate::plan::yaml::fields::Reader;
+use crate::workload::script::{Generator, Parameter};
 use crate::workload::sql::is_number;
-use crate::workload::sql::script::{Generator, Parameter};
 
 pub const UNIQUE: &str = "unique";
 pub const UUID: &str = "uuid";

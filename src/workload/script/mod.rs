@@ -1,12 +1,41 @@
-//! The SQL of a workload as it was written, with its line numbers. It is stored in `plan.yaml`.
+//! A setup, weighted transactions and invariants, in SQL or as shell commands. A [`Script`] has them as they were
+//! written, with their line numbers, and is stored in `plan.yaml`.
+
+mod final_checks;
+mod requests;
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Value;
-use splitbrain_checkers::invariants;
+use splitbrain_checkers::invariants::{self, INVARIANT, TRANSACTION};
 
+use super::{DataType, PLAIN, Properties};
 use crate::support::duration;
+pub(super) use final_checks::final_checks;
+pub(super) use requests::Requests;
+
+/// What the types with a script have in common.
+pub(super) const INFO: DataType = DataType {
+    operations: &[(TRANSACTION, 4), (INVARIANT, 1)],
+    needed: &[TRANSACTION, INVARIANT],
+    model: "invariants",
+    ..PLAIN
+};
+
+pub(super) const PROPERTIES: Properties = Properties {
+    // Only the invariants know what the store must hold.
+    stores_data: false,
+    overwrites: false,
+    can_hide_loss: false,
+    has_bounded_size: false,
+    can_be_padded: false,
+    is_held: false,
+    has_user_constraints: true,
+    needs_settle: true,
+};
+
+pub(super) const SETTLE: &str = "final check of every invariant";
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -62,11 +91,12 @@ pub enum Generator {
     Uuid,
 }
 
-/// An item of `statements`.
+/// An item of `statements`, or a whole shell command.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
-    pub sql: Text,
+    #[serde(rename = "sql")]
+    pub source: Text,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub condition: Option<Text>,
     /// The variables for the columns of the first row.
@@ -91,6 +121,17 @@ impl Script {
     /// Whether there is a transaction to run and an invariant to check.
     pub fn is_complete(&self) -> bool {
         self.transactions.iter().any(|it| it.weight > 0) && !self.invariants.is_empty()
+    }
+
+    /// The lines of `splitbrain plan`. `label` is the plural for its transactions.
+    pub(super) fn describe(&self, label: &'static str) -> [(&'static str, String); 3] {
+        let weighted =
+            self.transactions.iter().map(|it| format!("{} (weight {})", it.name, it.weight));
+        [
+            (label, Vec::from_iter(weighted).join(", ")),
+            ("collisions", format!("some {label} start in pairs, with equal parameters")),
+            ("invariants", Vec::from_iter(self.invariants.iter().map(|it| &*it.name)).join(", ")),
+        ]
     }
 
     /// The checker's initial value: the transactions and invariants that a run has to execute.

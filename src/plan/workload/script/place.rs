@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
+use crate::workload::script::Text;
 use crate::workload::sql::SqlMistake;
-use crate::workload::sql::script::Text;
 
 /// Finds the lines of a YAML string that starts at byte `start` of `file`.
 ///

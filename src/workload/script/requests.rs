@@ -1,4 +1,4 @@
-//! Generates the operations of a program: which transaction or invariant, with which parameters.
+//! Generates the operations of a script: which transaction or invariant, with which parameters.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -10,23 +10,33 @@ use splitbrain_checkers::history::{Function, Value};
 use splitbrain_checkers::invariants::{FINAL, INVARIANT, TRANSACTION};
 use splitbrain_targets::driver::Request;
 
-use super::program::{Program, Transaction};
-use super::script::{Generator, Parameter};
+use super::{Generator, Parameter, Script, Transaction};
 use crate::workload::RequestSource;
 
 /// The first `unique` value, above the identifiers that `setup` is likely to insert.
 const FIRST_UNIQUE: i64 = 1_000_000;
 const CHECKED: &str = "the plan has an invariant and a transaction with a positive weight";
 
+type Probe = fn(Class, &mut dyn RngCore) -> Request;
+
+/// Clones share their `unique` values.
+#[derive(Clone)]
 pub struct Requests {
-    program: Arc<Program>,
-    next_unique: AtomicI64,
+    script: Arc<Script>,
+    next_unique: Arc<AtomicI64>,
     is_read_only: bool,
+    probe: Option<Probe>,
 }
 
 impl Requests {
-    pub fn new(program: Arc<Program>) -> Requests {
-        Requests { program, next_unique: FIRST_UNIQUE.into(), is_read_only: false }
+    pub fn new(script: &Script) -> Requests {
+        let (script, next_unique) = (Arc::new(script.clone()), Arc::new(FIRST_UNIQUE.into()));
+        Requests { script, next_unique, is_read_only: false, probe: None }
+    }
+
+    /// Probes with these requests instead of the script's own.
+    pub fn with_probe(self, probe: Probe) -> Requests {
+        Requests { probe: Some(probe), ..self }
     }
 
     /// Only invariants. The warm-up shares the tables and is not recorded, so it must not change them.
@@ -35,8 +45,8 @@ impl Requests {
     }
 
     /// `[[name value] ...]`.
-    pub(super) fn parameters(&self, transaction: &Transaction, random: &mut dyn RngCore) -> Value {
-        Value::list(transaction.parameters.iter().map(|it| self.draw(it, random)))
+    pub fn parameters(&self, declared: &[Parameter], random: &mut dyn RngCore) -> Value {
+        Value::list(declared.iter().map(|it| self.draw(it, random)))
     }
 
     fn draw(
@@ -54,34 +64,34 @@ impl Requests {
     }
 
     fn choose(&self, random: &mut dyn RngCore) -> &Transaction {
-        self.program.transactions.choose_weighted(random, |it| u64::from(it.weight)).expect(CHECKED)
+        self.script.transactions.choose_weighted(random, |it| u64::from(it.weight)).expect(CHECKED)
     }
 }
 
 impl RequestSource for Requests {
     /// A transaction or an invariant, as `f` says.
     fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request {
-        let invariants = &self.program.invariants;
+        let invariants = &self.script.invariants;
         if f.as_str() == INVARIANT || self.is_read_only {
             // A final check goes to a writable server, so it opens the connections of transactions.
             let input = if f.as_str() == INVARIANT { Value::Nil } else { FINAL.into() };
-            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).0, input);
+            return request(INVARIANT, &invariants.choose(random).expect(CHECKED).name, input);
         }
         let transaction = self.choose(random);
-        request(TRANSACTION, &transaction.name, self.parameters(transaction, random))
+        request(TRANSACTION, &transaction.name, self.parameters(&transaction.parameters, random))
     }
 
     /// The transaction of this name.
     fn write_to(&self, name: &str, random: &mut dyn RngCore) -> Option<Request> {
-        let transaction = self.program.transactions.iter().find(|it| it.name == name)?;
-        Some(request(TRANSACTION, name, self.parameters(transaction, random)))
+        let transaction = self.script.transactions.iter().find(|it| it.name == name)?;
+        Some(request(TRANSACTION, name, self.parameters(&transaction.parameters, random)))
     }
 
     /// Mostly the same transaction. It gets the values of the parameters that both declare alike, except
     /// for unique ones.
     fn partner(&self, of: &Request, random: &mut dyn RngCore) -> Option<Request> {
         let (TRANSACTION, Value::List(values)) = (of.f.as_str(), &of.value) else { return None };
-        let first = self.program.transactions.iter().find(|it| it.name == *of.key)?;
+        let first = self.script.transactions.iter().find(|it| it.name == *of.key)?;
         let second = if random.random() { first } else { self.choose(random) };
         let mut shared = Vec::from_iter(first.parameters.iter().zip(values.iter()));
         shared.retain(|(it, _)| {
@@ -101,12 +111,16 @@ impl RequestSource for Requests {
 
     /// The final check of each invariant.
     fn final_reads(&self) -> Vec<Request> {
-        let invariants = self.program.invariants.iter();
-        invariants.map(|(name, _)| request(INVARIANT, name, FINAL.into())).collect()
+        let invariants = self.script.invariants.iter();
+        invariants.map(|it| request(INVARIANT, &it.name, FINAL.into())).collect()
     }
 
     fn probe(&self, class: Class, random: &mut dyn RngCore) -> Request {
-        super::probe::request(class, random)
+        match (self.probe, class) {
+            (Some(probe), _) => probe(class, random),
+            (None, Class::Read) => self.next(&Function::from_name(INVARIANT), random),
+            (None, Class::Write) => self.next(&Function::from_name(TRANSACTION), random),
+        }
     }
 }
 

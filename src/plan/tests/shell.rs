@@ -1,0 +1,114 @@
+//! `shell` and `retries`.
+
+use super::{TARGET, good, load_texts};
+use crate::plan::{limit_warnings, plan_file, workload_yaml};
+use crate::spec::RunSpec;
+
+const PHASES: &str = "\nphases: [healthy: 3s, settle: 3s]";
+const COUNTER: &str = "type: counter\nshell: { add: ./add $KEY, read: ./get $KEY }";
+const UNTYPED: &str = "setup: [a, b]\ninvariants: { sane: c }\n\
+    shell: { sell: { weight: 2, parameters: { id: 1..3 }, run: \"d '\\\"'\\ne\" }, list: f }";
+
+fn plan(fields: &str) -> RunSpec {
+    good(&format!("{fields}{PHASES}"), TARGET, &[], None)
+}
+
+#[test]
+fn commands_survive_the_stored_plan_and_a_written_workload() {
+    for fields in [COUNTER, UNTYPED] {
+        let plan = plan(&format!("{fields}\nworkdir: /\nretries: 2"));
+        let yaml = plan_file::to_yaml(&plan).unwrap();
+        assert_eq!(plan_file::parse("plan.yaml", &yaml).unwrap(), plan);
+        let written = |plan: &RunSpec| workload_yaml(&plan.workload, &"t.yaml".into(), &[], "");
+        assert_eq!(written(&good(&written(&plan), TARGET, &[], None)), written(&plan));
+        assert!(plan.again("run".as_ref()).ends_with("run --allow-shell"));
+    }
+}
+
+#[test]
+fn the_commands_decide_the_operations_and_the_keys() {
+    for (fields, operations, keys) in [
+        ("type: register\nshell: { read: a $KEY, write: b }", "read write", 3),
+        (
+            "type: register\nshell: { read: a, write: b, cas: c, delete: d }",
+            "read write cas delete",
+            1,
+        ),
+        ("type: set\nshell: { add: a $API_KEY, read: b }", "read add", 1),
+        ("type: names\nshell: { claim: a $VALUE }", "claim", 3),
+    ] {
+        let workload = plan(fields).workload;
+        let used = Vec::from_iter(workload.operations.keys().map(|it| it.as_str())).join(" ");
+        assert_eq!((&*used, workload.keys), (operations, keys));
+    }
+}
+
+#[test]
+fn a_target_needs_no_driver() {
+    for target in [
+        "nodes: 2\nstart: x",
+        "service: api:80\nservices: { api: { start: x, replicas: 2 }, db: { start: y } }",
+    ] {
+        assert_eq!(
+            good(&format!("{COUNTER}{PHASES}"), target, &[], None).target.nodes.serving().len(),
+            2
+        );
+    }
+}
+
+#[test]
+fn nothing_that_was_written_is_ignored() {
+    for (fields, error) in [
+        ("type: lock\nshell: { acquire: a }", "no command for `release`"),
+        ("type: set\nshell: { add: a, raed: b }", "unknown operation `raed`"),
+        ("type: set\noperations: [add, read, remove]\nshell: { add: a, read: b }", "for `remove`"),
+        ("type: set\noperations: [add, read]\nshell: { add: a, read: b, remove: c }", "never run"),
+        ("type: set\nkeys: 2\nshell: { add: a, read: b }", "none mentions `$KEY`"),
+        ("type: ids\nshell: { generate: { run: a, weight: 2 } }", "just the command"),
+        ("type: ids\nshell: { generate: a }\ninvariants: { x: y }", "not support `invariants`"),
+        ("type: ids\nshell: { generate: a }\nworkdir: missing", "not a directory"),
+        ("type: ids\nshell: { generate: a }\nclients: 99", "at a time"),
+        ("type: watch\nshell: { put: a }", "does not support `shell`"),
+        ("shell: { add: a }", "requires a `type` or `invariants`"),
+        ("type: shell\ninvariants: { x: y }", "`shell`"),
+        ("type: register\nworkdir: /", "requires `shell`"),
+        ("type: counter\nretries: 1", "requires a native counter"),
+    ] {
+        let errors = load_texts(&format!("{fields}{PHASES}"), TARGET, &[], None).expect_err(fields);
+        assert!(errors.iter().count() == 1 && errors.to_string().contains(error), "{errors}");
+    }
+}
+
+#[test]
+fn untested_retries_and_ignored_errors_get_a_warning() {
+    let phases = "phases: [healthy: 1s, { link: { to: clients, lost-responses: 9% }, for: 1s }, healthy: 1s]";
+    for (command, retries, warning) in [
+        ("curl -sSf x", 0, Some("Add `retries: 3`")),
+        ("curl -sSf x", 1, None),
+        ("curl --fail-with-body x", 1, None),
+        ("curl -s --form a=b x", 1, Some("Add `-f`")),
+        ("redis-cli --eval x.lua", 1, Some("Add `-e`")),
+    ] {
+        let workload =
+            format!("type: ids\nshell: {{ generate: {command} }}\nretries: {retries}\n{phases}");
+        let text = limit_warnings(&good(&workload, TARGET, &[], None)).concat();
+        assert!(warning.map_or(text.is_empty(), |it| text.contains(it)), "{command}: {text}");
+    }
+}
+
+#[test]
+fn a_setting_of_the_driver_is_listed_unless_a_command_reads_it() {
+    for (command, set, count) in [
+        ("a", "read=serializable", 1),
+        ("a $SETTING_READ", "read=serializable", 0),
+        ("a", "mode=single", 0),
+    ] {
+        let plan = good(
+            &format!("type: ids\nshell: {{ generate: {command} }}{PHASES}"),
+            TARGET,
+            &[set],
+            None,
+        );
+        assert_eq!(plan.decisions.changes.len(), count, "{command} {set}");
+    }
+}

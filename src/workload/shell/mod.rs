@@ -1,0 +1,107 @@
+//! `shell`: the workload's operations are commands. `run::shell` executes them.
+
+mod commands;
+pub mod output;
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::convergence;
+use splitbrain_checkers::history::Function;
+use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
+use splitbrain_targets::driver::Request;
+use splitbrain_targets::types::{self, Answer, Operation, REPLICA_READ, Takes};
+
+use super::DataType;
+use super::script::{Script, Text};
+pub use commands::COMMANDS;
+
+/// The exit code of a definite refusal. curl's codes end near 100, grpcurl's at 80, and those for signals at 192.
+pub const REFUSED: i32 = 222;
+/// The most operations in flight at one node.
+pub const MOST_PROCESSES: usize = 48;
+/// The flag that lets the commands of a stored run execute.
+pub const ALLOW_FLAG: &str = "--allow-shell";
+
+const OF_REGISTERS: &[Operation] = &[
+    Operation { name: "read", takes: Takes::Nothing, answer: Answer::Held, refusal: None },
+    Operation { name: "write", takes: Takes::Value, answer: Answer::Nothing, refusal: None },
+    Operation {
+        name: "cas",
+        takes: Takes::Value,
+        answer: Answer::Nothing,
+        refusal: Some("the value differs"),
+    },
+    Operation { name: "delete", takes: Takes::Nothing, answer: Answer::Nothing, refusal: None },
+    Operation { name: REPLICA_READ, takes: Takes::Nothing, answer: Answer::Held, refusal: None },
+];
+
+/// The operations of a type that can be commands. Empty if they need a connection that lasts.
+pub fn operations_of(data_type: &DataType) -> &'static [Operation] {
+    let name = match data_type.copies {
+        _ if data_type.is_of_registers() => return OF_REGISTERS,
+        Some(convergence::DataType::Counter) => "counter",
+        _ => data_type.name,
+    };
+    let known = types::find(types::TYPES, name).or(types::find(types::TRANSACTIONS, name));
+    known.map_or(&[], |it| it.operations)
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Shell {
+    /// Each command is a transaction of one step. With a data type, it has the name of its operation.
+    pub script: Script,
+    /// The working directory.
+    pub directory: PathBuf,
+}
+
+impl Shell {
+    pub fn command(&self, name: &str) -> Option<&Text> {
+        self.commands().find(|it| it.0 == name).map(|it| it.1)
+    }
+
+    /// The entries of `shell`.
+    pub fn commands(&self) -> impl Iterator<Item = (&str, &Text)> {
+        self.script
+            .transactions
+            .iter()
+            .filter_map(|it| Some((&*it.name, &it.steps.first()?.source)))
+    }
+
+    /// The setup, the commands and the invariants, with their names.
+    pub fn all(&self) -> impl Iterator<Item = (&str, &Text)> {
+        let setup = self.script.setup.iter().map(|it| ("setup", it));
+        let invariants = self.script.invariants.iter().map(|it| (&*it.name, &it.query));
+        setup.chain(self.commands()).chain(invariants)
+    }
+
+    /// The command that executes a request.
+    pub fn command_for(&self, Request { f, key, .. }: &Request) -> Option<&Text> {
+        match f.as_str() {
+            INVARIANT => {
+                self.script.invariants.iter().find(|it| it.name == **key).map(|it| &it.query)
+            }
+            TRANSACTION => self.command(key),
+            REPLICA_READ => self.command(REPLICA_READ).or(self.command(Function::Read.as_str())),
+            name => self.command(name),
+        }
+    }
+
+    /// Whether the commands address several objects. Transactions and names have the keys in their values.
+    pub fn has_keys(&self, data_type: &DataType) -> bool {
+        let is_in_value = |it: &Operation| it.takes == Takes::Name || it.answer == Answer::Steps;
+        let has_key = |it: &Operation| self.command(it.name).is_some_and(|it| mentions(it, "KEY"));
+        operations_of(data_type).iter().any(|it| is_in_value(it) || has_key(it))
+    }
+}
+
+/// Whether a command has the name of this variable as a word, as in `$KEY` or `process.env.KEY`.
+pub fn mentions(command: &Text, variable: &str) -> bool {
+    command.text.split(|it: char| !it.is_ascii_alphanumeric() && it != '_').any(|it| it == variable)
+}
+
+/// `SETTING_WRITE_CONCERN` for the target's setting `write-concern`.
+pub fn setting_variable(name: &str) -> String {
+    format!("SETTING_{}", name.replace(|it: char| !it.is_ascii_alphanumeric(), "_").to_uppercase())
+}

@@ -1,0 +1,111 @@
+//! Shell commands as operations. The files in `$SHARED` stand in for a store.
+
+use crate::scene::{Scene, Started};
+use crate::support::is_skipped;
+
+const TARGET: &str =
+    "nodes: 1\nstart: exec sleep 600\nwarm-up: 200ms\nready: { command: 'true', within: 30s }";
+
+/// Expects this exit code, and these texts in the output.
+#[track_caller]
+fn expect(scene: &Scene, arguments: &[&str], code: i32, texts: &[&str]) -> Started {
+    let mut run = scene.start(&[&["run"], arguments].concat());
+    let ended = run.end();
+    let output = run.stdout() + &run.stderr();
+    let words = Vec::from_iter(output.split_whitespace()).join(" ");
+    assert!(ended == code && texts.iter().all(|it| words.contains(it)), "{ended}: {output}");
+    scene.assert_nothing_is_left();
+    run
+}
+
+fn workload(scene: &Scene, fields: &str) -> String {
+    scene.file("store.yaml", TARGET);
+    scene.file(
+        "commands.yaml",
+        &format!("target: store.yaml\nrate: 20/s\nphases: [healthy: 2s, settle: 2s]\n{fields}"),
+    )
+}
+
+#[test]
+fn a_retry_must_take_effect_once() {
+    // Every first attempt takes effect, and then fails.
+    let fields = r#"
+type: counter
+retries: 1
+setup: touch "$SHARED/log"
+shell:
+  add: echo "$REQUEST" >> "$SHARED/log"; if mkdir "$SHARED/$REQUEST" 2>&-; then exit 7; fi
+  read: SORT "$SHARED/log" | wc -l
+"#;
+    for (sort, code, text) in [("sort -u", 0, "retries"), ("sort", 1, "REQUEST=")] {
+        let scene = Scene::new();
+        expect(&scene, &[&workload(&scene, &fields.replace("SORT", sort))], code, &[text]);
+    }
+}
+
+#[test]
+fn an_invariant_with_output_is_violated_and_one_that_fails_is_undecided() {
+    let fields = r#"
+setup: touch "$SHARED/booked"
+shell:
+  book:
+    parameters: { seat: 1..20 }
+    run: TAKE "$SHARED/$seat" || exit $REFUSED; echo "seat=$seat" >> "$SHARED/booked"
+invariants:
+  once: sort "$SHARED/booked" | uniq -d"#;
+    let fails_later = r#"; [ "$(wc -l < "$SHARED/booked")" -lt 5 ] || { echo down; exit 1; }"#;
+    for (take, end, code, text) in [
+        ("mkdir", "", 0, "commands succeeded"),
+        ("mkdir -p", "", 1, "once printed"),
+        ("mkdir", fails_later, 2, "invariant once was"),
+    ] {
+        let scene = Scene::new();
+        expect(&scene, &[&workload(&scene, &(fields.replace("TAKE", take) + end))], code, &[text]);
+    }
+}
+
+#[test]
+fn every_command_that_fails_is_shown_before_any_fault() {
+    let scene = Scene::new();
+    let fields = "type: set\ntimeout: 1s\nshell:\n  add: echo no table >&2; exit 3\n  read: echo $KEY is missing\n  remove: sleep 600 & sleep 600";
+    let texts =
+        ["commands.yaml:7: `add` at n1 | exit 3: no table", "unreadable output", "timed out"];
+    expect(&scene, &[&workload(&scene, fields)], 255, &texts);
+}
+
+#[test]
+fn a_stored_command_runs_only_with_the_flag() {
+    let scene = Scene::new();
+    let file =
+        workload(&scene, "type: ids\nsetup: echo >> ran\nshell: { generate: echo $REQUEST }");
+    let stored = expect(&scene, &[&file], 0, &[]).run().canonicalize().unwrap();
+    let runs = || std::fs::read(scene.path().join("ran")).unwrap().len();
+    assert!(
+        stored.read_dir().unwrap().all(|it| !it
+            .unwrap()
+            .file_name()
+            .to_string_lossy()
+            .contains("shared"))
+    );
+    expect(&scene, &[stored.to_str().unwrap()], 254, &["echo >> ran", "--allow-shell"]);
+    assert_eq!(runs(), 1);
+    expect(&scene, &[stored.to_str().unwrap(), "--allow-shell"], 0, &[]);
+    assert_eq!(runs(), 2);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn each_example_fails_and_its_control_passes() {
+    for (name, target) in [
+        ("does-my-lua-rate-limiter-survive-a-failover", Some("redis-sentinel")),
+        ("can-two-clients-hold-my-redis-lock", Some("redis-sentinel")),
+        ("can-an-order-be-fetched-by-its-id", None),
+        ("is-a-retried-order-charged-once", None),
+    ] {
+        if !target.is_some_and(is_skipped) {
+            let file = format!("{}/examples/questions/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
+            expect(&Scene::new(), &[&file], 1, &[]);
+            expect(&Scene::new(), &[&file, "--control"], 0, &[]);
+        }
+    }
+}
