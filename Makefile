@@ -161,9 +161,8 @@ docs:
 
 # The unit tests of src/. `make quick ONLY=schedule` runs those with that name. CRATE selects checkers, injectors
 # or targets instead.
-quick: PACKAGES = --package splitbrain$(CRATE:%=-%)
 quick:
-	$(TEST) --lib $(if $(filter checkers,$(CRATE)),--config .config/checker-units.toml) -- --quiet $(ONLY)
+	$(FIRST_TIER) splitbrain$(CRATE:%=-%) $(QUICK) "$(ONLY)" $(FEATURES)
 
 oracles whole:
 	$(call nextest,--test $@)

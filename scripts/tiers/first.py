@@ -1,9 +1,9 @@
 """Runs the first tier with `cargo test`, which needs no further tool, and prints its summary.
 
-    first.py all|unit BINARY FILTER [FEATURE-FLAG...]
+    first.py all|unit|CRATE BINARY FILTER [FEATURE-FLAG...]
 
-`unit` omits the end-to-end tests of .config/first-tier.txt. FILTER is a part of the names of the other tests, and
-may be empty. Run it in the repository's root.
+`unit` omits the end-to-end tests of .config/first-tier.txt, and the name of a crate selects its unit tests. FILTER
+has parts of the tests' names, and may be empty. Run it in the repository's root.
 """
 
 import os
@@ -73,7 +73,7 @@ def selection(whole: list[str]) -> dict[str, str]:
     return selected
 
 
-def run_end_to_end(cargo: list[str], binary: str, summary: Summary) -> None:
+def run_end_to_end(cargo: list[str], binary: str, parts: list[str], summary: Summary) -> None:
     host = subprocess.run(["scripts/check-host", "sandbox", binary], capture_output=True, text=True, check=False)
     sandbox = "this host does not allow the sandbox" if host.returncode else None
     missing = {
@@ -83,7 +83,7 @@ def run_end_to_end(cargo: list[str], binary: str, summary: Summary) -> None:
         "etcd": sandbox or (None if shutil.which("etcd") else "etcd is not installed"),
     }
     whole = [*cargo, "--test=whole", "--"]
-    selected = selection(whole)
+    selected = {name: needs for name, needs in selection(whole).items() if any(it in name for it in parts or [""])}
     for name, prerequisite in selected.items():
         if reason := missing[prerequisite]:
             summary.skipped[f"whole {name}"] = reason
@@ -96,22 +96,37 @@ def run_end_to_end(cargo: list[str], binary: str, summary: Summary) -> None:
         print(f"{host.stderr}NOT TESTED: partitions, faults and whole runs, because {sandbox}.")
 
 
-def main() -> int:
-    scope, binary, only, *features = sys.argv[1:]
+def run_scope(scope: str, binary: str, parts: list[str], features: list[str], summary: Summary) -> None:
     cargo = [*CARGO, *features]
+    if scope not in ("all", "unit"):
+        flags = CHECKER_UNITS if scope == "splitbrain-checkers" else [f"--package={scope}", "--lib"]
+        run([*cargo, *flags, "--", *parts], summary)
+        return
     # The other programs compile beside the root crate's unit tests, which occupy one CPU for minutes.
     if status := subprocess.call([*cargo, "--no-run", *UNITS, *(["--test=whole"] if scope == "all" else [])]):
-        return status
-    summary = Summary()
+        sys.exit(status)
     for command in (
         [*cargo, *UNITS],
         [*CARGO, *CHECKER_UNITS],
         [*cargo, "--workspace", "--test=oracles"],
         [*cargo, "--workspace", "--doc"],
     ):
-        run([*command, "--", *only.split()], summary)
+        run([*command, "--", *parts], summary)
     if scope == "all":
-        run_end_to_end([*cargo, *WITHOUT_CHECKERS], binary, summary)
+        run_end_to_end([*cargo, *WITHOUT_CHECKERS], binary, parts, summary)
+
+
+def main() -> int:
+    scope, binary, only, *features = sys.argv[1:]
+    summary = Summary()
+    try:
+        run_scope(scope, binary, only.split(), features, summary)
+    except KeyboardInterrupt:
+        print(f"\nInterrupted. So far:\n{summary}")
+        return 130
+    if not (summary.successful or summary.failed or summary.skipped):
+        print(f"No test of the first tier matches `{only}`.")
+        return 1
     print(summary)
     return 1 if summary.failed else 0
 

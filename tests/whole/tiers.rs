@@ -31,6 +31,8 @@ fn the_first_tier_counts_skips_failures_and_crashes() {
         fs::set_permissions(scene.file("cargo", &script), Permissions::from_mode(0o755)).unwrap();
         let expected = (failed, format!("1 passed, {failed} failed, 2 skipped"));
         assert_eq!(summary(&scene, "first.py", &["unit", "splitbrain", ""]), expected);
+        let (code, line) = summary(&scene, "first.py", &["splitbrain", "splitbrain", "typo"]);
+        assert!(code == 1 && line.contains("matches `typo`"), "{line}");
     }
 }
 
