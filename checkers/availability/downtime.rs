@@ -60,12 +60,11 @@ impl<'a> Outages<'a> {
                 .classes
                 .iter()
                 .filter_map(|class| Some((*class, requests.get(&(node, *class))?)));
-            let own =
-                Vec::from_iter(classes.map(|(class, it)| {
-                    (class, it, spans::all(it, availability.clients_stopped()))
-                }));
-            for (class, requests, spans) in &own {
-                let others = own.iter().flat_map(|(.., other)| spans::unobserved(requests, other));
+            let (classes, requests): (Vec<_>, Vec<_>) =
+                classes.map(|(class, it)| (class, &it[..])).unzip();
+            let own = spans::all(&requests, availability.clients_stopped());
+            for ((class, requests), spans) in classes.iter().zip(requests).zip(&own) {
+                let others = own.iter().flat_map(|other| spans::unobserved(requests, other));
                 let mut spans = Vec::from_iter(spans.iter().cloned().chain(others));
                 spans.sort_by_key(|span| span.from);
                 cells.push((node, *class, spans));

@@ -49,8 +49,8 @@ impl Failure<'_> {
     }
 }
 
-/// The partial and the suspected outages.
-pub(super) fn spans(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
+/// The partial and the suspected outages. `whole` are the disjoint outages of the node, in any class.
+pub(super) fn spans(requests: &[Request<'_>], whole: &[Span], stop: Time) -> Vec<Span> {
     let runs = requests.chunk_by(|one, next| one.is_normal() == next.is_normal());
     let kept = runs.filter(|run| run[0].is_normal() || run.len() < OF_THE_NODE);
     let requests = Vec::from_iter(kept.flatten().copied());
@@ -67,6 +67,15 @@ pub(super) fn spans(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
     };
     let suspected =
         series.into_iter().filter(|it| it.len() >= EVIDENCE || it.iter().all(is_telling));
+    // Failures in two outages of the node do not suggest that their keys were down in between.
+    let outage_of = |it: &Failure| {
+        let at = whole.partition_point(|span| span.to < it.request.due);
+        whole.get(at).filter(|span| span.widest.start <= it.request.known).map(|_| at)
+    };
+    let are_related = |one: &&Failure, next: &&Failure| {
+        outage_of(one).zip(outage_of(next)).is_none_or(|(one, next)| one == next)
+    };
+    let suspected = suspected.flat_map(|it| it.chunk_by(are_related));
     let proven = proven.filter_map(|it| span(it, Extent::Partial));
     proven.chain(suspected.filter_map(|it| span(it, Extent::Suspected))).collect()
 }

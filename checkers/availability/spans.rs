@@ -94,14 +94,18 @@ impl Span {
     }
 }
 
-/// The spans of every extent. They can overlap.
-pub(super) fn all(requests: &[Request<'_>], stop: Time) -> Vec<Span> {
-    let mut spans = of_node(requests, stop);
-    spans.extend(groups::spans(requests, stop));
-    // The final reads can end an outage, but their own errors are left to the check of the recovery.
-    spans.retain(|span| span.from < stop);
-
-    spans
+/// The spans of every extent, for the requests of each class at one node. They can overlap.
+pub(super) fn all(classes: &[&[Request<'_>]], stop: Time) -> Vec<Vec<Span>> {
+    let mut each = Vec::from_iter(classes.iter().map(|requests| of_node(requests, stop)));
+    let mut whole = Vec::from_iter(each.iter().flatten().filter(|it| !it.is_partial()).cloned());
+    whole.sort_by_key(|it| it.from);
+    let whole = outages(&whole);
+    for (spans, requests) in each.iter_mut().zip(classes) {
+        spans.extend(groups::spans(requests, &whole, stop));
+        // The final reads can end an outage, but their own errors are left to the check of the recovery.
+        spans.retain(|span| span.from < stop);
+    }
+    each
 }
 
 /// The outages of the node's other class in which this class got no request, as when all clients were waiting.

@@ -145,3 +145,25 @@ fn frequent_stalls_are_downtime_for_reads_and_possibly_for_unsent_writes() {
         }
     }
 }
+
+#[test]
+fn rare_reads_do_not_join_brief_outages_of_the_node() {
+    let upper_bound = |writes_fail: bool| {
+        let mut run = Synthetic::new();
+        for due in (0..END).step_by(25) {
+            let ends = |fails| {
+                if fails && (2_400..2_700).contains(&(due % 3_000)) { Ends::Fail } else { Ends::Ok }
+            };
+            run.write("n1", "k", due as i64, (due, due + 1), ends(writes_fail));
+            if due % 250 == 0 {
+                run.read("n1", &format!("k{due}"), Value::Nil, (due, due + 1), ends(true));
+            }
+        }
+        let history = run.finish();
+        let (availability, _) = check(&history, &[], &names(&["n1"]), &Settings::default());
+        let spans = Outages::of(&history, &availability).widened().spans("n1", Class::Read);
+        spans.iter().map(|it| it.length().as_millis()).max().unwrap_or(0)
+    };
+    assert!(upper_bound(true) < 1_000);
+    assert!(upper_bound(false) > 10_000, "a rarely read shard may be down");
+}
