@@ -261,7 +261,8 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
         operation.f.as_str() == "remove" && operation.outcome != Outcome::Fail
     };
     if let Some(&(read, element)) = sets.duplicates.first() {
-        let witness = full::duplicate(element, operations[read as usize], &sets, options.clock);
+        let witness =
+            full::duplicate(element, operations[read as usize], &sets, operations, options.clock);
         result.violations = sets.duplicates.chunk_by(|one, next| one.0 == next.0).count();
         result.validity = Validity::Invalid { witness: Box::new(witness) };
     } else if operations.iter().find(removes).is_none() {

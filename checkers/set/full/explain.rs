@@ -31,14 +31,18 @@ pub(super) fn explain(
         Violation::Unexpected { element, read } => {
             unexpected(element, at(read), sets, operations, clock)
         }
-        Violation::Duplicate { element, read } => duplicate(element, at(read), sets, clock),
+        Violation::Duplicate { element, read } => {
+            duplicate(element, at(read), sets, operations, clock)
+        }
     }
 }
 
+/// The read proves it. The element's first adds are shown too, since a retry is the usual cause.
 pub(in crate::set) fn duplicate(
     element: u32,
     read: &Operation,
     sets: &Sets<'_>,
+    operations: &[&Operation],
     clock: Clock,
 ) -> Witness {
     let value = sets.values[element as usize];
@@ -47,7 +51,8 @@ pub(in crate::set) fn duplicate(
         doer(read),
         answer(read, clock)
     );
-    witness(sentence, &[read], &[])
+    let adds = others(sets, element, "add", operations).into_iter().take(2);
+    witness(sentence, &Vec::from_iter(adds.chain([read])), &[])
 }
 
 /// Those that did not fail, of one element and function.
