@@ -1,4 +1,4 @@
-//! What a minimal counterexample of a register or a lock leaves out, although it may be the cause.
+//! What a minimal counterexample leaves out, although it may be the cause.
 
 use std::borrow::Borrow;
 
@@ -7,6 +7,9 @@ use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::{Function, History, Operation, Outcome, Time, Value};
 use splitbrain_checkers::packed::PackedHistory;
 
+use super::RunData;
+use super::describe::common_key;
+use super::requests::Requests;
 use super::violations::end;
 use crate::support::text;
 
@@ -42,6 +45,34 @@ pub(crate) fn with_circumstances(witness: &Witness, history: &History, clock: Cl
         insert(&mut extended, write);
     }
     extended
+}
+
+impl RunData {
+    /// One of its counterexamples [with its circumstances](with_circumstances), including retries.
+    pub(crate) fn with_circumstances(&self, proof: &Witness) -> Witness {
+        let mut witness = with_circumstances(proof, self.answered(), Clock::Nanoseconds);
+        add_retried_write(&mut witness, self.answered(), &self.diagnosis.requests);
+        witness
+    }
+}
+
+/// A wrong sum does not identify the write that took effect twice, so the first retried one stands for all.
+/// A counterexample that read a list has the write of its element already.
+fn add_retried_write(witness: &mut Witness, history: &History, requests: &Requests) {
+    let is_retried = |it: &Operation| requests.of(it).is_some_and(|it| it.retries > 0);
+    let Some(last) = witness.operations.iter().max_by_key(|it| end(it)) else { return };
+    if common_key(witness).is_none()
+        || matches!(last.output, Value::List(_))
+        || witness.operations.iter().any(is_retried)
+    {
+        return;
+    }
+    let mut earlier =
+        history.operations.iter().filter(|it| it.key == last.key && it.invoke < end(last));
+    let Some(first) = earlier.find(|it| is_retried(it)) else { return };
+    let sentence = witness.sentence.trim_end_matches('.');
+    witness.sentence = format!("{sentence}. The key's first retried write, {first}, is shown too.");
+    insert(witness, first);
 }
 
 fn insert(witness: &mut Witness, operation: &Operation) {
@@ -136,6 +167,7 @@ mod tests {
     use splitbrain_checkers::{notation, register};
 
     use super::*;
+    use crate::store::requests::RequestRecord;
 
     /// The indeterminate operations and the added sentences. Each process has a node of its own.
     fn added(lines: &str) -> (Vec<String>, String) {
@@ -172,6 +204,23 @@ mod tests {
         );
         assert_eq!(writes, ["w(3)"]);
         assert_eq!(sentences, " Since the last acknowledged write, 1 write was indeterminate.");
+    }
+
+    #[test]
+    fn only_an_earlier_retried_write_of_the_same_key_is_added() {
+        let history = notation::history(
+            "0 add@x 1 0..1 \n 0 add@y 1 2..3 \n 1 read@x -> 2 4..5 \n 0 add@x 1 6..7",
+        );
+        let shown = |retried: usize| {
+            let operation = history.operations[retried].index;
+            let record = RequestRecord { operation, retries: 1, ..Default::default() };
+            let operations = vec![history.operations[2].clone()];
+            let mut witness =
+                Witness { sentence: String::new(), operations, arrows: Vec::new(), instead: None };
+            add_retried_write(&mut witness, &history, &Requests::new(vec![record], &history));
+            witness.operations.len()
+        };
+        assert_eq!([0, 1, 3].map(shown), [2, 1, 1]);
     }
 
     #[test]

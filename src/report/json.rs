@@ -15,7 +15,7 @@ use crate::store::requests::RequestRecord;
 struct FindingEntry<'a> {
     #[serde(flatten)]
     result: &'a CheckResult,
-    /// Of the operations of its counterexample.
+    /// Of the operations of its counterexample, as the reports show it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     requests: Vec<&'a RequestRecord>,
 }
@@ -41,7 +41,8 @@ struct VerdictFile<'a> {
 /// `findings.json`: every checker's finding with its witness.
 pub fn findings(data: &RunData) -> Result<String, serde_json::Error> {
     let entries = data.findings.iter().map(|result| {
-        let operations = result.validity.witness().into_iter().flat_map(|it| &it.operations);
+        let shown = result.validity.witness().map(|it| data.with_circumstances(it));
+        let operations = shown.iter().flat_map(|it| &it.operations);
         let requests = operations.filter_map(|it| data.diagnosis.requests.of(it)).collect();
         FindingEntry { result, requests }
     });

@@ -390,10 +390,9 @@ pub(super) fn counterexample_of(
 
 /// A checker's counterexample as the reports show it: with its circumstances, and under the system's own names.
 fn shown_witness(recording: &Recording<'_>, proof: &Witness) -> Witness {
-    let witness = with_circumstances(proof, recording.answered(), recording.clock);
     match recording.run {
-        Some(run) => describe::as_sent(run, &witness),
-        None => witness,
+        Some(run) => describe::as_sent(run, &run.with_circumstances(proof)),
+        None => with_circumstances(proof, recording.history, recording.clock),
     }
 }
 
