@@ -1,7 +1,7 @@
 # Is my gRPC key-value service linearizable?
 #
 # The target file describes two calls of a .proto file. `--control` uses linearizable reads.
-target: ../grpc/cluster.yaml
+target: ../grpc/etcd-grpc.yaml
 set: { read: serializable }
 control: { set: { read: linearizable } }
 type: register

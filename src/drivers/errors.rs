@@ -5,7 +5,7 @@ use splitbrain_targets::driver::{CONFLICT, NOT_LEADER, SHADOWED};
 
 /// Tags with the phrases that suggest them, by precedence. `^` is the start of the error.
 const PHRASES: [(&str, &str); 7] = [
-    ("timed out: ", "timed out|timeout|deadline exceeded"),
+    ("timed out: ", "timed out|timeout|deadline exceeded|^deadline_exceeded"),
     (CONFLICT, "^409 |^412 |^40001|(40001)|sqlstate 40001|could not serialize|in between"),
     (CONFLICT, "conflict|^deadlock|deadlock detected|deadlock found|client was faster"),
     (

@@ -294,8 +294,8 @@ impl TargetSpec {
             && self.replication.replica_reads.unwrap_or_else(|| {
                 let section = &self.driver_config;
                 let requests = section["types"].get(data_type).unwrap_or(section);
-                let has_templates = self.has_driver("http") || self.has_driver("grpc");
-                !has_templates || requests.get(Function::ReplicaRead.as_str()).is_some()
+                !self.has_request_templates()
+                    || requests.get(Function::ReplicaRead.as_str()).is_some()
             })
     }
 }

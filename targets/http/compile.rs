@@ -48,7 +48,8 @@ impl HttpDriver {
                 "{ port: 8080, read: { method: GET, url: ... }, write: { method: PUT, url: ... } }"
             }
             Protocol::Grpc => {
-                "{ port: 50051, read: ..., write: ... }, as `splitbrain init grpc` writes it"
+                "{ port: 50051, read: ..., write: ... }. \
+                 `splitbrain init grpc` writes a whole file with `driver: grpc`"
             }
         };
         let Some(mut section) = Section::of_driver(protocol.name(), config, example, &mut mistakes)
@@ -56,7 +57,7 @@ impl HttpDriver {
             return Err(mistakes);
         };
         let mut login = Login::take(&mut section, &mut mistakes);
-        let port = read_port(&mut section, &mut mistakes);
+        let port = section.take_port(&mut mistakes);
         let mut constants: BTreeMap<String, Json> = settings
             .iter()
             .map(|(name, value)| (name.clone(), Json::from(value.as_str())))
@@ -227,16 +228,6 @@ fn no_operations(protocol: Protocol) -> Mistake {
         message: format!("the `{}` section defines no operation", protocol.name()),
         accepted: OPERATIONS.map(|f| field_name(&f)).join(", "),
     }
-}
-
-/// `port: 2379`: where clients connect to a node that does not say otherwise.
-fn read_port(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Option<u16> {
-    let json = section.take("port")?;
-    let port = json.as_u64().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0);
-    if port.is_none() {
-        mistakes.push(section.not_accepted("port", json, "a number from 1 to 65535"));
-    }
-    port
 }
 
 fn no_port() -> Mistake {

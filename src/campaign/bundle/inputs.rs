@@ -5,6 +5,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
+use splitbrain_targets::http::proto_files;
 
 use super::encoding::decode;
 use super::files::{Files, Root};
@@ -227,6 +228,12 @@ impl Bundle {
                     false => relocated(&text, &directory),
                 };
                 copy.content = encoding.encode(&portable);
+            }
+        }
+        if plan.target.has_driver("grpc") {
+            for path in proto_files(&plan.target.driver_config).map_err(anyhow::Error::msg)? {
+                self.files.copy(root, root.below(&path)?)?;
+                paths.push(root.to.join(root.below(&path)?));
             }
         }
         self.target = self.target.at(&root.to.join(root.below(&file)?));

@@ -49,9 +49,12 @@ pub fn example(path: &[String]) -> Option<(&str, String)> {
         };
         let Some(inner) = forms(schema).into_iter().find_map(field) else { break };
         schema = inner;
+        value = value.and_then(|map| get(map, step));
         // gRPC shares the fields of HTTP, but not their examples.
-        let own = own_example(schema).filter(|_| driver != "grpc");
-        value = value.and_then(|map| get(map, step)).or(own);
+        if driver == "grpc" && value.is_none() {
+            return Some((step, String::new()));
+        }
+        value = value.or_else(|| own_example(schema));
         found = value.map_or(found, |value| (step, value));
     }
     let (name, value) = found;

@@ -370,3 +370,20 @@ fn each_item_of_a_list_is_a_value_of_its_name() {
         assert_eq!(Vec::from_iter(values.iter().map(|it| it.grade)), expected, "{yaml}");
     }
 }
+
+#[test]
+#[cfg_attr(not(feature = "grpc"), ignore = "requires the grpc driver")]
+fn a_proto_file_is_bundled_with_its_imports() {
+    const TARGET: &str = "driver: grpc\nnodes: 1\nstart: exec store\ngrpc:\n  port: 1\n  \
+        proto: api/kv.proto\n  write: { method: KV/Put, body: { key: '{key}={value}' } }\n  \
+        read: { method: KV/Put, body: { key: '{key}' }, value: { pointer: /key }, missing: 5 }";
+    let files = &[
+        ("store.yaml", TARGET),
+        ("w.yaml", "type: register\noperations: { read: 1, write: 1 }\nphases: [healthy: 1s]"),
+        ("api/kv.proto", "import 'api/item.proto'; service KV { rpc Put(Item) returns (Item); }"),
+        ("api/item.proto", "message Item { optional string key = 1; }"),
+    ];
+    let project = Project { files, config: &[], command: &[] };
+    let bundle = Planted::new(&project, true, String::from).bundle(&[], false).unwrap();
+    assert!(bundle.files.by_path.contains_key(Path::new("store/api/item.proto")));
+}

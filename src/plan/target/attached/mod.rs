@@ -27,7 +27,6 @@ use crate::plan::yaml::replication;
 use crate::plan::yaml::shape::{Shape, names as words};
 use crate::plan::yaml::values::parse_boolean;
 use crate::spec::{Clients, NodeSpec};
-use crate::support::names::instead_of;
 pub(crate) use compose::{project_containers, stopped_containers, with_nodes};
 pub(crate) use flags::{Flag, driver_only};
 use nodes::Nodes;
@@ -245,11 +244,9 @@ fn driver(reader: &Reader, fields: &Fields, registry: &Registry) -> Option<Recip
         }
         return Some(recipe);
     }
-    let targets = registry.targets.iter().map(|(name, _)| *name);
-    let known: Vec<&str> = registry.drivers.iter().copied().chain(targets).collect();
     if !registry.drivers.contains(&&*name) {
         let message = format!("unknown driver or target `{name}`");
-        reader.refuse(&entry.value.bytes, message, instead_of(&name, known));
+        reader.refuse(&entry.value.bytes, message, registry.instead_of_driver(&name));
         return None;
     }
     Some(Recipe { driver: name, driver_bytes: entry.value.bytes.clone(), ..Recipe::default() })

@@ -1,5 +1,6 @@
-# etcd through its gRPC API. For your own service, replace `extends` with `nodes` and `start`.
+# For your own service, replace `extends` with `nodes` and `start`.
 extends: etcd
+about: etcd, through its gRPC API
 driver: grpc
 grpc:
   port: 2379
