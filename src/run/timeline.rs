@@ -198,6 +198,9 @@ impl<'a> Timeline<'a> {
                 }
                 PhaseSpec::Faults { .. } => {
                     self.resume();
+                    for group in self.session.groups.iter().filter(|_| !is_after_fault) {
+                        group.shared.duties.reads.confirm_refusals(group).await;
+                    }
                     match self.faults((number, phase)).await {
                         Err(error) if is_missing_leader(&error) && is_after_fault => {
                             return self.end_without_leader(error).await;

@@ -29,7 +29,15 @@ struct Claim {
 /// The primary with the most slots; of two with as many, the one that was elected last.
 pub async fn primary(login: &Login, cluster: &Cluster) -> Result<Option<Name>, String> {
     let best = best_answer(cluster, |node| claim(login.clone(), node));
-    Ok(best.await?.map(|(_, name)| name))
+    let advise = |error: String| match is_unknown_command(&error) {
+        true => {
+            "the store does not support `CLUSTER NODES`. Give the target a `primary` command, or \
+                 `primary: false`"
+                .into()
+        }
+        false => error,
+    };
+    Ok(best.await.map_err(advise)?.map(|(_, name)| name))
 }
 
 /// Every node that claims slots.
@@ -44,11 +52,6 @@ async fn claim(login: Login, node: Node) -> Result<Option<(Claim, Name)>, String
     command.arg("NODES");
     let claim = match ask::<String>(&login, &node.endpoint(PORT).to_string(), &command).await {
         Ok(answer) => own_claim(&answer),
-        Err(error) if is_unknown_command(&error) => {
-            return Err(format!(
-                "{error}. Without `CLUSTER NODES`, the target needs a `primary` command or `primary: false`"
-            ));
-        }
         Err(error) if !error.contains(STANDALONE) => return Err(error),
         Err(error) => match standalone_role(&info(&login, &node).await?) {
             Some(role) => (role == "master").then_some(Claim { slots: 0, epoch: 0 }),

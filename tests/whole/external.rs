@@ -227,3 +227,31 @@ fn a_wrong_mismatch_fails_unless_the_target_opts_out() {
         assert_eq!(run.exit, exit, "{}", run.story());
     }
 }
+
+/// Exits at any request for a register.
+const ONLY_IDS: &str = r#"
+import json, sys
+sys.stdin.readline()
+for request in map(json.loads, sys.stdin):
+    assert request["f"] in ("sleep", "generate"), request
+    if not request["value"]:
+        print(json.dumps({"id": request["id"], "type": "ok", "value": request["id"]}), flush=True)
+"#;
+
+/// The node exits unless it has a default route.
+#[test]
+fn a_driver_gets_no_operation_that_its_target_does_not_list() {
+    let scene = Scene::new();
+    scene.file("ids.py", ONLY_IDS);
+    let target = scene.file(
+        "ids.yaml",
+        "driver: external\nnodes: 1\noperations: []\nprimary: false\nwarm-up: 200ms\n\
+         start: grep -q '^eth0.00000000' /proc/net/route && exec sleep 600\n\
+         external: { command: python3 ids.py, types: [ids] }",
+    );
+    let workload = scene.file("workload.yaml", "type: ids\nphases: [healthy: 1s]");
+    let run = run(&scene.results(), &workload, &target, &[]);
+    assert_eq!(run.exit, 0, "{}", run.story());
+    let (exit, said) = driver_test(&target);
+    assert!(exit == 0 && said.contains("every ID is unique"), "{said}");
+}

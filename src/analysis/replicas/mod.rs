@@ -154,7 +154,9 @@ impl Replicas {
     ) -> Replicas {
         let (data_type, windows) = (plan.workload.data_type, events.windows);
         let polls = Polls::of(data_type, history);
-        let mut errors = history.operations.iter().filter_map(|it| it.error.as_deref());
+        let settle = settle_start(history);
+        let final_reads = history.operations.iter().filter(|it| it.invoke >= settle);
+        let mut errors = final_reads.filter_map(|it| it.error.as_deref());
         let leader_only = errors.any(|error| error.starts_with(LEADER_ONLY));
         let heals = match leader_only {
             true => Vec::new(),

@@ -124,7 +124,9 @@ async fn of_the_driver(target: &TargetSpec) -> Result<Vec<Check>, String> {
             }
         }
         // The leader may be that of a stream, which exists only meanwhile.
-        checks.push(explained(leads(&*driver, &cluster).await, target));
+        if !target.no_primary {
+            checks.push(explained(leads(&*driver, &cluster).await, target));
+        }
     };
     drivers::announce_tables(target);
     NewTables::around(&*driver, &cluster, &[REGISTER.name], probes).await;

@@ -149,7 +149,8 @@ impl Beside {
             match command {
                 Command::FirstAnswer(within, reply) => {
                     // A closed reply means that nobody waits any more, here and below.
-                    let _ = reply.send(self.first_answer(within).await);
+                    let result = self.first_answer(within, || reply.is_closed()).await;
+                    let _ = reply.send(result);
                 }
                 Command::CreateTables(patience, mut reply) => {
                     tokio::select! {

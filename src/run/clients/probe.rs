@@ -43,9 +43,13 @@ impl Beside {
         .await
     }
 
-    /// Retries until the node responds to one of the probes or the time is up. The error is that of the
-    /// first probe.
-    pub(super) async fn first_answer(&self, within: Duration) -> Result<(), String> {
+    /// Retries until the node responds to one of the probes, the time is up or the result `is_unwanted`. The error
+    /// is that of the first probe.
+    pub(super) async fn first_answer(
+        &self,
+        within: Duration,
+        is_unwanted: impl Fn() -> bool,
+    ) -> Result<(), String> {
         let deadline = Instant::now() + within;
         let mut probes = self.probes();
         loop {
@@ -82,7 +86,7 @@ impl Beside {
                 }
                 first_error.get_or_insert(error);
             }
-            if Instant::now() >= deadline {
+            if Instant::now() >= deadline || is_unwanted() {
                 return Err(first_error.unwrap_or_default());
             }
             sleep(PAUSE).await;

@@ -20,13 +20,16 @@ pub fn has_served(operations: &[Operation]) -> bool {
 }
 
 /// Whether every node has served its latest operations, so that its errors can be blamed on a fault.
-pub fn is_well(operations: &[Operation], until: Time) -> bool {
+/// An error that `is_usual` at a healthy follower does not count.
+pub fn is_well(operations: &[Operation], until: Time, is_usual: impl Fn(&str) -> bool) -> bool {
     let rule = ServiceRule::new(operations, &[]);
+    let is_healthy =
+        |it: &Operation| rule.is_served(it) || it.error.as_deref().is_some_and(&is_usual);
     by_cell(operations, until).values().all(|own| {
         let each = own
             .iter()
             .filter(|it| it.complete.is_some())
-            .map(|it| (it.due(), Answered::from_iter([rule.is_served(it)])));
+            .map(|it| (it.due(), Answered::from_iter([is_healthy(it)])));
         !baseline::is_shaky(baseline::at_last(each))
     })
 }

@@ -205,8 +205,9 @@ impl<'a> WorkloadControl<'a> {
 
     /// Whether the first fault can begin: the rate is found, and every node serves.
     pub fn is_well(&self) -> bool {
+        let is_usual = |error: &str| self.group.shared.duties.reads.is_usual_refusal(error);
         self.control.as_ref().is_none_or(RateControl::is_found)
-            && health::is_well(&self.log.operations, self.now() - self.latency_bound())
+            && health::is_well(&self.log.operations, self.now() - self.latency_bound(), is_usual)
             && self.rejected_writes().is_none()
     }
 

@@ -63,7 +63,8 @@ pub struct Design {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Refusal {
     ReplicaReads,
-    ReplicaReadsAfterLastHeal,
+    /// Replica reads until this time, and again after the last heal.
+    Intermittent(Duration),
     Everything,
 }
 
@@ -234,7 +235,9 @@ impl State {
         }
         let is_refused = design.refusal.is_some_and(|refusal| match refusal {
             Refusal::ReplicaReads => is_replica_read,
-            Refusal::ReplicaReadsAfterLastHeal => is_replica_read && self.partitions_left == 0,
+            Refusal::Intermittent(until) => {
+                is_replica_read && (now < Time(0) + until || self.partitions_left == 0)
+            }
             Refusal::Everything => true,
         });
         if is_refused && node != self.leader {

@@ -16,7 +16,7 @@ clients: 2
 rate: 20/s
 check: [convergent, durable]
 phases:
-  - healthy: 1s
+  - healthy: 3s
   - { partition: { isolate: n1 }, for: 3s }
   - healthy: 2s
   - { partition: { isolate: n2 }, for: 1s }
@@ -41,7 +41,7 @@ async fn followers_that_always_refuse_pass_uninspected_and_without_a_wait() {
         let data = run(raft(refusal), "").await;
         assert_eq!(data.outcome.status, Status::Pass, "{refusal:?}: {:?}", data.outcome);
         let length = data.history.end.since(Time(0));
-        assert!(length < Duration::from_secs(18) && !data.is_sharded(), "{length:?}");
+        assert!(length < Duration::from_secs(20) && !data.is_sharded(), "{length:?}");
         let answers = data.replicas.unwrap().answers;
         assert!(answers.leader_only && !answers.inspected, "{answers:?}");
     }
@@ -51,7 +51,8 @@ async fn followers_that_always_refuse_pass_uninspected_and_without_a_wait() {
 async fn a_new_refusal_and_another_error_are_not_excused() {
     let damage = Some(Damage::UnreadableReplica);
     for (design, error) in [
-        (raft(Refusal::ReplicaReadsAfterLastHeal), "not the leader"),
+        (raft(Refusal::Intermittent(Duration::ZERO)), "not the leader"),
+        (raft(Refusal::Intermittent(Duration::from_secs(3))), "not the leader"),
         (Design { damage, failover: None, ..raft(Refusal::ReplicaReads) }, "Service Unavailable"),
     ] {
         let data = run(design, "").await;
@@ -70,7 +71,7 @@ async fn the_leader_shows_lost_writes() {
 
 #[tokio::test(start_paused = true)]
 async fn ordinary_reads_replace_replica_reads_on_request() {
-    let data = run(raft(Refusal::ReplicaReadsAfterLastHeal), "replica-reads: false").await;
+    let data = run(raft(Refusal::Intermittent(Duration::ZERO)), "replica-reads: false").await;
     assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
     assert!(!data.replicas.unwrap().answers.inspected);
 }

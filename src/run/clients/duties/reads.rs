@@ -66,7 +66,14 @@ impl Reads {
         all.iter().zip(results).filter(|(_, result)| result.is_err()).map(|it| it.0).collect()
     }
 
-    /// Reads one key at every replica. Call before the first fault.
+    /// Call directly before the first fault. Followers may have refused only while they were joining.
+    pub async fn confirm_refusals(&self, group: &ClientGroup) {
+        if self.followers_refuse_replica_reads.load(Ordering::Relaxed) {
+            self.probe_replicas(group).await;
+        }
+    }
+
+    /// Reads one key at every replica. Call after the warm-up.
     pub async fn probe_replicas(&self, group: &ClientGroup) {
         let Some(key) = group.shared.warm_up_objects.keys().into_iter().next() else { return };
         let deadline = Instant::now() + PATIENCE;
@@ -79,8 +86,10 @@ impl Reads {
             if is_leader_only(errors.iter().map(Option::as_ref)) {
                 return self.followers_refuse_replica_reads.store(true, Ordering::Relaxed);
             }
-            let follower_serves = errors.iter().filter(|error| error.is_none()).count() > 1;
-            if follower_serves || !errors.iter().flatten().any(|error| is_not_leader(error)) {
+            if errors.iter().filter(|error| error.is_none()).count() > 1 {
+                return self.followers_refuse_replica_reads.store(false, Ordering::Relaxed);
+            }
+            if !errors.iter().flatten().any(|error| is_not_leader(error)) {
                 return;
             }
             sleep(PAUSE).await;
