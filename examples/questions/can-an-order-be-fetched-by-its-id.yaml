@@ -12,11 +12,11 @@ shell:
     parameters: { ref: unique }
     run: |
       id=$(curl -fsS -H "@$SHARED/login" -d "{\"ref\": $ref}" "$ADDRESS/orders" | jq -er .id)
-      echo "$ADDRESS/orders/$id" >> "$SHARED/urls"
+      echo "$ADDRESS/orders/$id#ref=$ref" >> "$SHARED/urls"
 invariants:
   orders-exist: |
     xargs -r curl -sS --fail-early -H "@$SHARED/login" -w '\n%{http_code} %{url}\n' < "$SHARED/urls" |
-      awk '/^404 / { print } /^[0-9]+ / && !/^(200|404)/ { exit 1 }'
+      awk -F '#' '/^404 / { print $2, "is not found" } /^[0-9]+ / && !/^(200|404)/ { exit 1 }'
 phases:
   - healthy: 3s
   - { kill: n1, for: 1s }

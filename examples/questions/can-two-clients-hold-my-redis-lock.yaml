@@ -5,6 +5,7 @@ control: { target: redis-replication }
 type: lock
 promise: the lock never has two holders
 hold: 300ms
+rate: 2/s
 shell:
   acquire: |
     response=$(own/redis-primary set "$KEY" "$CLIENT" nx px 8000)

@@ -1,26 +1,27 @@
 # Does my `findOneAndUpdate` oversell in a failover of MongoDB with write concern 1?
-# `--control` uses write concern majority. mongosh needs seconds to start, so each command buys several items.
+# `--control` uses write concern majority. mongosh needs seconds to start, so each command buys many units.
 target: mongodb
 set: { write-concern: "1" }
 control: { set: { write-concern: majority } }
-promise: at most 60 items are sold
+promise: no unit of the stock is sold twice
 setup: |
-  mongosh --quiet "$HOST" --eval 'db.items.replaceOne({_id: 1}, {stock: 60}, {upsert: true})'
+  mongosh --quiet "mongodb://${HOSTS// /,}" --eval 'db.items.replaceOne({_id: 1}, {stock: 10000}, {upsert: true})'
   touch "$SHARED/sold"
 shell:
   buy: |
-    mongosh --quiet "mongodb://$HOST/?w=$SETTING_WRITE_CONCERN" --eval '
-      for (let i = 0; i < 10; i++) {
-        if (!db.items.findOneAndUpdate({stock: {$gt: 0}}, {$inc: {stock: -1}})) break
-        fs.appendFileSync(process.env.SHARED + "/sold", "1\n")
-        sleep(300)
+    mongosh --quiet "mongodb://${HOSTS// /,}/?w=$SETTING_WRITE_CONCERN" --eval '
+      for (let i = 0; i < 40; i++) {
+        const item = db.items.findOneAndUpdate({stock: {$gt: 0}}, {$inc: {stock: -1}})
+        fs.appendFileSync(process.env.SHARED + "/sold", `unit ${item.stock}\n`)
+        sleep(200)
       }'
 invariants:
-  in-stock: awk 'END { if (NR > 60) print NR, "sold" }' "$SHARED/sold"
+  sold-once: sort "$SHARED/sold" | uniq -d
+operations: { transaction: 1, invariant: 2 }
 clients: 1
-timeout: 20s
+timeout: 40s
 phases:
-  - healthy: 10s
-  - { partition: { isolate: leader }, for: 30s }
-  - healthy: 30s
+  - healthy: 15s
+  - { partition: { isolate: leader }, for: 25s }
+  - healthy: 20s
 check: [invariants]

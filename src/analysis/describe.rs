@@ -89,7 +89,7 @@ pub(crate) fn place(operation: &Operation) -> String {
 
 /// The SQL of a transaction or an invariant as the workload has it, one line for each statement.
 pub(crate) fn statements(run: &RunData, operation: &Operation) -> Vec<String> {
-    let Some((script, name)) = run.plan.workload.script().zip(operation.key.as_deref()) else {
+    let Some((script, name)) = run.plan.workload.sql.as_ref().zip(operation.key.as_deref()) else {
         return Vec::new();
     };
     let lines: Vec<String> = if operation.f.as_str() == invariants::INVARIANT {

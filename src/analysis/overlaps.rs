@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::fmt;
 
 use serde::Serialize;
-use splitbrain_checkers::history::{History, Operation, Outcome, Value};
+use splitbrain_checkers::history::{History, Operation, Outcome, Time, Value};
 use splitbrain_checkers::invariants::TRANSACTION;
 
 use crate::support::text;
@@ -76,6 +76,18 @@ impl fmt::Display for Overlaps {
             "{overlapping} of the {writing} that wrote overlapped another, {equal} with an equal parameter"
         )
     }
+}
+
+/// A warning if the data ran out before the first `fault`, as when the whole stock was sold.
+pub(super) fn exhausted(history: &History, fault: Time) -> Option<String> {
+    let is_later =
+        |it: &&Operation| it.f.as_str() == TRANSACTION && it.invoke >= fault && it.answered();
+    let mut later = history.operations.iter().filter(is_later).peekable();
+    later.peek()?;
+    later.all(|it| it.outcome != Outcome::Ok || changed_rows(it) == Some(0)).then(|| {
+        "from the first fault on, every write was refused or changed nothing, so the faults tested little. \
+         Use more data, or refill it.".into()
+    })
 }
 
 fn changed_rows(commit: &Operation) -> Option<i64> {

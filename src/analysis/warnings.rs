@@ -4,15 +4,17 @@
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{Name, Operation, Outcome};
+use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_checkers::partition::Partition;
 
-use super::overlaps::Overlaps;
+use super::overlaps::{Overlaps, exhausted};
 use super::replicas::{Cause, Replicas};
 use super::requests::Retries;
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
 use crate::faults::fault_names;
 use crate::support::text;
+use crate::workload::shell::UNREADABLE;
 
 /// One sentence each.
 pub fn warnings(data: &RunData) -> Vec<String> {
@@ -26,6 +28,8 @@ pub fn warnings(data: &RunData) -> Vec<String> {
             baseline::lasting_errors(data),
             undecided_loss(data),
             serial(),
+            unjudged_output(data),
+            data.partitions.first().and_then(|it| exhausted(&data.history, it.commanded)),
             untested_failover(data),
             unexplained_loss(data),
         ]
@@ -47,6 +51,24 @@ pub fn warnings(data: &RunData) -> Vec<String> {
         .chain(of_replicas(data))
         .chain(command)
         .collect()
+}
+
+/// A corrupt value, or an invariant that reports a violation with an exit code, reaches no check.
+fn unjudged_output(data: &RunData) -> Option<String> {
+    let workload = &data.plan.workload;
+    workload.shell.as_ref()?;
+    let errors = Vec::from_iter(data.history.operations.iter().filter_map(|it| {
+        it.error.as_deref().filter(|error| it.f.as_str() == INVARIANT || error.contains(UNREADABLE))
+    }));
+    let (count, first) =
+        (text::thousands(errors.len() as u64), text::plain(&text::excerpt(errors.first()?)));
+    Some(match workload.script() {
+        Some(_) => format!(
+            "{count} of the invariants' checks failed and decided nothing, the first with `{first}`. To \
+             report a violation, print it and exit with 0."
+        ),
+        None => format!("{count} of the results could not be checked. The first was {first}."),
+    })
 }
 
 fn unexplained_loss(data: &RunData) -> Option<String> {

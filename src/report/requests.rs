@@ -75,7 +75,7 @@ impl RequestRow {
             Some(last) if text::columns(last) + text::columns(&response) <= screen.columns => {
                 *last += &response;
             }
-            _ => lines.push(text::fit(&format!("{INDENT} {response}"), screen.columns)),
+            _ => lines.extend(paragraph(&format!("{INDENT}  "), response.trim(), 2, screen)),
         }
         lines
     }

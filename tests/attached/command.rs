@@ -54,3 +54,36 @@ fn it_injects_only_the_kinds_that_were_confirmed() {
     let output = fs::read_to_string(run.folder.join("command.log")).unwrap();
     assert!(output.contains("`partition` was not confirmed"), "{output}");
 }
+
+#[test]
+fn shell_commands_get_the_runs_keys_and_end_with_a_killed_controller() {
+    let world = Foreign::new(Access::Loopback);
+    let directory = tempfile::tempdir().unwrap();
+    let scene = world.scene_of(&format!(
+        r#"
+type: ids
+workdir: {}
+timeout: 60s
+shell:
+  generate: |
+    : < "/dev/tcp/$HOST/$PORT"
+    [[ $KEY = splitbrain-* ]]
+    if [ -e hang ]; then sleep 300 & echo "/proc/$!" > pid; wait; fi
+    echo "$REQUEST"
+phases: [healthy: 2s]"#,
+        directory.path().display()
+    ));
+    let run = scene.run(&[]);
+    assert_eq!(run.exit, 0, "{}", run.story());
+
+    fs::write(directory.path().join("hang"), "").unwrap();
+    let mut killed = scene.start_with(&scene.results(), &[]);
+    let is_running = || {
+        let process = fs::read_to_string(directory.path().join("pid")).unwrap_or_default();
+        Path::new(process.trim()).join("exe").exists()
+    };
+    assert!(holds_within(Duration::from_secs(60), is_running), "{}", killed.stderr());
+    assert!(killed.stderr().contains("stays in this cluster"), "{}", killed.stderr());
+    killed.child.kill().unwrap();
+    assert!(holds_within(Duration::from_secs(5), || !is_running()));
+}

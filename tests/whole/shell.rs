@@ -22,19 +22,20 @@ fn workload(scene: &Scene, fields: &str) -> String {
     scene.file("store.yaml", TARGET);
     scene.file(
         "commands.yaml",
-        &format!("target: store.yaml\nrate: 20/s\nphases: [healthy: 2s, settle: 2s]\n{fields}"),
+        &format!("target: store.yaml\nrate: 10/s\nphases: [healthy: 2s, settle: 2s]\n{fields}"),
     )
 }
 
 #[test]
 fn a_retry_must_take_effect_once() {
-    // Every first attempt takes effect, and then fails.
+    // Half of the attempts fail after they have taken effect.
     let fields = r#"
 type: counter
-retries: 1
+retries: 8
+operations: { add: 3, read: 1 }
 setup: touch "$SHARED/log"
 shell:
-  add: echo "$REQUEST" >> "$SHARED/log"; if mkdir "$SHARED/$REQUEST" 2>&-; then exit 7; fi
+  add: echo "$REQUEST" >> "$SHARED/log"; [ $((RANDOM % 2)) = 0 ]
   read: SORT "$SHARED/log" | wc -l
 "#;
     for (sort, code, text) in [("sort -u", 0, "retries"), ("sort", 1, "REQUEST=")] {
@@ -47,21 +48,41 @@ shell:
 fn an_invariant_with_output_is_violated_and_one_that_fails_is_undecided() {
     let fields = r#"
 setup: touch "$SHARED/booked"
+operations: { transaction: 2, invariant: 1 }
 shell:
   book:
-    parameters: { seat: 1..20 }
+    parameters: { seat: 1..10 }
     run: TAKE "$SHARED/$seat" || exit $REFUSED; echo "seat=$seat" >> "$SHARED/booked"
 invariants:
   once: sort "$SHARED/booked" | uniq -d"#;
-    let fails_later = r#"; [ "$(wc -l < "$SHARED/booked")" -lt 5 ] || { echo down; exit 1; }"#;
+    let fails_later = r#"; [ "$(wc -l < "$SHARED/booked")" -lt 3 ] || { echo down; exit 1; }"#;
     for (take, end, code, text) in [
         ("mkdir", "", 0, "commands succeeded"),
         ("mkdir -p", "", 1, "once printed"),
+        (
+            "mkdir",
+            r#"; echo >> "$SHARED/n"; if [ "$(wc -l < "$SHARED/n")" -gt 2 ] && mkdir "$SHARED/once"; then exit 1; fi"#,
+            0,
+            "decided nothing",
+        ),
         ("mkdir", fails_later, 2, "invariant once was"),
     ] {
         let scene = Scene::new();
         expect(&scene, &[&workload(&scene, &(fields.replace("TAKE", take) + end))], code, &[text]);
     }
+}
+
+#[test]
+fn a_pass_warns_if_the_data_ran_out_before_the_first_fault() {
+    let scene = Scene::new();
+    scene.file("store.yaml", TARGET);
+    let yaml = r#"
+target: store.yaml
+rate: 20/s
+shell: { take: mkdir "$SHARED/a" || mkdir "$SHARED/b" || exit $REFUSED }
+invariants: { any: "true" }
+phases: [healthy: 2s, { pause: n1, for: 500ms }, healthy: 1s]"#;
+    expect(&scene, &[&scene.file("take.yaml", yaml)], 0, &["every write was refused"]);
 }
 
 #[test]
@@ -99,6 +120,7 @@ fn each_example_fails_and_its_control_passes() {
     for (name, target) in [
         ("does-my-lua-rate-limiter-survive-a-failover", Some("redis-sentinel")),
         ("can-two-clients-hold-my-redis-lock", Some("redis-sentinel")),
+        ("does-my-mongodb-query-oversell", Some("mongodb")),
         ("can-an-order-be-fetched-by-its-id", None),
         ("is-a-retried-order-charged-once", None),
     ] {

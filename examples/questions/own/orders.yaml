@@ -4,6 +4,8 @@ nodes: 1
 settings: { bug: [none, ignore-key, late-commit] }
 start: exec python3 {target-dir}/orders.py {ip} {data}/orders.db {bug}
 ready: { http: "http://{ip}:8080/login", within: 30s }
+user: demo
+password: not-checked
 http:
   port: 8080
   token: { method: POST, url: "http://{address}/login", take: /token, send: { Authorization: "Bearer {token}" } }

@@ -307,7 +307,7 @@ fn restrictions(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Probl
         let message = format!("{target} has grow-only sets, which do not support `remove`");
         problems.add(Subject::Operation(remove), message, "use only `add` and `read`");
     }
-    if cluster.types.is_keyless(data_type) {
+    if cluster.types.is_keyless(data_type) && workload.script().is_none() {
         let name = data_type.name;
         let message = match workload.shell {
             Some(_) => format!("the commands work on a single {name}: none mentions `$KEY`"),

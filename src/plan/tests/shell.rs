@@ -112,3 +112,25 @@ fn a_setting_of_the_driver_is_listed_unless_a_command_reads_it() {
         assert_eq!(plan.decisions.changes.len(), count, "{command} {set}");
     }
 }
+
+#[test]
+fn an_argument_that_no_command_mentions_gets_a_warning() {
+    let untyped = |run| {
+        format!(
+            "invariants: {{ x: y }}\nshell: {{ a: {{ parameters: {{ id: 1..2 }}, run: '{run}' }} }}"
+        )
+    };
+    let typed =
+        |read, write| format!("type: register\nshell: {{ read: '{read}', write: '{write}' }}");
+    for (fields, warning) in [
+        (typed("a ${KEY}", "b $KEY $VALUE"), None),
+        (typed("a", "b $VALUE"), None),
+        (typed("a", "b $KEY $VALUE"), Some("`read` does not mention `$KEY`")),
+        (typed("a {key}", "b {key} {value}"), Some("`write` does not mention `$KEY` and `$VALUE`")),
+        (untyped("a $id"), None),
+        (untyped("a {id}"), Some("`$id`")),
+    ] {
+        let text = limit_warnings(&plan(&fields)).concat();
+        assert!(warning.map_or(text.is_empty(), |it| text.contains(it)), "{fields}: {text}");
+    }
+}

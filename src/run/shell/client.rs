@@ -17,7 +17,7 @@ use super::Commands;
 use super::process::Process;
 use crate::support::text;
 use crate::workload::script::Text;
-use crate::workload::shell::{REFUSED, mentions, operations_of, output};
+use crate::workload::shell::{REFUSED, UNREADABLE, mentions, operations_of, output};
 
 /// The characters of output that an error or an invariant's result keeps.
 const KEPT: usize = 400;
@@ -77,7 +77,9 @@ impl ShellClient {
         exchange::sending(&self.node.name, || {
             let shown = arguments.iter().chain(&ids).filter(|it| mentions(command, &it.0));
             let assignments = shown.map(|(name, value)| format!("{name}={value} "));
-            secrets.mask_text(&(String::from_iter(assignments) + command.text.trim()))
+            secrets
+                .mask_text(&(String::from_iter(assignments) + command.text.trim()))
+                .replace('\n', " ⏎ ")
         });
         // The last value of a name counts, so the user's parameters win.
         let mut variables = self.commands.variables();
@@ -92,7 +94,10 @@ impl ShellClient {
                 ))
             })?;
         let output = process.output().await.map_err(|error| Reply::Info(error.to_string()))?;
-        exchange::received(|| format!("{} {}", status(&output), self.text_of(&output)));
+        exchange::received(|| match self.text_of(&output) {
+            text if text.is_empty() => status(&output),
+            text => format!("{}: {text}", status(&output)),
+        });
         Ok(output)
     }
 
@@ -136,7 +141,7 @@ impl ShellClient {
             ) {
                 Ok(value) => Reply::Ok(value),
                 Err(expected) => Reply::Info(format!(
-                    "unreadable output `{}`; expected {expected}",
+                    "{UNREADABLE} `{}`; expected {expected}",
                     text::excerpt(&masked())
                 )),
             },

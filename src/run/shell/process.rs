@@ -5,10 +5,12 @@ use std::io;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
-use nix::sys::signal::{Signal, killpg};
+use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 use splitbrain_targets::bounded;
 use tokio::process::{Child, Command};
+
+use crate::backend::cluster::family;
 
 /// Without these, `curl ... | jq ...` would report a failed read as an empty one.
 const OPTIONS: [&str; 6] = ["-euo", "pipefail", "-O", "inherit_errexit", "-c", "--"];
@@ -18,6 +20,7 @@ const OPTIONS: [&str; 6] = ["-euo", "pipefail", "-O", "inherit_errexit", "-c", "
 struct Watchdog {
     group: Pid,
     _process: Child,
+    is_command_running: bool,
 }
 
 impl Watchdog {
@@ -27,12 +30,23 @@ impl Watchdog {
         let process =
             command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
         let id = process.id().expect("it has not been awaited");
-        Ok(Watchdog { group: Pid::from_raw(id as i32), _process: process })
+        Ok(Watchdog {
+            group: Pid::from_raw(id as i32),
+            _process: process,
+            is_command_running: true,
+        })
     }
 }
 
 impl Drop for Watchdog {
     fn drop(&mut self) {
+        // Programs such as `timeout` start a group of their own.
+        let descendants =
+            self.is_command_running.then(|| family::of(&[self.group]).unwrap_or_default());
+        for (process, _) in descendants.into_iter().flatten() {
+            // It may have exited meanwhile.
+            let _ = kill(Pid::from_raw(process), Signal::SIGKILL);
+        }
         // The group exists until its leader is reaped.
         let _ = killpg(self.group, Signal::SIGKILL);
     }
@@ -66,11 +80,12 @@ impl Process {
     }
 
     pub async fn output(self) -> io::Result<Output> {
-        let Process { watchdog, mut shell } = self;
+        let Process { mut watchdog, mut shell } = self;
         let stdout = bounded::ends(shell.stdout.take().expect("a pipe"));
         let stderr = bounded::ends(shell.stderr.take().expect("a pipe"));
         let exit = async {
             let status = shell.wait().await;
+            watchdog.is_command_running = false;
             // A background process would keep the pipes open, and could write after a refusal.
             drop(watchdog);
             status
@@ -107,8 +122,8 @@ mod tests {
 
     #[tokio::test]
     async fn no_process_outlives_a_timeout_or_the_controller() {
-        for is_timeout in [true, false] {
-            let mut process = start("(echo; sleep 60) & sleep 60");
+        for (is_timeout, wrapper) in [(true, ""), (true, "timeout 60"), (false, "")] {
+            let mut process = start(&format!("{wrapper} sh -c 'echo; exec sleep 60' & sleep 60"));
             let mut stdout = process.shell.stdout.take().unwrap();
             stdout.read_u8().await.unwrap();
             match is_timeout {

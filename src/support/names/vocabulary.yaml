@@ -93,7 +93,7 @@
     - { words: exec shell script cmd custom, means: run }
     - &http-errors
       words: http http-chaos status error abort
-      advice: "pause the service's database for real error responses, or use `link: { to: clients, lost-responses: 30% }` with `retries: 3`"
+      advice: "use `pause` on the service's database for real error responses, or `link: { to: clients, lost-responses: 30% }` with `retries: 3`"
     - words: failover switchover step-down transfer-leader snapshot compact defragment defrag
       means: admin
       advice: "use an admin operation such as `admin: transfer-leader` or `admin: snapshot`"
@@ -310,6 +310,13 @@
     - { words: error failure, means: fail info }
     - { words: result response extract json-path pointer, means: value }
 
+# Fields of a gRPC request
+- has: [method, headers, body]
+  entries:
+    - { words: metadata, means: headers }
+    - { words: rpc call service, means: method }
+    - { words: request message data, means: body }
+
 # Fields of `ready`
 - has: [http, command, within]
   entries:
@@ -363,7 +370,7 @@
 - has: [http, external, compose]
   entries:
     - { words: docker docker-compose container podman, means: compose }
-    - { words: driver tcp grpc, means: external }
+    - { words: driver tcp, means: external }
 
 # Flags
 - has: [--help]

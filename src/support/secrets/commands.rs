@@ -194,7 +194,11 @@ fn of_client(words: &[Word], options: &str, position: Position) -> Option<InWord
             Some(rest) => rest.is_empty() || rest.starts_with('=') || option.len() == 2,
             None => false,
         });
-        Some((at, option?.len()))
+        // As in `curl -fsSu USER:PASSWORD`.
+        let letters = word.text.strip_prefix('-').and_then(|it| it.strip_suffix('u'));
+        let is_combined = is_among(options, "-u")
+            && letters.is_some_and(|it| it.chars().all(char::is_alphabetic));
+        Some((at, option.map(str::len).or(is_combined.then_some(word.text.len()))?))
     })?;
     let is_alone = words[at].text.len() == length;
     let (at, start) = match position {

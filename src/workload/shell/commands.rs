@@ -37,7 +37,7 @@ impl WorkloadType for Commands {
 
     fn features(&self) -> &Features {
         &Features {
-            own_fields: &["invariants"],
+            own_fields: &["shell", "invariants"],
             unsupported_fields: &["keys", "writes-per-key", "transaction"],
             ..Features::NONE
         }

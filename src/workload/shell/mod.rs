@@ -18,6 +18,8 @@ pub use commands::COMMANDS;
 
 /// The exit code of a definite refusal. curl's codes end near 100, grpcurl's at 80, and those for signals at 192.
 pub const REFUSED: i32 = 222;
+/// Marks the error of a command that exited with 0, but printed no result.
+pub const UNREADABLE: &str = "unreadable output";
 /// The most operations in flight at one node.
 pub const MOST_PROCESSES: usize = 48;
 /// The flag that lets the commands of a stored run execute.
@@ -96,9 +98,11 @@ impl Shell {
     }
 }
 
-/// Whether a command has the name of this variable as a word, as in `$KEY` or `process.env.KEY`.
+/// Whether a command has the name of this variable as a word, as in `$KEY` or `process.env.KEY`. `{KEY}` is
+/// a mistaken placeholder.
 pub fn mentions(command: &Text, variable: &str) -> bool {
-    command.text.split(|it: char| !it.is_ascii_alphanumeric() && it != '_').any(|it| it == variable)
+    let text = command.text.replace("${", "$").replace(&format!("{{{variable}}}"), "");
+    text.split(|it: char| !it.is_ascii_alphanumeric() && it != '_').any(|it| it == variable)
 }
 
 /// `SETTING_WRITE_CONCERN` for the target's setting `write-concern`.

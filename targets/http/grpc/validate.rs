@@ -102,6 +102,15 @@ impl Errors {
         let is_built_in = |name| ALL_SLOTS.iter().any(|slot| slot.name() == Some(name));
         match (shape, lone) {
             (Shape::Scalar(Kind::String), _) => {}
+            (
+                Shape::Scalar(
+                    Kind::Int32 | Kind::Uint32 | Kind::Sint32 | Kind::Fixed32 | Kind::Sfixed32,
+                ),
+                Some("request"),
+            ) => {
+                let accepted = "use a 64-bit or string field, or `{value}` if that is unique";
+                self.add(path, "`{request}` does not fit into 32 bits".into(), accepted);
+            }
             (Shape::List(item), Some(list @ ("same" | "put")))
                 if path[call.path.len()] == "body" =>
             {

@@ -61,7 +61,9 @@ fn what_happens(plan: &RunSpec) -> String {
     let length = time(running_time(&workload.phases));
     let settles = workload.clients > 0 && workload.phases.iter().any(PhaseSpec::is_settle);
     let end = if settles { " It then reads what the store has kept." } else { "" };
-    let reads = target.leader_reads().filter(|_| workload.clients > 0 && !plan.has_members());
+    let reads = target
+        .leader_reads()
+        .filter(|_| workload.clients > 0 && workload.shell.is_none() && !plan.has_members());
     let reads =
         reads.map(|it| format!(" Every read goes to the leader (`{it}`).")).unwrap_or_default();
     format!(

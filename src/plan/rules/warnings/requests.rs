@@ -1,8 +1,12 @@
 //! Warnings about retries and shell commands.
 
+use splitbrain_targets::types::Takes;
+
 use crate::faults::FaultSpec;
 use crate::spec::RunSpec;
 use crate::support::text;
+use crate::workload::script::{Text, Transaction};
+use crate::workload::shell::{mentions, operations_of};
 
 /// Clients that exit with 0 after an error response, unless they get this short option or this long one.
 const LENIENT: [(&str, char, &str); 3] =
@@ -19,7 +23,36 @@ pub(super) fn warnings(plan: &RunSpec) -> impl Iterator<Item = String> {
         let ((program, option), name) = (missing_option(&command.text)?, text::plain(name));
         Some(format!("`{name}` counts an error response as success, because {program} then exits with 0. Add `-{option}`"))
     });
-    retries(plan).into_iter().chain(stays).chain(lenient)
+    retries(plan).into_iter().chain(stays).chain(lenient).chain(unused_variables(plan))
+}
+
+/// A script may read them from its environment, so this is no error.
+fn unused_variables(RunSpec { workload, .. }: &RunSpec) -> Vec<String> {
+    let Some(shell) = &workload.shell else { return Vec::new() };
+    let has_keys = shell.commands().any(|(_, it)| mentions(it, "KEY") || it.text.contains("{key}"));
+    let warning = |(written, (name, command)): (&Transaction, (&str, &Text))| {
+        let operation = operations_of(workload.data_type).iter().find(|it| it.name == name);
+        let has_value = ["VALUE", "NEW", "AMOUNT"].iter().any(|it| mentions(command, it));
+        let mut unused = Vec::new();
+        unused.extend(operation.filter(|_| has_keys && !mentions(command, "KEY")).map(|_| "KEY"));
+        unused.extend(
+            operation
+                .filter(|it| matches!(it.takes, Takes::Value | Takes::Name) && !has_value)
+                .map(|_| "VALUE"),
+        );
+        unused.extend(
+            written.parameters.iter().map(|it| &*it.name).filter(|it| !mentions(command, it)),
+        );
+        let unused = Vec::from_iter(unused.iter().map(|it| format!("`${it}`")));
+        (!unused.is_empty()).then(|| {
+            format!(
+                "`{}` does not mention {}. Arguments arrive only in the environment",
+                text::plain(name),
+                text::list(&unused)
+            )
+        })
+    };
+    shell.script.transactions.iter().zip(shell.commands()).filter_map(warning).collect()
 }
 
 fn retries(RunSpec { workload, target, .. }: &RunSpec) -> Option<String> {

@@ -50,6 +50,7 @@ impl Services {
             (Some(driver), None, _) if recipe.driver == splitbrain_targets::shell::NAME => {
                 let names = Vec::from_iter(self.names()).join(", ");
                 let message = "cannot determine which service is the `$HOST` of the commands";
+                reader.set_example(driver, "");
                 reader.refuse(
                     &driver.key_bytes,
                     message,

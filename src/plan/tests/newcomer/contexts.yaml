@@ -13,6 +13,8 @@ workloads:
   - { <<: *register, type: set }
   - { <<: *register, type: list-append }
   - { <<: *register, type: list-append, check: {} }
+  - { <<: *register, type: ids, shell: { generate: uuidgen } }
+  - { <<: *register, type: shell, shell: { sell: { run: ./sell } }, invariants: { empty: ./list } }
   - &sql
     <<: *register
     type: sql

@@ -76,13 +76,18 @@ pub fn add_final_checks(draft: &mut Draft) {
     }
 }
 
-fn setup(reader: &Reader, entry: Option<&Entry>, read: ReadText) -> Vec<Text> {
-    let items = entry.and_then(|entry| reader.list(&entry.value, SETUP.0, SETUP.1));
+fn setup(reader: &Reader, entry: Option<&Entry>, field: Field, read: ReadText) -> Vec<Text> {
+    let items = entry.and_then(|entry| reader.list(&entry.value, field.0, field.1));
     items.unwrap_or_default().iter().filter_map(|node| read(reader, node)).collect()
 }
 
-fn invariants(reader: &Reader, entry: Option<&Entry>, read: ReadText) -> Vec<Invariant> {
-    named(reader, entry, INVARIANTS, |it| {
+fn invariants(
+    reader: &Reader,
+    entry: Option<&Entry>,
+    field: Field,
+    read: ReadText,
+) -> Vec<Invariant> {
+    named(reader, entry, field, |it| {
         Some(Invariant { name: it.key.clone(), query: read(reader, &it.value)? })
     })
 }

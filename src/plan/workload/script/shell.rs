@@ -6,10 +6,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::types::{Operation, REPLICA_READ};
 
-use super::{
-    INVARIANTS, PARAMETERS, SETUP, WEIGHT, has_script, invariants, setup, text, transactions,
-    weighted,
-};
+use super::{PARAMETERS, WEIGHT, invariants, setup, text, transactions, weighted};
 use crate::document::{Entry, Node};
 use crate::plan::rules::{Cluster, Subject};
 use crate::plan::workload::Draft;
@@ -25,7 +22,10 @@ pub const SHELL: Field = (
     r#"{ read: ./get "$KEY", write: ./put "$KEY" "$VALUE" }"#,
     Shape::Named(&Shape::Either(&[Shape::Text, Shape::Fields(&COMMAND)])),
 );
-pub const WORKDIR: Field = ("workdir", "../scripts", Shape::Text);
+pub const WORKDIR: Field = ("workdir", "..", Shape::Text);
+const SETUP: Field = (super::SETUP.0, "./create-tables", super::SETUP.2);
+const INVARIANTS: Field =
+    (super::INVARIANTS.0, "{ funded: ./list-overdrafts }", super::INVARIANTS.2);
 const RUN: Field = ("run", "./buy \"$id\"", Shape::Text);
 const COMMAND: Schema = Schema { what: "a command", fields: &[WEIGHT, PARAMETERS, RUN] };
 
@@ -37,22 +37,27 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     let data_type = draft.workload.data_type;
+    let is_typed = !data_type.features().own_fields.contains(&SHELL.0);
     let Some(entry) = fields.get(SHELL.0) else {
-        if data_type.name == SHELL.0 {
+        if !is_typed {
             fields.require(SHELL.0);
         } else if let Some(entry) = fields.get(WORKDIR.0) {
             reader.refuse(&entry.key_bytes, "`workdir` requires `shell`", "remove it");
         }
         return;
     };
-    let is_typed = data_type.name != SHELL.0;
     if is_typed && operations_of(data_type).is_empty() {
         let message = format!("`type: {}` does not support `shell`", data_type.name);
-        return reader.refuse(
+        reader.refuse(
             &entry.key_bytes,
             message,
             "use another type, or `invariants` without a `type`",
         );
+    } else if is_typed && draft.places.contains_key(&Subject::Type) {
+        match_operations(reader, entry, draft);
+    }
+    for (field, example, _) in [SETUP, INVARIANTS] {
+        fields.get(field).into_iter().for_each(|entry| reader.set_example(entry, example));
     }
     if !is_typed && fields.get(INVARIANTS.0).is_none() {
         let accepted = "add a `type` such as `register` if the commands are its operations, or \
@@ -72,17 +77,15 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     };
     let script = Script {
         file: reader.source.name.clone(),
-        setup: setup(reader, fields.get(SETUP.0), command),
+        setup: setup(reader, fields.get(SETUP.0), SETUP, command),
         transactions: transactions(reader, fields, SHELL, transaction),
         invariants: invariants(
             reader,
-            fields.get(INVARIANTS.0).filter(|_| has_script(data_type)),
+            fields.get(INVARIANTS.0).filter(|_| !is_typed),
+            INVARIANTS,
             command,
         ),
     };
-    if is_typed && draft.places.contains_key(&Subject::Type) {
-        match_operations(reader, entry, draft);
-    }
     draft.workload.shell = Some(Shell { script, directory: directory(reader, fields) });
     set_defaults(fields, &mut draft.workload);
 }

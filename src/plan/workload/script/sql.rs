@@ -49,9 +49,9 @@ pub(super) fn read(reader: &Reader, fields: &Fields) -> Script {
     };
     Script {
         file: reader.source.name.clone(),
-        setup: setup(reader, fields.require(SETUP.0), sql),
+        setup: setup(reader, fields.require(SETUP.0), SETUP, sql),
         transactions: transactions(reader, fields, TRANSACTIONS, transaction),
-        invariants: invariants(reader, fields.require(INVARIANTS.0), sql),
+        invariants: invariants(reader, fields.require(INVARIANTS.0), INVARIANTS, sql),
     }
 }
 
