@@ -67,8 +67,7 @@ impl Ids {
 struct Attempt {
     client: ClientId,
     first: Option<Ids>,
-    /// `None` if exchanges are not collected.
-    exchanges: Option<Vec<Exchange>>,
+    exchanges: Vec<Exchange>,
 }
 
 tokio::task_local! {
@@ -79,31 +78,24 @@ fn with_attempt<T>(change: impl FnOnce(&mut Attempt) -> T) -> Option<T> {
     ATTEMPT.try_with(|attempt| change(&mut attempt.borrow_mut())).ok()
 }
 
-/// Runs one attempt of an operation, including its timeout. Returns its exchanges if it `collects` them.
-pub async fn attempt<T>(
-    ids: Ids,
-    collects: bool,
-    work: impl Future<Output = T>,
-) -> (T, Vec<Exchange>) {
-    let exchanges = collects.then(Vec::new);
-    let attempt = Attempt { client: ClientId(ids.client), first: Some(ids), exchanges };
-    let collected = || with_attempt(|it| it.exchanges.take()).flatten().unwrap_or_default();
+/// Runs one attempt of an operation, including its timeout. Also returns its exchanges.
+pub async fn attempt<T>(ids: Ids, work: impl Future<Output = T>) -> (T, Vec<Exchange>) {
+    let attempt = Attempt { client: ClientId(ids.client), first: Some(ids), exchanges: Vec::new() };
+    let collected = || with_attempt(|it| std::mem::take(&mut it.exchanges)).unwrap_or_default();
     ATTEMPT.scope(RefCell::new(attempt), async { (work.await, collected()) }).await
 }
 
 /// Notes a request before it is sent, so that one that times out is known too.
 pub fn sending(node: &Name, request: impl FnOnce() -> String) {
     with_attempt(|attempt| {
-        if let Some(exchanges) = &mut attempt.exchanges {
-            exchanges.push(Exchange { node: node.clone(), request: request(), response: None });
-        }
+        attempt.exchanges.push(Exchange { node: node.clone(), request: request(), response: None });
     });
 }
 
 /// Notes the response to the latest request.
 pub fn received(response: impl FnOnce() -> String) {
     with_attempt(|attempt| {
-        if let Some(latest) = attempt.exchanges.as_mut().and_then(|all| all.last_mut()) {
+        if let Some(latest) = attempt.exchanges.last_mut() {
             latest.response = Some(response());
         }
     });
@@ -116,7 +108,7 @@ mod tests {
     #[tokio::test]
     async fn only_the_first_request_of_each_attempt_repeats_its_ids() {
         let ids = Ids::fresh();
-        let run = || attempt(ids, false, async { [Ids::take(), Ids::take()] });
+        let run = || attempt(ids, async { [Ids::take(), Ids::take()] });
         let ([first, second], [retry, other]) = (run().await.0, run().await.0);
         assert_eq!([first, retry], [ids; 2]);
         assert_eq!(second.client, ids.client);
@@ -127,14 +119,13 @@ mod tests {
 
     #[tokio::test]
     async fn a_request_without_a_response_is_collected() {
-        let work = || async {
+        let work = async {
             sending(&"n1".into(), || "GET /k".into());
             received(|| "307".into());
             sending(&"n2".into(), || "GET /k".into());
         };
-        let ((), exchanges) = attempt(Ids::fresh(), true, work()).await;
+        let ((), exchanges) = attempt(Ids::fresh(), work).await;
         let responses = exchanges.iter().map(|it| (&*it.node, it.response.as_deref()));
         assert_eq!(Vec::from_iter(responses), [("n1", Some("307")), ("n2", None)]);
-        assert_eq!(attempt(Ids::fresh(), false, work()).await.1, []);
     }
 }

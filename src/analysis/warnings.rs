@@ -160,9 +160,9 @@ fn of_replicas(data: &RunData) -> Vec<String> {
         warnings.push("replicas were not inspected: only the leader serves reads.".into());
     } else if !answers.inspected && (holds || has_diverged) {
         let caveat = if holds { "" } else { " A node may have returned another node's data." };
-        warnings.push(format!(
-            "replicas were not inspected: the target has no `replica-read`.{caveat}"
-        ));
+        let owner = if data.plan.workload.shell.is_some() { "`shell`" } else { "the target" };
+        warnings
+            .push(format!("replicas were not inspected: {owner} has no `replica-read`.{caveat}"));
     }
     // Load-balanced reads of diverged replicas also agree by chance.
     if answers.repaired_by_reads > 0 && (answers.inspected || !has_diverged) {

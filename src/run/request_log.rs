@@ -117,7 +117,7 @@ mod tests {
                 exchange::received(|| text.to_string());
             }
         };
-        exchange::attempt(Ids::fresh(), true, work).now_or_never().unwrap().1
+        exchange::attempt(Ids::fresh(), work).now_or_never().unwrap().1
     }
 
     /// The lines for these operations of a client of n1, in a log that has `bytes` already.

@@ -275,7 +275,7 @@ for line in sys.stdin:
             let section = serde_json::json!({ "command": ECHO, "request-ids": is_wanted });
             let driver = ExternalDriver::new(&section, &cluster.settings).unwrap();
             let mut client = driver.connect(&cluster, &node).await.unwrap();
-            let (reply, _) = exchange::attempt(ids, false, client.request(&write)).await;
+            let (reply, _) = exchange::attempt(ids, client.request(&write)).await;
             let Reply::Fail(line) = reply else { panic!("{reply:?}") };
             let sent: Json = serde_json::from_str(&line).unwrap();
             for (field, id) in [("client-id", ids.client), ("request-id", ids.request)] {

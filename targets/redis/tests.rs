@@ -51,7 +51,7 @@ async fn ask(mut section: Json, ports: &[u16], f: Function) -> (Reply, Vec<Strin
     let driver = RedisDriver::new(&section, &cluster.settings).unwrap();
     let mut client = driver.connect(&cluster, &cluster.nodes[0]).await.unwrap();
     let request = Request { f, key: "k1".into(), value: 5.into() };
-    let (reply, sent) = exchange::attempt(Ids::fresh(), true, client.request(&request)).await;
+    let (reply, sent) = exchange::attempt(Ids::fresh(), client.request(&request)).await;
     let lines =
         sent.into_iter().map(|it| format!("{} {} {}", it.node, it.request, it.response.unwrap()));
     (reply, lines.collect())

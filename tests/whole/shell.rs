@@ -1,7 +1,7 @@
 //! Shell commands as operations. The files in `$SHARED` stand in for a store.
 
 use crate::scene::{Scene, Started};
-use crate::support::is_skipped;
+use crate::support::{is_skipped, run_as};
 
 const TARGET: &str =
     "nodes: 1\nstart: exec sleep 600\nwarm-up: 200ms\nready: { command: 'true', within: 30s }";
@@ -126,8 +126,11 @@ fn each_example_fails_and_its_control_passes() {
     ] {
         if !target.is_some_and(is_skipped) {
             let file = format!("{}/examples/questions/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
-            expect(&Scene::new(), &[&file], 1, &[]);
-            expect(&Scene::new(), &[&file, "--control"], 0, &[]);
+            for (flag, code) in [(None, 1), (Some("--control"), 0)] {
+                let scene = Scene::new();
+                let run = run_as(&scene.results(), [&*file].into_iter().chain(flag));
+                assert_eq!(run.exit, code, "{name}: {}", run.story());
+            }
         }
     }
 }

@@ -219,7 +219,7 @@ impl Beside {
         let sent = reads.to_send(request);
         let attempt = async || {
             let asked = self.ask_with(driver, process, &sent, long_wait.take());
-            let (reply, exchanges) = exchange::attempt(ids, true, asked).await;
+            let (reply, exchanges) = exchange::attempt(ids, asked).await;
             let (node, retry) = (&self.node.name, attempts.len());
             Attempt { node, request, retry, exchanges: &exchanges, reply: Some(&reply) }.show();
             attempts.push(exchanges);

@@ -98,8 +98,7 @@ impl<'a> Session<'a> {
             let reply = client.request(&request).await;
             (Some(client), reply)
         };
-        let (result, exchanges) =
-            exchange::attempt(Ids::fresh(), true, timeout(limit, asked)).await;
+        let (result, exchanges) = exchange::attempt(Ids::fresh(), timeout(limit, asked)).await;
         let (node, reply) = (&self.node.name, result.as_ref().ok().map(|(_, reply)| reply));
         Attempt { node, request: &request, retry: 0, exchanges: &exchanges, reply }.show();
         match result {

@@ -19,6 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::Commands;
 use super::client::ShellClient;
 use crate::run::clients::{ClientGroup, NodeClients};
+use crate::run::show_requests::Attempt;
 use crate::support::error::HarnessFault;
 use crate::support::progress::{Progress, Update};
 use crate::support::text;
@@ -227,9 +228,20 @@ impl<'a> Trial<'a> {
                 done => Err(done.and_then(|it| it.error).unwrap_or_default().to_string()),
             }
         } else {
-            let (mut client, request) = (self.client(node), request.clone());
+            let (mut client, request, name) =
+                (self.client(node), request.clone(), node.node.clone());
             let reply = async move {
-                exchange::attempt(Ids::next_of(id), false, client.request(&request)).await.0
+                let (reply, exchanges) =
+                    exchange::attempt(Ids::next_of(id), client.request(&request)).await;
+                Attempt {
+                    node: &name,
+                    request: &request,
+                    retry: 0,
+                    exchanges: &exchanges,
+                    reply: Some(&reply),
+                }
+                .show();
+                reply
             };
             execute(node, self.commands.plan.workload.timeout, reply).await
         };

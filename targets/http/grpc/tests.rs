@@ -229,7 +229,7 @@ async fn a_rejected_call_is_forwarded_and_reported() {
     store.section["leader"] = json!({ "status": 9, "contains": "not leader", "ask": "all" });
     let write =
         store.run(Function::Write, [Script::Status(9, "not leader"), Script::Ok(json!({}))]);
-    let (reply, exchanges) = exchange::attempt(Ids::fresh(), true, write).await;
+    let (reply, exchanges) = exchange::attempt(Ids::fresh(), write).await;
     assert_eq!(reply, Reply::Ok(Value::Nil));
     assert_eq!(exchanges[0].response.as_deref(), Some("FAILED_PRECONDITION not leader"));
     assert_eq!(exchanges[1].request, r#"kv.Store/Put {"key":"k","text":7}"#);

@@ -195,7 +195,7 @@ async fn a_forwarded_request_keeps_its_ids_and_is_reported_without_credentials()
     for (settings, client) in [(settings(), "3"), (own_name, "mine")] {
         let store = (HttpDriver::new(&section, &settings).unwrap(), cluster.clone());
         let ids = Ids { client: 3, request: 9 };
-        let (_, all) = exchange::attempt(ids, true, at_n2(&store, Function::Write)).await;
+        let (_, all) = exchange::attempt(ids, at_n2(&store, Function::Write)).await;
         let all = all.iter().map(|it| (&*it.node, &it.request, it.response.as_deref().unwrap()));
         let request = &format!("PUT /x [x-id: {client}-9] 7");
         assert_eq!(

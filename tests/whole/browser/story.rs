@@ -30,7 +30,8 @@ fn the_first_screen_shows_the_violation(tab: &mut Tab) {
         ["#story", "#why", "#marks .u-axis", "#violations", "body"].map(|it| bottom(tab, it));
     assert!(edges.is_sorted() && edges[0] <= 800.0 && edges[4] <= 2_500.0, "{edges:?}");
     assert!((3..=6).contains(&tab.count("#story label")));
-    assert_eq!(tab.count("svg.witness, table.steps, #history-diagram"), 1);
+    assert_eq!(tab.count("svg.witness, #history-diagram"), 1);
+    assert_eq!([tab.count("table.steps"), tab.count(".requests table.steps")], [1, 1]);
 }
 
 fn a_step_moves_the_picture_and_the_timeline(tab: &mut Tab) {
