@@ -43,6 +43,10 @@ impl WorkloadType for Commands {
         }
     }
 
+    fn unsupported_by(&self, _: &str) -> (String, &'static str) {
+        ("`type: shell` has no commands".into(), "add them in the field `shell`")
+    }
+
     async fn set_up(&self, setup: &Setup<'_>) -> Result<Prepared, SetupFailure> {
         let missing = || SetupFailure::Database("the plan has no commands".into());
         let requests = Requests::new(setup.script.ok_or_else(missing)?);

@@ -13,8 +13,6 @@ workloads:
   - { <<: *register, type: set }
   - { <<: *register, type: list-append }
   - { <<: *register, type: list-append, check: {} }
-  - { <<: *register, type: ids, shell: { generate: uuidgen } }
-  - { <<: *register, type: shell, shell: { sell: { run: ./sell } }, invariants: { empty: ./list } }
   - &sql
     <<: *register
     type: sql
@@ -28,6 +26,8 @@ workloads:
     transactions: { sell: { parameters: { free: 1..3 }, statements: [{ sql: SELECT id FROM seats }] } }
   - { <<: *sql, transactions: { sell: [{ sql: SELECT id FROM seats }] } }
   - { <<: *sql, transactions: { sell: [{ sql: SELECT 1, into: free }, { sql: SELECT id FROM seats }] } }
+  - { <<: *register, type: ids, shell: { generate: uuidgen } }
+  - { <<: *register, type: shell, shell: { sell: { run: ./sell } }, invariants: { empty: ./list } }
 phases:
   - { for: 1m }
   - {}

@@ -39,9 +39,7 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     let data_type = draft.workload.data_type;
     let is_typed = !data_type.features().own_fields.contains(&SHELL.0);
     let Some(entry) = fields.get(SHELL.0) else {
-        if !is_typed {
-            fields.require(SHELL.0);
-        } else if let Some(entry) = fields.get(WORKDIR.0) {
+        if let Some(entry) = fields.get(WORKDIR.0) {
             reader.refuse(&entry.key_bytes, "`workdir` requires `shell`", "remove it");
         }
         return;

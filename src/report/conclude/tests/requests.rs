@@ -59,7 +59,8 @@ fn a_counterexample_shows_the_promise_and_every_attempt_as_text() {
         "n1: PUT /k -> no response",
         "(3 more requests not recorded)",
         "retry 2, n1: PUT /k -> 201",
-        "-> 200 <img> [2J 字",
+        "-> 200 <img> [2J",
+        "字…",
         "6,000 retries of 3,000 indeterminate writes",
     ] {
         assert!(terminal.contains(part), "{part}: {terminal}");
