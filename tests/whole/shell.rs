@@ -55,7 +55,8 @@ shell:
     run: TAKE "$SHARED/$seat" || exit $REFUSED; echo "seat=$seat" >> "$SHARED/booked"
 invariants:
   once: sort "$SHARED/booked" | uniq -d"#;
-    let fails_later = r#"; [ "$(wc -l < "$SHARED/booked")" -lt 3 ] || { echo down; exit 1; }"#;
+    // Only the two checks of the trial succeed. A later success would involve `recovers` too.
+    let fails_later = r#"; mkdir "$SHARED/a" || mkdir "$SHARED/b" || { echo down; exit 1; }"#;
     for (take, end, code, text) in [
         ("mkdir", "", 0, "commands succeeded"),
         ("mkdir -p", "", 1, "once printed"),
