@@ -11,6 +11,9 @@ use anyhow::{Context, Result};
 use super::host_paths::is_in_path;
 use super::{encoding, python};
 
+/// The extensions of languages that name files only in strings, so that an identifier is no file.
+const QUOTING: [&str; 7] = ["cjs", "js", "lua", "mjs", "php", "rb", "ts"];
+
 pub struct File {
     pub content: Vec<u8>,
     /// The permissions of the original, if it is a copy.
@@ -116,14 +119,18 @@ impl Files {
         let directory = path.parent().unwrap_or(path);
         let extension = path.extension().filter(|it| *it != "yaml" && *it != "yml");
         let text = text.replace(&format!("{}/", root.from.display()), "./");
-        let is_python = extension.is_some_and(|it| it == "py");
+        let interpreter = text.lines().next().filter(|it| it.starts_with("#!")).unwrap_or_default();
+        let is_python = extension.is_some_and(|it| it == "py") || interpreter.contains("python");
+        let has_identifiers =
+            is_python || extension.is_some_and(|it| QUOTING.iter().any(|name| it == *name));
         let mut files = if is_python { python::imported(directory, &text) } else { Vec::new() };
-        let words = text.split(|letter| !is_in_path(letter)).chain(after_variables(&text));
-        for word in BTreeSet::from_iter(words) {
+        let quoted = has_identifiers.then(|| BTreeSet::from_iter(strings(&text).flat_map(words)));
+        for word in BTreeSet::from_iter(words(&text)) {
             let named = directory.join(word.trim_start_matches('/'));
             let Some(named) = normalized(&named) else { continue };
-            files.extend(extension.map(|extension| named.with_extension(extension)));
-            files.push(named);
+            let is_code = quoted.as_ref().is_some_and(|it| !it.contains(word));
+            files.extend(extension.filter(|_| !is_code).map(|it| named.with_extension(it)));
+            files.extend((!is_code || word.contains(['.', '/'])).then_some(named));
         }
         files.retain(|file| is_visible(file) && root.from.join(file).is_file());
         files.iter().try_for_each(|file| self.copy(root, file))
@@ -142,6 +149,17 @@ impl Files {
         }
         Ok(())
     }
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter| !is_in_path(letter)).chain(after_variables(text))
+}
+
+/// What may be string literals. Each kind of quote is paired separately, so that an apostrophe hides nothing.
+fn strings(text: &str) -> impl Iterator<Item = &str> {
+    let short = text.lines().flat_map(|line| ["\"", "'"].map(|quote| line.split(quote)));
+    let long = ["\"\"\"", "'''", "`"].map(|quote| text.split(quote));
+    short.chain(long).flat_map(|parts| parts.skip(1).step_by(2))
 }
 
 /// The `/FILE` of each `$NAME/FILE`. The variable may hold the directory of the script.
@@ -212,5 +230,28 @@ mod tests {
         assert!(files.by_path.contains_key(Path::new("t/data/db")));
         assert!(root.below(&root.from.join("bin/../t.yaml")).is_ok());
         assert!(root.below(&root.from.join("bin/../../outside")).is_err());
+    }
+
+    #[test]
+    fn an_identifier_names_no_file() {
+        let (directory, mut project) = (tempfile::tempdir().unwrap(), Files::default());
+        for name in ["R", "q.py", "q.js", "wire.py", "wire.js", "schema"] {
+            project.add(name, String::new());
+        }
+        project.write(directory.path()).unwrap();
+        let root = Root { from: directory.path().into(), to: PathBuf::new() };
+        for (name, text, module) in [
+            ("a.py", "import wire # it's\nR = q.get(q, open('schema'))", "wire.py"),
+            ("a", "#!/usr/bin/python3\nimport wire\nR = run(\"\"\"\ncat schema\"\"\")", "wire.py"),
+            ("a.js", "const R = require('./wire'); q.read(`schema`)", "wire.js"),
+        ] {
+            let mut files = Files::default();
+            files.copy_named(&root, name.as_ref(), text).unwrap();
+            assert_eq!(
+                Vec::from_iter(files.by_path.keys()),
+                ["schema", module].map(Path::new),
+                "{text}"
+            );
+        }
     }
 }

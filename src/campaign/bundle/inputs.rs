@@ -25,8 +25,6 @@ use crate::variables::{PROJECT_NAME, host_path};
 
 pub(super) const WORKLOAD: &str = "workload.yaml";
 pub(super) const RECIPES: &str = "built-in";
-/// The working directory of `shell` commands.
-const SHELL: &str = "workdir";
 
 /// How the configuration in which the workload passes differs from that of the run.
 #[derive(Debug, Default)]
@@ -244,12 +242,12 @@ impl Bundle {
     fn add_shell(&mut self, plan: &RunSpec) -> Result<Vec<Root>> {
         let mut roots = Vec::new();
         for shell in plan.workload.each().into_iter().filter_map(|it| it.shell) {
-            let root = Root { from: shell.directory.clone(), to: SHELL.into() };
+            let root = Root { from: shell.directory.clone(), to: workdir(plan, &shell.directory) };
             shell
                 .all()
                 .try_for_each(|(_, it)| self.files.copy_named(&root, "".as_ref(), &it.text))?;
             // The directory must exist even if they name no file.
-            self.files.add(format!("{SHELL}/.keep"), String::new());
+            self.files.add(root.to.join(".keep"), String::new());
             roots.push(root);
         }
         Ok(roots)
@@ -302,7 +300,9 @@ impl Bundle {
     fn workload(&mut self, plan: &RunSpec, control: Option<&Control>) -> String {
         let mut workload =
             WorkloadSpec { phases: plan.workload.as_written().phases, ..plan.workload.clone() };
-        workload.change_each(|it| it.shell.iter_mut().for_each(|it| it.directory = SHELL.into()));
+        workload.change_each(|it| {
+            it.shell.iter_mut().for_each(|it| it.directory = workdir(plan, &it.directory))
+        });
         let mut text = workload_yaml(&workload, &self.target, &settings_for_file(plan), "")
             .trim_start()
             .to_string();
@@ -362,6 +362,15 @@ fn directory_name<'p>(plan: &'p RunSpec, directory: &Path) -> &'p str {
     let project =
         origins.find(|it| it.directory == directory).and_then(|it| it.fixed.get(PROJECT_NAME));
     project.unwrap_or(&plan.target.name)
+}
+
+/// The place of a working directory of `shell` commands. Those of several workloads may have equal file names.
+fn workdir(plan: &RunSpec, directory: &Path) -> PathBuf {
+    let mut shells = plan.workload.each().into_iter().filter_map(|it| it.shell);
+    match shells.position(|it| it.directory == directory) {
+        Some(position @ 1..) => format!("workdir-{}", position + 1).into(),
+        _ => "workdir".into(),
+    }
 }
 
 fn host_paths(text: &str) -> BTreeSet<String> {

@@ -387,3 +387,22 @@ fn a_proto_file_is_bundled_with_its_imports() {
     let bundle = Planted::new(&project, true, String::from).bundle(&[], false).unwrap();
     assert!(bundle.files.by_path.contains_key(Path::new("store/api/item.proto")));
 }
+
+#[test]
+fn each_working_directory_keeps_its_own_files() {
+    const WORKLOADS: &str = "phases: [healthy: 1s]\nworkloads:\n  \
+        a: { type: ids, workdir: a, shell: { generate: sh next $KEY } }\n  \
+        b: { type: ids, workdir: b, shell: { generate: sh next $KEY } }";
+    let files = &[
+        ("store.yaml", "nodes: 1\nstart: exec store"),
+        ("w.yaml", WORKLOADS),
+        ("a/next", "date"),
+        ("b/next", "uuidgen"),
+    ];
+    let project = Project { files, config: &[], command: &[] };
+    let bundle = Planted::new(&project, false, String::from).bundle(&[], false).unwrap();
+    let [a, b, workload] =
+        ["workdir/next", "workdir-2/next", "workload.yaml"].map(|it| texts(&bundle)[Path::new(it)]);
+    assert_eq!([a, b], ["date", "uuidgen"]);
+    assert!(workload.contains("workdir-2"), "{workload}");
+}
