@@ -1,5 +1,7 @@
 //! Finds the secrets that follow a word: in flags, the options of clients, Redis lines and SQL.
 
+use std::collections::BTreeSet;
+
 use super::names::{is_among, is_in_name, is_secret_name, is_switch_name, named};
 use super::scan::{Dialect, lines, quoted};
 use super::values::{self, Found, Grade, is_generated};
@@ -44,6 +46,40 @@ struct Word<'t> {
 type InWord = (usize, Found);
 
 pub(super) fn find(text: &str, dialect: Dialect) -> Vec<Found> {
+    let mut found = in_lines(text, dialect);
+    // A `>` may end a prompt or start an ACL rule, so the text is scanned both ways.
+    if dialect == Dialect::Shell
+        && let Some(text) = without_redirections(text)
+    {
+        let known = BTreeSet::from_iter(found.iter().map(|it| it.range.start));
+        found.extend(
+            in_lines(&text, dialect).into_iter().filter(|it| !known.contains(&it.range.start)),
+        );
+    }
+    found
+}
+
+/// The text with spaces in place of its redirections, after which arguments can continue. `None` if it has none.
+fn without_redirections(text: &str) -> Option<String> {
+    let mut result = None;
+    for (at, _) in text.match_indices(['<', '>']) {
+        let before = text[..at].trim_end_matches(|it: char| it.is_ascii_digit() || it == '&');
+        if !before.ends_with([' ', '\t']) {
+            continue;
+        }
+        let rest = text[at..].trim_start_matches(['<', '>', '&']);
+        let (file, length) = next_word(rest.lines().next().unwrap_or_default(), Dialect::Shell);
+        // `<name>` is a placeholder or a tag.
+        if !file.text.contains('>') {
+            let range = before.len()..text.len() - rest.len() + length;
+            let spaces = " ".repeat(range.len());
+            result.get_or_insert_with(|| text.to_string()).replace_range(range, &spaces);
+        }
+    }
+    result
+}
+
+fn in_lines(text: &str, dialect: Dialect) -> Vec<Found> {
     let (mut found, mut words) = (Vec::new(), Vec::new());
     let mut lines = lines(text).peekable();
     while let Some((start, line)) = lines.next() {

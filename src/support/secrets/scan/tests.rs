@@ -85,6 +85,8 @@ id=$(redis-cli -h n1 -a «redis» ping) && redis-cli config set requirepass «re
 sh -c "redis-cli auth app «redis»"; printf 'requirepass «a»\nport 1\n'
 mysql -u root -p«password» shop -e "CREATE USER a IDENTIFIED BY '«a»'"; mariadb -p'«b c»'; mysql -p shop
 curl -fsSu app:«hush» localhost
+curl >/dev/null -u app:«a» x; curl 2>&1 < "my file" -u app:«b» x; redis-cli &>> log -a «c» ping
+curl x >/dev/null; id -u app:staff
 curl -u app:«app» -H 'Authorization: Bearer «abc»' -d "{\"password\":\"«x y»\"}"
 post "{\"password\":«4711»}" "{\"password\":«4711»,\"user\":\"app\"}"
 etcdctl --user=root:«root» user add app:«app»; rabbitmqctl add_user app «app»
