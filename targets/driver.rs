@@ -30,6 +30,8 @@ pub const SHADOWED: &str = "shadowed condition: ";
 
 /// Prefix of a [`Reply::Broken`] for an operation that needs a command which the server does not have.
 pub const UNSUPPORTED: &str = "not supported: ";
+/// Prefix of a [`Reply::Broken`] for a target file that does not match the server's API.
+pub const INVALID_TARGET: &str = "invalid target: ";
 
 /// A setting for the external and redis drivers, which is present if the target has `primary: false`.
 pub const NO_PRIMARY: &str = "splitbrain.no-primary";

@@ -3,7 +3,7 @@
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::{Name, Operation, Outcome};
+use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
 use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_checkers::partition::Partition;
 
@@ -12,6 +12,7 @@ use super::replicas::{Cause, Replicas};
 use super::requests::Retries;
 use super::restart_loops::restart_loops;
 use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
+use crate::drivers::errors::is_not_leader;
 use crate::faults::fault_names;
 use crate::support::text;
 use crate::workload::shell::UNREADABLE;
@@ -68,6 +69,27 @@ fn unjudged_output(data: &RunData) -> Option<String> {
              report a violation, print it and exit with 0."
         ),
         None => format!("{count} of the results could not be checked. The first was {first}."),
+    })
+}
+
+/// For a leader-only store whose target could make the clients find the leader.
+fn unforwarded_requests(data: &RunData) -> Option<String> {
+    let target = &data.plan.target;
+    let field = target
+        .has_driver("redis")
+        .then_some("not-leader")
+        .or(target.has_request_templates().then_some("leader"))?;
+    let first_fault = data.partitions.first().map_or(Time::MAX, |it| it.commanded);
+    let healthy = data.history.operations.iter().take_while(|it| it.invoke < first_fault);
+    let mut errors =
+        healthy.filter(|it| it.f == Function::Read).filter_map(|it| it.error.as_deref());
+    let is_unset = data.plan.workload.shell.is_none() && target.driver_config.get(field).is_none();
+    (is_unset && errors.any(is_not_leader)).then(|| {
+        format!(
+            "followers rejected their clients' requests. To send those to the leader, describe the \
+             rejection in `{field}` of the target's `{}` section.",
+            target.driver_name()
+        )
     })
 }
 
@@ -158,6 +180,7 @@ fn of_replicas(data: &RunData) -> Vec<String> {
     warnings.extend(unjudged_heals(data, &answers.unjudged).filter(|_| holds));
     if answers.leader_only {
         warnings.push("replicas were not inspected: only the leader serves reads.".into());
+        warnings.extend(unforwarded_requests(data));
     } else if !answers.inspected && (holds || has_diverged) {
         let caveat = if holds { "" } else { " A node may have returned another node's data." };
         let owner = if data.plan.workload.shell.is_some() { "`shell`" } else { "the target" };

@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use splitbrain_targets::driver::UNSUPPORTED;
+use splitbrain_targets::driver::{INVALID_TARGET, UNSUPPORTED};
 
 /// A harness error. Each message says what happened, where, and what to look at.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -36,6 +36,7 @@ fn driver_broken(node: &str, operation: &str, why: &str) -> String {
              without it. Built-in ones adapt to the target's `operations`, such as `[read, write]`. \
              `splitbrain driver-test TARGET` shows what is supported"
         ),
+        None if why.starts_with(INVALID_TARGET) => format!("{node}: {why}"),
         None => format!(
             "the external driver at {node} failed during {operation}: {why}\nThe run has no result. \
              Check the driver with `splitbrain driver-test TARGET`"

@@ -16,7 +16,7 @@ use super::operation::{Operation, is_sendable};
 use super::session::Opened;
 use super::template::{Arguments, address_of};
 use super::typed::OfType;
-use crate::driver::{Client, Cluster, NOT_LEADER, Node, Reply, Request};
+use crate::driver::{Client, Cluster, INVALID_TARGET, NOT_LEADER, Node, Reply, Request};
 use crate::exchange::Ids;
 use crate::text::value_text;
 use crate::types::told;
@@ -127,6 +127,7 @@ impl HttpClient {
         let (leader, mut node) = (described.leader.as_ref(), self.node.clone());
         let mut rejection = match self.ask(operation, leader, &node, request, ids).await {
             Came::Reply(reply) => return reply,
+            Came::Unsent(why) if why.starts_with(INVALID_TARGET) => return Reply::Broken(why),
             Came::Unsent(why) => return Reply::Fail(why),
             Came::Elsewhere(answer) => (node.name.clone(), answer),
         };
@@ -187,6 +188,7 @@ impl HttpClient {
         };
         let failed = |before: &str, unknown| match unknown {
             Unknown::Elsewhere(answer) => Came::Elsewhere(answer),
+            Unknown::Failed(text) if text.starts_with(INVALID_TARGET) => Came::Unsent(text),
             Unknown::Failed(text) => Came::Reply(Reply::Fail(format!("{before}: {text}"))),
         };
         let has_registers = Arc::ptr_eq(&self.of_type, &self.described.registers);

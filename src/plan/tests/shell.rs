@@ -134,3 +134,14 @@ fn an_argument_that_no_command_mentions_gets_a_warning() {
         assert!(warning.map_or(text.is_empty(), |it| text.contains(it)), "{fields}: {text}");
     }
 }
+
+#[test]
+fn retries_of_an_external_driver_get_a_warning_unless_it_takes_ids() {
+    for has_ids in [false, true] {
+        let mut plan = plan("type: register\nretries: 1");
+        plan.target.driver = Some("external".into());
+        plan.target.driver_config = serde_json::json!({ "request-ids": has_ids });
+        let text = limit_warnings(&plan).concat();
+        assert_eq!(text.contains("Set `request-ids: true`"), !has_ids, "{text}");
+    }
+}

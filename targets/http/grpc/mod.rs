@@ -23,6 +23,7 @@ pub use self::descriptors::proto_files;
 use super::condition::Answer;
 use super::pool::NoAnswer;
 use super::protocol::{Protocol, split_method};
+use crate::driver::INVALID_TARGET;
 use crate::login::Login;
 use crate::section::{Mistake, Section};
 
@@ -111,7 +112,7 @@ impl Transport {
         let reflected = server.descriptors(services).await?;
         match &validate::section(section, &reflected)[..] {
             [] => Ok(descriptors.get_or_init(|| reflected)),
-            errors => Err(format!("invalid `grpc` section: {}", crate::mistakes_text(errors))),
+            errors => Err(format!("{INVALID_TARGET}in `grpc`, {}", crate::mistakes_text(errors))),
         }
     }
 }

@@ -10,7 +10,10 @@ use prost_reflect::prost_types::FileDescriptorProto;
 
 use super::channel::{Channel, Failure};
 use super::descriptors::{Files, link, missing_imports};
+use crate::driver::INVALID_TARGET;
 use crate::http::protocol::GRPC_STATUSES;
+
+const FAILED: &str = "server reflection failed, so set `proto` to the service's .proto file";
 
 #[derive(Message)]
 pub struct Request {
@@ -48,7 +51,7 @@ impl Server<'_> {
                 self.ask(Request { file_containing_symbol, file_by_filename: None }).await?;
             if found.is_empty() {
                 return Err(format!(
-                    "server reflection finds no service `{service}`. Use its full name, as in \
+                    "{INVALID_TARGET}server reflection finds no service `{service}`. Use its full name, as in \
                      package.Service/Method, or set `proto`"
                 ));
             }
@@ -68,7 +71,7 @@ impl Server<'_> {
 
     /// The method is a stream, but with a single request it works like a unary call.
     async fn ask(&self, request: Request) -> Result<Files, String> {
-        let (request, mut reason) = (request.encode_to_vec(), String::new());
+        let (request, mut reason) = (request.encode_to_vec(), None);
         for version in ["v1", "v1alpha"] {
             let method = format!("grpc.reflection.{version}.ServerReflection/ServerReflectionInfo");
             let call = self.channel.call(self.address, &method, self.metadata.clone(), &request);
@@ -80,15 +83,16 @@ impl Server<'_> {
                 }
                 Err(Failure { code, message }) => match GRPC_STATUSES[usize::from(code)] {
                     "NOT_FOUND" => return Ok(Files::new()),
-                    "UNIMPLEMENTED" if !reason.is_empty() => {}
-                    status => reason = format!("{status} {message}"),
+                    "UNIMPLEMENTED" => {}
+                    status => reason = Some(format!("{status} {message}")),
                 },
             }
         }
-        Err(unusable(reason))
+        // A server that is starting may recover from any other status.
+        Err(reason.map_or_else(|| unusable("UNIMPLEMENTED"), |it| format!("{FAILED}: {it}")))
     }
 }
 
 fn unusable(reason: impl std::fmt::Display) -> String {
-    format!("server reflection failed, so set `proto` to the service's .proto file: {reason}")
+    format!("{INVALID_TARGET}{FAILED}: {reason}")
 }

@@ -252,6 +252,7 @@ async fn reflection_replaces_the_proto_file_and_its_validation() {
         store.section["read"]["value"]["pointer"] = pointer.into();
         let reply = store.run(Function::Read, [Script::Ok(json!({ "number": 3 }))]).await;
         assert!(format!("{reply:?}").contains(expected), "{reply:?}");
+        assert!(matches!(reply, Reply::Ok(_) | Reply::Broken(_)), "{reply:?}");
     }
 }
 

@@ -11,8 +11,6 @@ use crate::workload::shell::{mentions, operations_of};
 /// Clients that exit with 0 after an error response, unless they get this short option or this long one.
 const LENIENT: [(&str, char, &str); 3] =
     [("curl", 'f', "--fail"), ("redis-cli", 'e', "-e"), ("valkey-cli", 'e', "-e")];
-/// The drivers that can send the ID of a request.
-const WITH_IDS: [&str; 3] = ["http", "grpc", "external"];
 
 pub(super) fn warnings(plan: &RunSpec) -> impl Iterator<Item = String> {
     let shell = plan.workload.shell.as_ref();
@@ -61,7 +59,10 @@ fn retries(RunSpec { workload, target, .. }: &RunSpec) -> Option<String> {
         |it: &FaultSpec| it.options.value("lost-responses").is_some() && it.names_clients(&nodes);
     let has_ids = workload.shell.is_some()
         || workload.sql.is_some()
-        || WITH_IDS.contains(&target.driver_name());
+        || target.has_request_templates()
+        || target.driver_config["request-ids"] == true;
+    let advice =
+        if target.has_driver("external") { ". Set `request-ids: true` in `external`" } else { "" };
     match workload.load.retries {
         0 if workload.clients > 0 && workload.faults().any(loses) => Some(
             "responses are lost, but the clients do not retry, so the run cannot show that a retry \
@@ -69,7 +70,7 @@ fn retries(RunSpec { workload, target, .. }: &RunSpec) -> Option<String> {
                 .into(),
         ),
         1.. if !has_ids => Some(format!(
-            "the {} driver sends no request ID, so a retry can take effect twice and fail the run",
+            "the {} driver sends no request ID, so a retry can take effect twice and fail the run{advice}",
             target.driver_name()
         )),
         _ => None,
