@@ -68,6 +68,7 @@ struct Attempt {
     client: ClientId,
     first: Option<Ids>,
     exchanges: Vec<Exchange>,
+    has_texts: bool,
 }
 
 tokio::task_local! {
@@ -80,22 +81,35 @@ fn with_attempt<T>(change: impl FnOnce(&mut Attempt) -> T) -> Option<T> {
 
 /// Runs one attempt of an operation, including its timeout. Also returns its exchanges.
 pub async fn attempt<T>(ids: Ids, work: impl Future<Output = T>) -> (T, Vec<Exchange>) {
-    let attempt = Attempt { client: ClientId(ids.client), first: Some(ids), exchanges: Vec::new() };
+    let attempt = Attempt {
+        client: ClientId(ids.client),
+        first: Some(ids),
+        exchanges: Vec::new(),
+        has_texts: true,
+    };
     let collected = || with_attempt(|it| std::mem::take(&mut it.exchanges)).unwrap_or_default();
     ATTEMPT.scope(RefCell::new(attempt), async { (work.await, collected()) }).await
+}
+
+/// Makes the further exchanges of this attempt name only their nodes, which saves formatting their texts.
+pub fn omit_texts() {
+    with_attempt(|attempt| attempt.has_texts = false);
 }
 
 /// Notes a request before it is sent, so that one that times out is known too.
 pub fn sending(node: &Name, request: impl FnOnce() -> String) {
     with_attempt(|attempt| {
-        attempt.exchanges.push(Exchange { node: node.clone(), request: request(), response: None });
+        let request = if attempt.has_texts { request() } else { String::new() };
+        attempt.exchanges.push(Exchange { node: node.clone(), request, response: None });
     });
 }
 
 /// Notes the response to the latest request.
 pub fn received(response: impl FnOnce() -> String) {
     with_attempt(|attempt| {
-        if let Some(latest) = attempt.exchanges.last_mut() {
+        if attempt.has_texts
+            && let Some(latest) = attempt.exchanges.last_mut()
+        {
             latest.response = Some(response());
         }
     });
@@ -127,5 +141,15 @@ mod tests {
         let ((), exchanges) = attempt(Ids::fresh(), work).await;
         let responses = exchanges.iter().map(|it| (&*it.node, it.response.as_deref()));
         assert_eq!(Vec::from_iter(responses), [("n1", Some("307")), ("n2", None)]);
+    }
+
+    #[tokio::test]
+    async fn omitted_texts_are_not_formatted() {
+        let work = async {
+            omit_texts();
+            sending(&"n2".into(), || unreachable!());
+            received(|| unreachable!());
+        };
+        assert_eq!(&*attempt(Ids::fresh(), work).await.1[0].node, "n2");
     }
 }

@@ -64,7 +64,8 @@ pub mod shell;
 mod sources;
 pub mod sql;
 pub mod tables;
-mod text;
+#[doc(hidden)]
+pub mod text;
 pub mod tools;
 pub mod transaction;
 pub mod types;

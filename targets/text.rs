@@ -1,5 +1,6 @@
 //! Values as the text that databases without types store.
 
+use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
 
 use crate::driver::Reply;
@@ -9,6 +10,22 @@ pub fn text_value(text: &str) -> Value {
     match text.parse::<i64>() {
         Ok(number) if number.to_string() == text => Value::Int(number),
         _ => Value::Text(text.into()),
+    }
+}
+
+/// `None` if it has an object, or a number that is no `i64`.
+pub fn json_value(json: &Json, of_string: fn(&str) -> Value) -> Option<Value> {
+    match json {
+        Json::Null => Some(Value::Nil),
+        Json::Bool(truth) => Some(Value::Bool(*truth)),
+        Json::Number(number) => number.as_i64().map(Value::Int),
+        Json::String(text) => Some(of_string(text)),
+        Json::Array(items) => items
+            .iter()
+            .map(|it| json_value(it, of_string))
+            .collect::<Option<Vec<_>>>()
+            .map(Value::list),
+        Json::Object(_) => None,
     }
 }
 

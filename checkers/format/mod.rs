@@ -82,7 +82,7 @@ pub(crate) use results::is_acknowledgement;
 pub use stream::{Assembler, PackedReading, Rejection, Stream};
 pub use suggestion::suggest_flags;
 pub use text::without_mark;
-pub use write::{write_content, write_event, write_history, write_place};
+pub use write::{write_content, write_event, write_history, write_place, write_string};
 
 /// A format of recorded histories.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]

@@ -128,6 +128,12 @@ fn write_value(value: &Value, out: &mut Vec<u8>) {
     }
 }
 
+/// Appends a JSON string. It is not generic, so unoptimised callers get this crate's optimised code.
+#[doc(hidden)]
+pub fn write_string(text: &str, out: &mut Vec<u8>) {
+    json(out, text);
+}
+
 /// Appends a number, a truth value or a string; that cannot fail.
 fn json<T: serde::Serialize + ?Sized>(out: &mut Vec<u8>, scalar: &T) {
     serde_json::to_writer(out, scalar).expect("memory takes every scalar");

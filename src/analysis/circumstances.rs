@@ -59,7 +59,7 @@ impl RunData {
 /// A wrong sum does not identify the write that took effect twice, so the first retried one stands for all.
 /// A counterexample that read a list has the write of its element already.
 fn add_retried_write(witness: &mut Witness, history: &History, requests: &Requests) {
-    let is_retried = |it: &Operation| requests.of(it).is_some_and(|it| it.retries > 0);
+    let is_retried = |it: &Operation| requests.retries(it) > 0;
     let Some(last) = witness.operations.iter().max_by_key(|it| end(it)) else { return };
     if common_key(witness).is_none()
         || matches!(last.output, Value::List(_))
@@ -217,7 +217,7 @@ mod tests {
             let operations = vec![history.operations[2].clone()];
             let mut witness =
                 Witness { sentence: String::new(), operations, arrows: Vec::new(), instead: None };
-            add_retried_write(&mut witness, &history, &Requests::new(vec![record], &history));
+            add_retried_write(&mut witness, &history, &Requests::new([record]));
             witness.operations.len()
         };
         assert_eq!([0, 1, 3].map(shown), [2, 1, 1]);

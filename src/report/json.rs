@@ -17,7 +17,7 @@ struct FindingEntry<'a> {
     result: &'a CheckResult,
     /// Of the operations of its counterexample, as the reports show it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    requests: Vec<&'a RequestRecord>,
+    requests: Vec<RequestRecord>,
 }
 
 /// The content of `verdict.json`: the verdict with all that it rests on but the findings.

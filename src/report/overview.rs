@@ -405,8 +405,9 @@ fn operation_rows(recording: &Recording<'_>, witness: &Witness) -> Vec<Operation
             (Outcome::Ok, _) => (description.in_one_line(), "ok".into()),
             _ => (description.request, description.response),
         };
-        let record = recording.run.and_then(|run| run.diagnosis.requests.of(operation));
-        if let Some(retries @ 1..) = record.map(|it| it.retries) {
+        if let Some(retries @ 1..) =
+            recording.run.map(|run| run.diagnosis.requests.retries(operation))
+        {
             response = format!("{response}, {}", text::count(retries, "retry", "retries"));
         }
         OperationRow {

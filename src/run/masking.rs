@@ -1,9 +1,10 @@
 //! Masks secrets in what drivers report: their requests, their errors and their logs.
 
 use std::fs::{self, File};
+use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use serde_json::Value as Json;
 use splitbrain_checkers::response::Response;
@@ -55,6 +56,12 @@ fn add_literals(secrets: &mut Secrets, name: &str, text: &str) {
 pub(super) fn mask_error(secrets: &Secrets, error: &str) -> String {
     let tag = Response::tag(error).map_or("", |(tag, _)| tag);
     format!("{tag}{}", secrets.mask_text(&error[tag.len()..]))
+}
+
+/// Adds a keyed hash to the `masked` form of an ID with a secret, so that different IDs stay different.
+pub(super) fn distinct_mask(id: &str, masked: String) -> String {
+    static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    if masked == id { masked } else { format!("{masked}#{:016x}", KEY.hash_one(id)) }
 }
 
 /// Rewrites the files under a directory, which may be missing. External drivers write their logs directly.
@@ -128,5 +135,14 @@ mod tests {
         fs::write(&log, "token hush\n".repeat(9_000)).unwrap();
         mask_logs(&secret("hush"), folder.path()).unwrap();
         assert_eq!(fs::read_to_string(log).unwrap(), "token ***\n".repeat(9_000));
+    }
+
+    #[test]
+    fn masked_ids_are_equal_only_if_the_ids_are() {
+        let secrets = secret("1234\n5678");
+        let [one, same, other, plain] = ["k-1234", "k-1234", "k-5678", "k-9"]
+            .map(|id| distinct_mask(id, secrets.mask_text(id)));
+        assert!(one.starts_with("k-***#") && one == same && one != other, "{one} {other}");
+        assert_eq!(plain, "k-9");
     }
 }

@@ -128,12 +128,20 @@ impl Recorder {
         self.record_indexed(entry).map(|(_, time)| time)
     }
 
+    pub(super) fn keeps_exchanges(&self) -> bool {
+        self.requests.get().is_some_and(RequestLog::keeps_exchanges)
+    }
+
     pub(super) fn record_requests(&self, sent: &Sent<'_>) -> io::Result<()> {
         self.requests.get().map_or(Ok(()), |log| log.append(sent))
     }
 
     /// As [`record`](Self::record), and also returns the event's index.
     pub(super) fn record_indexed(&self, entry: Entry) -> io::Result<(u64, Time)> {
+        // These include `end`, after which the analysis reads the requests.
+        if let (Process::Nemesis, Some(requests)) = (&entry.process, self.requests.get()) {
+            requests.flush()?;
+        }
         // What others wait for is as little as can be: whatever does not depend on the place in the
         // file is written down before.
         let mut content = Vec::with_capacity(256);

@@ -1,12 +1,13 @@
 //! `--show-requests`: prints each attempt on standard error when it ends. Like logging, it is set up once for
 //! the process.
 
+use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use splitbrain_checkers::history::{MISMATCH, Value};
 use splitbrain_targets::driver::{Reply, Request};
-use splitbrain_targets::exchange::Exchange;
+use splitbrain_targets::exchange::{self, Exchange, Ids};
 
 use crate::support::screen::say;
 use crate::support::secrets::Secrets;
@@ -37,42 +38,59 @@ pub(super) struct Attempt<'a> {
     pub request: &'a Request,
     /// 0 in the first attempt.
     pub retry: usize,
-    pub exchanges: &'a [Exchange],
-    /// `None` after a timeout.
-    pub reply: Option<&'a Reply>,
+    pub ids: Ids,
 }
 
 impl Attempt<'_> {
-    pub fn show(&self) {
-        let Some(secrets) = SECRETS.get() else { return };
+    /// Awaits the `work` in the attempt's context, and prints it if that is enabled. The exchanges have texts
+    /// if it `is_stored` or printed. A driver's future is large, and pinning saves copying it.
+    pub async fn run(
+        self,
+        is_stored: bool,
+        work: Pin<&mut impl Future<Output = Reply>>,
+    ) -> (Reply, Vec<Exchange>) {
+        let secrets = SECRETS.get();
+        let work = async {
+            if !is_stored && secrets.is_none() {
+                exchange::omit_texts();
+            }
+            work.await
+        };
+        let (reply, exchanges) = exchange::attempt(self.ids, work).await;
+        if let Some(secrets) = secrets {
+            self.show(&reply, &exchanges, secrets);
+        }
+        (reply, exchanges)
+    }
+
+    fn show(&self, reply: &Reply, exchanges: &[Exchange], secrets: &Secrets) {
         // A failure may precede the first request, but a success cannot.
-        if matches!(self.reply, Some(Reply::Ok(_)))
+        if matches!(reply, Reply::Ok(_))
             && !HAS_SUCCEEDED.swap(true, Ordering::Relaxed)
-            && self.exchanges.is_empty()
+            && exchanges.is_empty()
         {
             say(
                 "splitbrain: the target's driver does not report its requests, so only its operations are shown",
             );
         }
-        say(self.lines(secrets).join("\n"));
+        say(self.lines(reply, exchanges, secrets).join("\n"));
     }
 
-    fn lines(&self, secrets: &Secrets) -> Vec<String> {
+    fn lines(&self, reply: &Reply, exchanges: &[Exchange], secrets: &Secrets) -> Vec<String> {
         let Request { f, key, value } = self.request;
         let value = if *value == Value::Nil { String::new() } else { format!(" {value}") };
         let retry = if self.retry == 0 { String::new() } else { format!(", retry {}", self.retry) };
-        let result = match self.reply {
-            Some(Reply::Ok(Value::Nil)) => "ok".into(),
-            Some(Reply::Ok(value)) => format!("ok, {value}"),
-            Some(Reply::Mismatch) => MISMATCH.into(),
-            Some(Reply::Fail(why)) => format!("failed, {why}"),
-            Some(Reply::Info(why) | Reply::Broken(why)) => format!("indeterminate, {why}"),
-            None => "timed out".into(),
+        let result = match reply {
+            Reply::Ok(Value::Nil) => "ok".into(),
+            Reply::Ok(value) => format!("ok, {value}"),
+            Reply::Mismatch => MISMATCH.into(),
+            Reply::Fail(why) => format!("failed, {why}"),
+            Reply::Info(why) | Reply::Broken(why) => format!("indeterminate, {why}"),
         };
         let safe = |it: &str| text::fit(text::plain(&secrets.mask_text(it)).trim(), COLUMNS);
         let operation = safe(&format!("{f} {key}{value}"));
         let mut lines = vec![format!("{} {operation}{retry}: {}", self.node, safe(&result))];
-        for Exchange { node, request, response, .. } in self.exchanges {
+        for Exchange { node, request, response, .. } in exchanges {
             lines.push(format!("  > {node} {}", safe(request)));
             lines.push(format!(
                 "  < {node} {}",

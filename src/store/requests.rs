@@ -1,6 +1,7 @@
 //! `requests.jsonl`: the requests and responses behind the operations of a history.
 
-use std::io;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
@@ -23,7 +24,7 @@ pub(crate) struct RequestRecord {
     /// The number of exchanges that were left out before the last one.
     #[serde(skip_serializing_if = "is_default")]
     pub omitted: usize,
-    /// Whether the file had reached its size limit. From the first such line on, exchanges may be missing.
+    /// Marks the line at which the file reached its size limit. From there on, exchanges may be missing.
     #[serde(skip_serializing_if = "is_default")]
     pub over_limit: bool,
 }
@@ -44,7 +45,11 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 impl RunFolder {
-    pub(crate) fn requests(&self) -> io::Result<Vec<RequestRecord>> {
-        self.lines(REQUESTS)
+    /// Empty if the run recorded none.
+    pub(crate) fn requests(&self) -> io::Result<Box<dyn BufRead>> {
+        match File::open(self.file(REQUESTS)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Box::new(io::empty())),
+            file => Ok(Box::new(BufReader::new(file?))),
+        }
     }
 }

@@ -224,6 +224,11 @@ pub(crate) fn excerpt(text: &str) -> String {
     text.trim().chars().take(200).collect()
 }
 
+/// A name as part of an environment variable: `WRITE_CONCERN` for `write-concern`.
+pub(crate) fn variable_name(name: &str) -> String {
+    name.replace(|it: char| !it.is_ascii_alphanumeric(), "_").to_uppercase()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

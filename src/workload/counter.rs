@@ -22,6 +22,7 @@ const PROPERTIES: Properties = Properties {
     stores_data: true,
     overwrites: false,
     can_hide_loss: true,
+    infers_loss: false,
     has_bounded_size: true,
     can_be_padded: false,
     is_held: false,

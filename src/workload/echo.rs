@@ -37,6 +37,7 @@ impl WorkloadType for Echo {
             stores_data: false,
             overwrites: false,
             can_hide_loss: false,
+            infers_loss: false,
             has_bounded_size: true,
             can_be_padded: false,
             is_held: false,

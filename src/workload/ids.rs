@@ -15,6 +15,7 @@ pub static IDS: Table = Table {
         stores_data: true,
         overwrites: false,
         can_hide_loss: false,
+        infers_loss: true,
         has_bounded_size: true,
         can_be_padded: false,
         is_held: false,

@@ -16,6 +16,7 @@ pub static LIST_APPEND: Table = Table {
         stores_data: true,
         overwrites: false,
         can_hide_loss: false,
+        infers_loss: false,
         has_bounded_size: false,
         can_be_padded: false,
         is_held: false,

@@ -24,6 +24,7 @@ pub static LOCK: Table = Table {
         stores_data: false,
         overwrites: false,
         can_hide_loss: false,
+        infers_loss: false,
         has_bounded_size: false,
         can_be_padded: false,
         is_held: true,

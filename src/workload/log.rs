@@ -52,6 +52,7 @@ impl WorkloadType for Log {
             stores_data: true,
             overwrites: false,
             can_hide_loss: false,
+            infers_loss: false,
             has_bounded_size: false,
             can_be_padded: true,
             is_held: false,

@@ -76,6 +76,7 @@ pub(crate) use register::REGISTER_TYPE;
 pub use registry::TYPES;
 pub(crate) use registry::{REGISTRY, all, find, with_info};
 pub use rehearse::rehearse;
+pub(crate) use rehearse::rehearse_with_errors;
 pub(crate) use steps::{first_reads, is_read_only_transaction, written_keys};
 pub(crate) use table::Table;
 pub(crate) use workload_type::{

@@ -17,6 +17,7 @@ pub static NAMES: Table = Table {
         stores_data: true,
         overwrites: false,
         can_hide_loss: false,
+        infers_loss: true,
         has_bounded_size: false,
         can_be_padded: false,
         is_held: false,

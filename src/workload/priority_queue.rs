@@ -22,6 +22,7 @@ pub static PRIORITY_QUEUE: Table = Table {
         stores_data: true,
         overwrites: false,
         can_hide_loss: true,
+        infers_loss: false,
         has_bounded_size: false,
         can_be_padded: false,
         is_held: false,

@@ -12,6 +12,8 @@ pub struct Properties {
     /// Later operations on a key can hide that it lost data: a write overwrites the evidence, and an
     /// indeterminate add, transfer or dequeue can explain the difference.
     pub can_hide_loss: bool,
+    /// It has no read, so only a repeated grant shows a loss.
+    pub infers_loss: bool,
     /// An object stays small, so no size limit can explain a failing write.
     pub has_bounded_size: bool,
     /// The values are opaque to the database, so `value-size` can pad them.

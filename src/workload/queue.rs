@@ -14,6 +14,7 @@ pub static QUEUE: Table = Table {
         stores_data: true,
         overwrites: false,
         can_hide_loss: true,
+        infers_loss: false,
         has_bounded_size: false,
         can_be_padded: true,
         is_held: false,

@@ -52,6 +52,7 @@ impl WorkloadType for Register {
             stores_data: true,
             overwrites: true,
             can_hide_loss: true,
+            infers_loss: false,
             has_bounded_size: true,
             can_be_padded: true,
             is_held: false,

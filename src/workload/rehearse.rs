@@ -1,5 +1,6 @@
 //! A few clients on a database to which nothing is done: what they are answered has to fit.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use rand::SeedableRng;
@@ -27,6 +28,9 @@ pub struct Rehearsed {
     pub failure: Option<String>,
 }
 
+/// The first error of each operation, or `None` once it has had a regular response.
+type Errors = BTreeMap<Function, Option<String>>;
+
 /// The history, the number of its last event, and what [`Rehearsed`] has.
 #[derive(Default)]
 struct Recorded {
@@ -34,6 +38,7 @@ struct Recorded {
     index: u64,
     done: usize,
     failure: Option<String>,
+    errors: Errors,
 }
 
 /// Lets these clients work on two objects at once, as fast as they can.
@@ -46,15 +51,25 @@ pub async fn rehearse(
     clients: Vec<Box<dyn Client>>,
     seed: u64,
 ) -> Result<Rehearsed, String> {
+    Ok(rehearse_with_errors(data_type, objects, clients, seed).await?.0)
+}
+
+/// [`Rehearsed`] is released, so it cannot have the errors as a field.
+pub(crate) async fn rehearse_with_errors(
+    data_type: &'static DataType,
+    objects: &Objects,
+    clients: Vec<Box<dyn Client>>,
+    seed: u64,
+) -> Result<(Rehearsed, Errors), String> {
     let recorded = Mutex::new(Recorded::default());
     let work = |(process, client)| work(data_type, objects, &recorded, process, client, seed);
     futures::future::try_join_all((0..).zip(clients).map(work)).await?;
-    let Recorded { history, done, failure, .. } =
+    let Recorded { history, done, failure, errors, .. } =
         recorded.into_inner().unwrap_or_else(PoisonError::into_inner);
     let initial = (data_type.beginning)();
     let options = Options { initial, ..Options::default() };
     let validity = data_type.checker().run(&history.finish(), &options).validity;
-    Ok(Rehearsed { validity, done, failure })
+    Ok((Rehearsed { validity, done, failure }, errors))
 }
 
 async fn work(
@@ -88,6 +103,11 @@ async fn work(
             next = objects.ended(&request, Kind::Ok, &output).map(|(_, request)| request);
         }
         let mut recorded = recorded.lock().unwrap_or_else(PoisonError::into_inner);
+        recorded
+            .errors
+            .entry(request.f)
+            .or_insert_with(|| error.clone())
+            .take_if(|_| error.is_none());
         recorded.complete(process, outcome, output, error)?;
         if outcome == Outcome::Info {
             break;

@@ -13,6 +13,7 @@ pub static RW_REGISTER: Table = Table {
         stores_data: true,
         overwrites: true,
         can_hide_loss: true,
+        infers_loss: false,
         has_bounded_size: true,
         can_be_padded: true,
         is_held: false,

@@ -24,6 +24,7 @@ pub(super) const PROPERTIES: Properties = Properties {
     stores_data: true,
     overwrites: false,
     can_hide_loss: false,
+    infers_loss: false,
     has_bounded_size: false,
     can_be_padded: false,
     is_held: false,

@@ -11,7 +11,7 @@ use splitbrain_checkers::history::{Function, Value};
 use super::watch;
 use crate::driver::{Cluster, Node, RUN_SETTING, Reply};
 use crate::login;
-use crate::text::text_value;
+use crate::text::{json_value, text_value};
 use crate::types::{self, Operation};
 
 /// The first line that a driver reads.
@@ -297,7 +297,8 @@ fn accepted(answer: types::Answer) -> &'static str {
 
 /// The value of an answer, if it is one of these.
 fn value(json: &Json, answer: types::Answer) -> Option<Value> {
-    let value = any_value(json)?;
+    // Databases without types return numbers as text, so `"7"` is 7, as for every driver.
+    let value = json_value(json, text_value)?;
     let is_list = matches!(value, Value::List(_));
     let has = |length| match &value {
         Value::List(items) => {
@@ -312,20 +313,6 @@ fn value(json: &Json, answer: types::Answer) -> Option<Value> {
         _ => !is_list,
     };
     fits.then_some(value)
-}
-
-/// Databases without types return numbers as text, so `"7"` is 7, as for every driver.
-fn any_value(json: &Json) -> Option<Value> {
-    match json {
-        Json::Null => Some(Value::Nil),
-        Json::Bool(truth) => Some(Value::Bool(*truth)),
-        Json::Number(number) => number.as_i64().map(Value::Int),
-        Json::String(text) => Some(text_value(text)),
-        Json::Array(items) => {
-            items.iter().map(any_value).collect::<Option<Vec<Value>>>().map(Value::list)
-        }
-        Json::Object(_) => None,
-    }
 }
 
 #[cfg(test)]

@@ -24,29 +24,46 @@ pub async fn query(
 }
 
 fn command_text(command: &Cmd) -> String {
-    let words = command.args_iter().filter_map(|argument| match argument {
-        Arg::Simple(bytes) => Some(word(bytes)),
-        _ => None,
-    });
-    Vec::from_iter(words).join(" ")
+    let mut text = String::with_capacity(64);
+    for argument in command.args_iter() {
+        if let Arg::Simple(bytes) = argument {
+            push_word(bytes, &mut text);
+            text.push(' ');
+        }
+    }
+    text.pop();
+    text
 }
 
-fn word(bytes: &[u8]) -> String {
-    let text = String::from_utf8_lossy(bytes);
-    let needs_quotes = text.is_empty() || text.contains(char::is_whitespace);
-    if needs_quotes { format!("{text:?}") } else { text.into() }
+fn push_word(bytes: &[u8], text: &mut String) {
+    let word = String::from_utf8_lossy(bytes);
+    match bytes.is_empty() || bytes.contains(&b' ') || bytes.contains(&b'\n') {
+        true => text.push_str(&format!("{word:?}")),
+        false => text.push_str(&word),
+    }
 }
 
 fn response_text(value: &Value) -> String {
+    let mut text = String::new();
+    push_response(value, &mut text);
+    text
+}
+
+fn push_response(value: &Value, text: &mut String) {
     match value {
-        Value::Okay => "+OK".into(),
-        Value::SimpleString(text) => format!("+{text}"),
-        Value::Nil => "(nil)".into(),
-        Value::Int(number) => format!(":{number}"),
-        Value::BulkString(bytes) => word(bytes),
+        Value::Okay => text.push_str("+OK"),
+        Value::SimpleString(status) => text.extend(["+", status]),
+        Value::Nil => text.push_str("(nil)"),
+        Value::Int(number) => text.push_str(&format!(":{number}")),
+        Value::BulkString(bytes) => push_word(bytes, text),
         Value::Array(items) => {
-            format!("[{}]", Vec::from_iter(items.iter().map(response_text)).join(", "))
+            text.push('[');
+            for (position, item) in items.iter().enumerate() {
+                text.push_str(if position > 0 { ", " } else { "" });
+                push_response(item, text);
+            }
+            text.push(']');
         }
-        other => format!("{other:?}"),
+        other => text.push_str(&format!("{other:?}")),
     }
 }

@@ -135,3 +135,27 @@ fn each_example_fails_and_its_control_passes() {
         }
     }
 }
+
+#[test]
+fn a_duplicate_id_is_the_headline_and_its_secret_is_masked() {
+    let scene = Scene::new();
+    let file =
+        workload(&scene, "type: ids\nshell: { generate: password=Hush4711; echo $password }");
+    let run = expect(&scene, &[&file], 1, &["store: unique-ids violated", "k1-***#"]);
+    let history = std::fs::read_to_string(run.run().join("history.jsonl")).unwrap();
+    assert!(!(run.stdout() + &history).contains("Hush4711"));
+}
+
+#[test]
+fn a_command_that_outlasts_the_first_phase_causes_no_downtime() {
+    let scene = Scene::new();
+    scene.file("store.yaml", TARGET);
+    let yaml = r#"
+target: store.yaml
+timeout: 10s
+shell: { slow: sleep 1.5 }
+invariants: { any: "true" }
+phases: [healthy: 1s, { pause: n1, for: 500ms }, healthy: 3s]
+expect: [errors<1%]"#;
+    expect(&scene, &[&scene.file("slow.yaml", yaml)], 0, &[]);
+}

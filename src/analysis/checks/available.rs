@@ -4,8 +4,13 @@
 //! a node has no success at all, or none in 73 operations in a row, a held lock, a granted item or a
 //! concurrent write must explain each rejection. The user's SQL is exempt.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use splitbrain_checkers::availability::{self, Availability, Period, Settings, bound};
 use splitbrain_checkers::finding::Finding;
+use splitbrain_checkers::history::{History, Operation, Outcome};
+use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
 use splitbrain_checkers::partition::Partition;
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
@@ -39,8 +44,13 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
 /// Measures availability in every fault window of the run.
 pub fn measure(recorded: &Recorded, windows: &[Partition]) -> (Availability, Finding) {
     let Recorded { plan, reading, faults, .. } = recorded;
+    let slowest =
+        plan.workload.shell.as_ref().and_then(|_| slowest_command(&reading.history, windows));
+    let of_commands = bound::latency_bound(slowest, Some(plan.workload.timeout));
     let settings = Settings {
-        latency_bound: Some(bound::of_run(&reading.history, windows, plan.workload.timeout)),
+        latency_bound: Some(
+            bound::of_run(&reading.history, windows, plan.workload.timeout).max(of_commands),
+        ),
         failover_allowance: plan.target.failover_allowance,
     };
     let nodes = plan.target.nodes.serving();
@@ -52,4 +62,23 @@ pub fn measure(recorded: &Recorded, windows: &[Partition]) -> (Availability, Fin
         _ => true,
     });
     (availability, finding)
+}
+
+/// The time that the slowest `shell` command needs at best, outside the faults. It may not have finished once
+/// before the first fault, from when the latency bound is otherwise taken.
+fn slowest_command(history: &History, windows: &[Partition]) -> Option<Duration> {
+    let mut fastest = BTreeMap::new();
+    for operation in history.operations.iter().filter(|it| it.outcome == Outcome::Ok) {
+        let Operation { f, key, invoke, complete: Some(complete), .. } = operation else {
+            continue;
+        };
+        let command = (f, key.as_ref().filter(|_| matches!(f.as_str(), TRANSACTION | INVARIANT)));
+        let time = complete.since(*invoke);
+        if fastest.get(&command).is_none_or(|known| time < *known)
+            && windows.iter().all(|it| *complete < it.commanded || it.heal_commanded < *invoke)
+        {
+            fastest.insert(command, time);
+        }
+    }
+    fastest.into_values().max()
 }

@@ -35,7 +35,13 @@ pub(crate) static DURABLE: CheckDef = CheckDef {
     request: Some(Check::Durable),
     listing: Listing::IfChecked,
     label: Label::Negated,
-    rank: |_, _| Rank::DataLoss,
+    rank: |_, plan| {
+        if plan.workload.data_type.properties().infers_loss {
+            Rank::InferredLoss
+        } else {
+            Rank::DataLoss
+        }
+    },
     run: |def, context| {
         let replicas = context.replicas.as_ref().map(|(replicas, finding)| (replicas, finding));
         let finding = durable(&Run::of(context), replicas);

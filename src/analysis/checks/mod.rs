@@ -151,6 +151,8 @@ pub(crate) enum Rank {
     /// Data loss that the comparison of replicas shows.
     ReplicaLoss,
     Model,
+    /// Data loss as the explanation of a duplicate ID, claim or sale, which a race explains too.
+    InferredLoss,
     /// Precedes `Divergence`, because replicas that hang do not converge either.
     NoRecovery,
     Divergence,

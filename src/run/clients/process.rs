@@ -2,6 +2,7 @@
 
 use std::io;
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,7 +17,7 @@ use splitbrain_checkers::history::{
 };
 use splitbrain_checkers::response::{FROM_READ, Response};
 use splitbrain_targets::driver::{Client, Driver, Reply, Request, SessionToken};
-use splitbrain_targets::exchange::{self, ClientId, Exchange, Ids};
+use splitbrain_targets::exchange::{ClientId, Exchange, Ids};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::beside::Beside;
@@ -24,6 +25,7 @@ use super::long_waits::LongWait;
 use super::retries::with_retries;
 use super::{ClientContext, Mode};
 use crate::drivers::errors::tagged;
+use crate::run::masking::distinct_mask;
 use crate::run::record::Entry;
 use crate::run::recovery::service_of;
 use crate::run::request_log::Sent;
@@ -67,6 +69,15 @@ impl LogicalProcess {
         let (number, addresses) = (shared.new_process_number(), shared.addresses.version());
         LogicalProcess { number, addresses, ..LogicalProcess::default() }
     }
+}
+
+/// How a request is sent.
+#[derive(Default)]
+struct SendOptions<'a> {
+    retries: u32,
+    long_wait: Option<LongWait<'a>>,
+    /// Whether the request log may store its exchanges.
+    is_stored: bool,
 }
 
 /// How an operation ended.
@@ -139,8 +150,10 @@ impl Beside {
         let index = self.shared.tally.seen.invoked(&entry, start);
         let is_write = Class::of(&request.f) == Some(Class::Write);
         let retries = if is_write { self.shared.workload.load.retries } else { 0 };
-        let (reply, attempts) =
-            self.send(&self.shared.driver, process, request, retries, long_wait).await;
+        let is_stored =
+            recorded.is_some() && (retries > 0 || self.shared.recorder.keeps_exchanges());
+        let options = SendOptions { retries, long_wait, is_stored };
+        let (reply, attempts) = self.send(&self.shared.driver, process, request, options).await;
         let (mut kind, value, mut error) = completion(request, reply);
         let is_acknowledged = kind == Kind::Ok && is_write;
         if is_acknowledged && process.client.as_ref().is_some_and(|it| it.has_only_read()) {
@@ -202,7 +215,7 @@ impl Beside {
         process: &mut LogicalProcess,
         request: &Request,
     ) -> Reply {
-        self.send(driver, process, request, 0, None).await.0
+        self.send(driver, process, request, SendOptions::default()).await.0
     }
 
     /// Returns the result, and the exchanges of each attempt.
@@ -211,21 +224,24 @@ impl Beside {
         driver: &Arc<dyn Driver>,
         process: &mut LogicalProcess,
         request: &Request,
-        retries: u32,
-        mut long_wait: Option<LongWait<'_>>,
+        SendOptions { retries, mut long_wait, is_stored }: SendOptions<'_>,
     ) -> (Reply, Vec<Vec<Exchange>>) {
         let (ids, mut attempts) = (Ids::next_of(process.id), Vec::new());
         let reads = &self.shared.duties.reads;
         let sent = reads.to_send(request);
         let attempt = async || {
-            let asked = self.ask_with(driver, process, &sent, long_wait.take());
-            let (reply, exchanges) = exchange::attempt(ids, asked).await;
-            let (node, retry) = (&self.node.name, attempts.len());
-            Attempt { node, request, retry, exchanges: &exchanges, reply: Some(&reply) }.show();
+            let asked = pin!(self.ask_with(driver, process, &sent, long_wait.take()));
+            let attempt = Attempt { node: &self.node.name, request, retry: attempts.len(), ids };
+            let (reply, exchanges) = attempt.run(is_stored, asked).await;
             attempts.push(exchanges);
             reply
         };
-        let reply = with_retries(retries, attempt).await;
+        let mut reply = with_retries(retries, attempt).await;
+        if let Reply::Ok(Value::Text(id)) = &mut reply
+            && request.f.as_str() == "generate"
+        {
+            *id = distinct_mask(id, self.shared.recorder.mask_error(id)).into();
+        }
         (reads.to_record(request, reply), attempts)
     }
 
@@ -395,7 +411,8 @@ impl Beside {
         let (number, invoke) = (process.number, self.shared.clock.now());
         let entry = self.invocation(number, &request, None);
         let recorded = self.record(entry.clone());
-        let (reply, attempts) = self.send(&self.shared.driver, process, &request, 0, None).await;
+        let options = SendOptions { is_stored: true, ..SendOptions::default() };
+        let (reply, attempts) = self.send(&self.shared.driver, process, &request, options).await;
         let (kind, output, error) = completion(&request, reply);
         let completed =
             Entry { kind, value: output.clone(), error: error.clone(), ..entry.clone() };

@@ -11,6 +11,7 @@ use crate::drivers::relays;
 use crate::spec::{NodeRole, NodeSpec, Nodes, PhaseSpec, RunSpec, TargetSpec};
 use crate::store::RunFolder;
 use crate::support::moves::AddressBook;
+use crate::support::text::variable_name;
 use splitbrain_targets::loopback::actual;
 
 const PROXIES: [&str; 6] =
@@ -83,19 +84,18 @@ fn of_nodes(nodes: &Nodes, usual_port: Option<u16>, leader: Option<Name>) -> Var
     let leader = nodes.iter().find(|node| Some(&node.name) == leader.as_ref());
     variables.extend(leader.into_iter().flat_map(|node| address("LEADER", node)));
     for node in nodes.iter().filter(|it| it.role == NodeRole::Database || it.service.is_none()) {
-        variables.extend(address(&variable(&node.name), node));
+        variables.extend(address(&variable_name(&node.name), node));
     }
     let services = topology.services();
     for (service, names) in &services {
         let replicas: Vec<&NodeSpec> = nodes.iter().filter(|it| names.contains(&it.name)).collect();
-        let short = of_service(&variable(service), &replicas);
+        let short = of_service(&variable_name(service), &replicas);
         let is_taken = |(name, _): &(String, String)| {
             RESERVED.contains(&&**name) || variables.iter().any(|(other, _)| other == name)
         };
         match short.iter().any(is_taken) {
-            true => {
-                variables.extend(of_service(&format!("SERVICE_{}", variable(service)), &replicas))
-            }
+            true => variables
+                .extend(of_service(&format!("SERVICE_{}", variable_name(service)), &replicas)),
             false => variables.extend(short),
         }
     }
@@ -133,10 +133,6 @@ fn lists(prefix: &str, nodes: &[&NodeSpec]) -> Variables {
 
 fn joined(nodes: &[&NodeSpec], of: fn(&NodeSpec) -> String) -> String {
     nodes.iter().map(|node| of(node)).collect::<Vec<_>>().join(",")
-}
-
-fn variable(name: &str) -> String {
-    name.replace(|c: char| !c.is_ascii_alphanumeric(), "_").to_uppercase()
 }
 
 #[cfg(test)]

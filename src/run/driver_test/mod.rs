@@ -211,8 +211,8 @@ impl Subject<'_> {
                     node.name,
                     session::said(&last)
                 );
-                let mend = "make replica-read return the node's local replica, or set `replica-reads: false`";
-                return Ok(Check::not(Status::Warn, NAME, found, mend));
+                let fix = "make replica-read return the node's local replica, or set `replica-reads: false`";
+                return Ok(Check::not(Status::Warn, NAME, found, fix));
             }
             is_held |= !elsewhere;
         }

@@ -1,10 +1,11 @@
 //! A client that is asked, and what no driver may do whatever it is asked.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request, UNSUPPORTED};
-use splitbrain_targets::exchange::{self, Ids};
+use splitbrain_targets::exchange::Ids;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::START;
@@ -24,11 +25,19 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub struct Wrong {
     pub did: String,
     pub accepted: String,
+    /// The driver's error, if the store lacks the operation.
+    unsupported: Option<String>,
 }
 
 impl Wrong {
     pub fn new(did: impl Into<String>, accepted: impl Into<String>) -> Wrong {
-        Wrong { did: did.into(), accepted: accepted.into() }
+        Wrong { did: did.into(), accepted: accepted.into(), unsupported: None }
+    }
+
+    /// For an error that the driver reported at this node.
+    pub fn of_driver(node: &Node, error: &str, accepted: impl Into<String>) -> Wrong {
+        let unsupported = error.starts_with(UNSUPPORTED).then(|| error.into());
+        Wrong { unsupported, ..Wrong::new(format!("{}: {error}", node.name), accepted) }
     }
 
     /// As [`Wrong::check`], for a feature that a store need not have.
@@ -39,8 +48,8 @@ impl Wrong {
             }
             _ => "use workloads of other types",
         };
-        match self.did.split_once(": ").filter(|(_, did)| did.starts_with(UNSUPPORTED)) {
-            Some((_, did)) => Check::not(Status::Warn, name, did, advice),
+        match self.unsupported {
+            Some(error) => Check::not(Status::Warn, name, error, advice),
             None => self.check(name),
         }
     }
@@ -98,25 +107,27 @@ impl<'a> Session<'a> {
             let reply = client.request(&request).await;
             (Some(client), reply)
         };
-        let (result, exchanges) = exchange::attempt(Ids::fresh(), timeout(limit, asked)).await;
-        let (node, reply) = (&self.node.name, result.as_ref().ok().map(|(_, reply)| reply));
-        Attempt { node, request: &request, retry: 0, exchanges: &exchanges, reply }.show();
+        let mut result = None;
+        let work = async {
+            result = timeout(limit, asked).await.ok();
+            result.as_ref().map_or(Reply::Info("timed out".into()), |(_, reply)| reply.clone())
+        };
+        let attempt =
+            Attempt { node: &self.node.name, request: &request, retry: 0, ids: Ids::fresh() };
+        attempt.run(false, pin!(work)).await;
         match result {
-            Err(_) => Ok(None),
-            Ok((_, Reply::Broken(why))) => {
+            None => Ok(None),
+            Some((_, Reply::Broken(why))) => {
                 let (did, accepted) = split_accepted(&why);
-                Err(Wrong::new(
-                    format!("{}: {did}", self.node.name),
-                    accepted.unwrap_or("see above"),
-                ))
+                Err(Wrong::of_driver(self.node, did, accepted.unwrap_or("see above")))
             }
-            Ok((_, Reply::Fail(why) | Reply::Info(why))) if is_shadowed_condition(&why) => {
+            Some((_, Reply::Fail(why) | Reply::Info(why))) if is_shadowed_condition(&why) => {
                 Err(Wrong::new(
                     format!("{}: {why}", self.node.name),
                     "conditions that do not overlap. Narrow the one that is tried first",
                 ))
             }
-            Ok((client, reply)) => {
+            Some((client, reply)) => {
                 self.client = client.filter(|_| !matches!(reply, Reply::Info(_)));
                 Ok(Some(reply))
             }

@@ -1,21 +1,19 @@
 //! Data types that a database has by its own means: what clients are answered at once, on a healthy cluster, has
 //! to be what the type promises.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::mpsc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::{Function, Name};
-use splitbrain_targets::driver::{Client, Node, Reply, Request};
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::Node;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::session::Wrong;
 use super::{SEEN, Subject};
 use crate::backend::doctor::{Check, Status};
 use crate::workload::{
-    DataType, DriverTest, Heard, Keys, Objects, Transaction, WorkloadType, rehearse,
+    DataType, DriverTest, Heard, Keys, Objects, Transaction, WorkloadType, rehearse_with_errors,
 };
 
 /// Clients that work at the same time.
@@ -25,25 +23,6 @@ const LIMIT: Duration = Duration::from_secs(60);
 
 /// The pause between two attempts while the cluster starts.
 const PAUSE: Duration = Duration::from_millis(500);
-
-/// The first error of each operation, or `None` once it has had a regular response.
-type Errors = Arc<Mutex<BTreeMap<Function, Option<String>>>>;
-
-struct Observed(Box<dyn Client>, Errors);
-
-#[async_trait]
-impl Client for Observed {
-    async fn request(&mut self, request: &Request) -> Reply {
-        let reply = self.0.request(request).await;
-        let (mut errors, f) =
-            (self.1.lock().unwrap_or_else(PoisonError::into_inner), request.f.clone());
-        match &reply {
-            Reply::Fail(why) | Reply::Info(why) => _ = errors.entry(f).or_insert(Some(why.clone())),
-            _ => _ = errors.insert(f, None),
-        }
-        reply
-    }
-}
 
 impl Subject<'_> {
     /// Runs the type's own test at this node.
@@ -58,7 +37,7 @@ impl Subject<'_> {
         self.keys.borrow_mut().entry(Some(name)).or_default().extend((data_type.parts)(&key));
         match test.run(self.driver, self.cluster, node, &key).await {
             Ok(verified) => Ok(Check::ok(name, verified)),
-            Err(did) => Err(Wrong::new(format!("{}: {did}", node.name), data_type.promise())),
+            Err(did) => Err(Wrong::of_driver(node, &did, data_type.promise())),
         }
     }
 
@@ -87,30 +66,28 @@ impl Subject<'_> {
         node: &Node,
         attempt: usize,
     ) -> Result<Check, Wrong> {
-        let (name, errors) = (data_type.name, Errors::default());
+        let name = data_type.name;
         let count = if self.driver.has_keys(name) { 2 } else { 1 };
         let (announce, used) = mpsc::channel();
         let heard: Heard = Box::new(move |key| _ = announce.send(key.clone()));
         let keys = Keys::new(&format!("{}{name}{attempt}-", self.prefix), count, None, Some(heard));
         let objects = Objects::of(data_type, keys, &Transaction::default());
         let rehearsed = timeout(LIMIT, async {
-            let mut clients: Vec<Box<dyn Client>> = Vec::new();
+            let mut clients = Vec::new();
             for _ in 0..CLIENTS {
-                let client = self.driver.connect_for(name, self.cluster, node).await?;
-                clients.push(Box::new(Observed(client, errors.clone())));
+                clients.push(self.driver.connect_for(name, self.cluster, node).await?);
             }
-            rehearse(data_type, &objects, clients, 0).await
+            rehearse_with_errors(data_type, &objects, clients, 0).await
         });
-        let wrong = |did: String| Wrong::new(format!("{}: {did}", node.name), data_type.promise());
+        let wrong = |did: String| Wrong::of_driver(node, &did, data_type.promise());
         let rehearsed = rehearsed.await;
         self.keys.borrow_mut().entry(Some(name)).or_default().extend(used.try_iter());
-        let rehearsed = match rehearsed {
+        let (rehearsed, errors) = match rehearsed {
             Err(_) => {
                 return Err(wrong(format!("{CLIENTS} clients did not finish within {LIMIT:?}")));
             }
             Ok(rehearsed) => rehearsed.map_err(wrong)?,
         };
-        let errors = errors.lock().unwrap_or_else(PoisonError::into_inner);
         // A set may be grow-only.
         let mut required = errors.iter().filter(|(f, _)| f.as_str() != "remove");
         if let Some((f, why)) = required.find_map(|(f, error)| Some((f, error.as_ref()?))) {

@@ -23,6 +23,7 @@ static MAXIMUM: Table = Table {
         stores_data: true,
         overwrites: false,
         can_hide_loss: true,
+        infers_loss: false,
         has_bounded_size: true,
         can_be_padded: false,
         is_held: false,

@@ -82,17 +82,18 @@ impl ShellClient {
                 .replace('\n', " ⏎ ")
         });
         // The last value of a name counts, so the user's parameters win.
-        let mut variables = self.commands.variables();
+        let shared = self.commands.variables();
         let own = self.addresses().into_iter().chain(ids).chain(arguments);
-        variables.extend(own.map(|(name, value)| (name, OsString::from(value))));
+        let own = Vec::from_iter(own.map(|(name, value)| (name, OsString::from(value))));
         // The store must not be blamed for a host that cannot start processes.
         let process =
-            Process::start(bash, &command.text, &shell.directory, &variables).map_err(|error| {
-                Reply::Broken(format!(
-                    "cannot start bash in {}: {error}",
-                    shell.directory.display()
-                ))
-            })?;
+            Process::start(bash, &command.text, &shell.directory, shared.iter().chain(&own))
+                .map_err(|error| {
+                    Reply::Broken(format!(
+                        "cannot start bash in {}: {error}",
+                        shell.directory.display()
+                    ))
+                })?;
         let output = process.output().await.map_err(|error| Reply::Info(error.to_string()))?;
         exchange::received(|| match self.text_of(&output) {
             text if text.is_empty() => status(&output),

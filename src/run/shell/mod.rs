@@ -7,7 +7,7 @@ pub(super) mod trial;
 use std::ffi::OsString;
 use std::io;
 use std::path::{self, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name};
@@ -23,6 +23,8 @@ use crate::workload::REGISTER;
 use crate::workload::shell::{REFUSED, Shell, setting_variable};
 use client::ShellClient;
 
+type Environment = Arc<[(String, OsString)]>;
+
 /// What all commands of one workload share.
 pub(super) struct Commands {
     /// The workload's view.
@@ -33,6 +35,8 @@ pub(super) struct Commands {
     /// The driver's default port.
     port: Option<u16>,
     constants: Vec<(String, OsString)>,
+    /// The result of `variables`, with the version of the addresses in it.
+    cache: Mutex<Option<(u64, Environment)>>,
     /// Output is masked before it is shortened.
     secrets: Arc<Secrets>,
 }
@@ -60,15 +64,30 @@ impl Commands {
         constants.extend(
             plan.target.settings.iter().map(|(name, it)| (setting_variable(name), it.into())),
         );
-        let (plan, addresses) = (plan.clone(), run.addresses.clone());
-        Ok(Some(Arc::new(Commands { plan, shell, bash, addresses, port, constants, secrets })))
+        let (plan, addresses, cache) = (plan.clone(), run.addresses.clone(), Mutex::default());
+        Ok(Some(Arc::new(Commands {
+            plan,
+            shell,
+            bash,
+            addresses,
+            port,
+            constants,
+            cache,
+            secrets,
+        })))
     }
 
     /// The variables that depend on neither the client nor the request.
-    fn variables(&self) -> Vec<(String, OsString)> {
-        let mut all = environment::of_cluster(&self.plan.target, &self.addresses, self.port, None);
-        all.extend_from_slice(&self.constants);
-        all
+    fn variables(&self) -> Environment {
+        let version = self.addresses.version();
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        cache.take_if(|(cached, _)| *cached != version);
+        let (_, all) = cache.get_or_insert_with(|| {
+            let cluster =
+                environment::of_cluster(&self.plan.target, &self.addresses, self.port, None);
+            (version, cluster.into_iter().chain(self.constants.clone()).collect())
+        });
+        Arc::clone(all)
     }
 }
 

@@ -3,6 +3,7 @@
 //! A follower may reject a command and a new cluster may have no leader yet, so one that fails is repeated at
 //! each node in turn.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use splitbrain_checkers::convergence::DataType::Counter;
 use splitbrain_checkers::history::{Function, Kind, Value};
 use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_targets::driver::{Client, Reply, Request};
-use splitbrain_targets::exchange::{self, ClientId, Ids};
+use splitbrain_targets::exchange::{ClientId, Ids};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Commands;
@@ -83,7 +84,8 @@ impl<'a> Trial<'a> {
         for command in &self.commands.shell.script.setup {
             let attempt = async |trial: &Self, node| {
                 let (client, own) = (trial.client(node), command.clone());
-                let result = execute(node, SETUP_TIMEOUT, async move { client.set_up(&own).await });
+                let result =
+                    execute(node, async move { within(SETUP_TIMEOUT, client.set_up(&own)).await });
                 result.await.map(drop).map_err(|error| Failure { command, node, error })
             };
             if self.failures.is_empty() {
@@ -230,20 +232,14 @@ impl<'a> Trial<'a> {
         } else {
             let (mut client, request, name) =
                 (self.client(node), request.clone(), node.node.clone());
+            let limit = self.commands.plan.workload.timeout;
             let reply = async move {
-                let (reply, exchanges) =
-                    exchange::attempt(Ids::next_of(id), client.request(&request)).await;
-                Attempt {
-                    node: &name,
-                    request: &request,
-                    retry: 0,
-                    exchanges: &exchanges,
-                    reply: Some(&reply),
-                }
-                .show();
-                reply
+                let work = pin!(within(limit, client.request(&request)));
+                let attempt =
+                    Attempt { node: &name, request: &request, retry: 0, ids: Ids::next_of(id) };
+                attempt.run(false, work).await.0
             };
-            execute(node, self.commands.plan.workload.timeout, reply).await
+            execute(node, reply).await
         };
         result.map_err(|error| self.failure(node, request, error))
     }
@@ -260,15 +256,18 @@ impl<'a> Trial<'a> {
     }
 }
 
+async fn within(limit: Duration, command: impl Future<Output = Reply>) -> Reply {
+    let reply = timeout(limit, command).await;
+    reply.unwrap_or_else(|_| Reply::Info(format!("timed out after {}", text::duration(limit))))
+}
+
 async fn execute(
     node: &NodeClients,
-    limit: Duration,
     command: impl Future<Output = Reply> + Send + 'static,
 ) -> Result<Option<Value>, String> {
-    match node.run(async move { timeout(limit, command).await }).await? {
-        Ok(Reply::Ok(value)) => Ok(Some(value)),
-        Ok(Reply::Mismatch) => Ok(None),
-        Ok(Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error)) => Err(error),
-        Err(_) => Err(format!("timed out after {}", text::duration(limit))),
+    match node.run(command).await? {
+        Reply::Ok(value) => Ok(Some(value)),
+        Reply::Mismatch => Ok(None),
+        Reply::Fail(error) | Reply::Info(error) | Reply::Broken(error) => Err(error),
     }
 }

@@ -14,6 +14,7 @@ use splitbrain_targets::types::{self, Answer, Operation, REPLICA_READ, Takes};
 
 use super::DataType;
 use super::script::{Script, Text};
+use crate::support::text;
 pub use commands::COMMANDS;
 
 /// The exit code of a definite refusal. curl's codes end near 100, grpcurl's at 80, and those for signals at 192.
@@ -107,5 +108,5 @@ pub fn mentions(command: &Text, variable: &str) -> bool {
 
 /// `SETTING_WRITE_CONCERN` for the target's setting `write-concern`.
 pub fn setting_variable(name: &str) -> String {
-    format!("SETTING_{}", name.replace(|it: char| !it.is_ascii_alphanumeric(), "_").to_uppercase())
+    format!("SETTING_{}", text::variable_name(name))
 }

@@ -4,6 +4,7 @@
 
 use serde_json::Value as Json;
 use splitbrain_checkers::history::Value;
+use splitbrain_targets::text::{json_value, text_value};
 use splitbrain_targets::types::Answer;
 
 /// `is_padded`: the workload has a `value-size`, which makes its values text.
@@ -17,7 +18,7 @@ pub fn parse(output: &str, answer: Answer, is_padded: bool) -> Result<Value, &'s
     let value = |text: &str| match serde_json::from_str(text) {
         // As a JSON number, a long ID would be rounded.
         Ok(Json::Number(_)) | Err(_) => Some(scalar(text)),
-        Ok(json) => of_json(&json),
+        Ok(json) => json_value(&json, scalar),
     };
     let is_value =
         |it: &Value| matches!(it, Value::Int(_)) || is_padded && matches!(it, Value::Text(_));
@@ -51,31 +52,22 @@ pub fn parse(output: &str, answer: Answer, is_padded: bool) -> Result<Value, &'s
         }
         Answer::Steps => {
             let steps = list(&mut [None].into_iter()).filter(|it| !it.is_empty());
-            all(steps, &|it| matches!(it, Value::List(step) if step.len() == 3))
-                .ok_or("the steps of $VALUE as JSON, with the values that were read")
+            let is_content = |it: &Value| match it {
+                Value::List(items) => items.iter().all(is_value),
+                _ => *it == Value::Nil || is_value(it),
+            };
+            all(
+                steps,
+                &|it| matches!(it, Value::List(step) if step.len() == 3 && is_content(&step[2])),
+            )
+            .ok_or("the steps of $VALUE as JSON, with the values that were read")
         }
         _ => whole.filter(|it| *it == Value::Nil || is_value(it)).ok_or("an integer, or nothing"),
     }
 }
 
 fn scalar(text: &str) -> Value {
-    match text.parse::<i64>() {
-        Ok(number) if number.to_string() == text => Value::Int(number),
-        _ if text.is_empty() => Value::Nil,
-        _ => text.into(),
-    }
-}
-
-fn of_json(json: &Json) -> Option<Value> {
-    match json {
-        Json::Null => Some(Value::Nil),
-        Json::Number(number) => Some(scalar(&number.to_string())),
-        Json::String(text) => Some(scalar(text)),
-        Json::Array(items) => {
-            items.iter().map(of_json).collect::<Option<Vec<_>>>().map(Value::list)
-        }
-        Json::Bool(_) | Json::Object(_) => None,
-    }
+    if text.is_empty() { Value::Nil } else { text_value(text) }
 }
 
 #[cfg(test)]
@@ -97,7 +89,7 @@ mod tests {
             (Accounts, &["0 20\n1 -3\n", "[[0,20],[1,-3]]"], Some("[[0,20],[1,-3]]")),
             (Accounts, &["0 20 1", "20"], None),
             (Steps, &[r#"[["r","k1",["1"]]]"#], Some(r#"[["r","k1",[1]]]"#)),
-            (Steps, &["", "OK", "[1]"], None),
+            (Steps, &["", "OK", "[1]", r#"[["r","k1","ERR"]]"#, r#"[["r","k1",[false]]]"#], None),
             (Answer::Value, &["a-1\n", "\"a-1\""], Some("\"a-1\"")),
             (Answer::Value, &["12345678901234567890123"], Some("\"12345678901234567890123\"")),
             (Answer::Value, &["", "null", "no leader"], None),

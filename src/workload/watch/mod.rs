@@ -72,6 +72,7 @@ impl WorkloadType for Watch {
             stores_data: false,
             overwrites: false,
             can_hide_loss: false,
+            infers_loss: false,
             has_bounded_size: true,
             can_be_padded: true,
             is_held: false,
