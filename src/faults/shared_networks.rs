@@ -3,7 +3,7 @@
 //! No fault can separate such containers, so one that names any of them applies to all.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
@@ -41,17 +41,23 @@ impl Topology {
                 |node: &&Name| *node != end && self.network_owner(node) == self.network_owner(end);
             self.all().iter().filter(shares).chain([end]).cloned().collect()
         };
+        let mut blocked: BTreeMap<&Name, usize> = BTreeMap::new();
+        for end in cut.iter().flat_map(|link| [&link.from, &link.to]) {
+            *blocked.entry(end).or_default() += 1;
+        }
         let rank = |node: &Name| {
-            let blocked = cut.iter().filter(|link| link.from == *node || link.to == *node).count();
-            (blocked, self.network_owner(node) == node, Reverse(node.clone()))
+            (blocked.get(node).copied(), self.network_owner(node) == node, Reverse(node.clone()))
         };
-        let decides = |end: &Name| members(end).iter().all(|other| rank(other) <= rank(end));
+        let mut deciding = BTreeMap::from_iter(blocked.keys().map(|&end| (end, members(end))));
+        deciding.retain(|end, members| members.iter().all(|other| rank(other) <= rank(end)));
         let mut links = BTreeSet::new();
-        for link in cut.iter().filter(|link| self.between_networks(link).is_some()) {
-            if decides(&link.from) && decides(&link.to) {
-                for from in members(&link.from) {
-                    let receivers = members(&link.to).into_iter();
-                    links.extend(receivers.map(|to| Link { from: from.clone(), to }));
+        for link in cut.iter().filter(|link| link.from != link.to) {
+            if let Some((senders, receivers)) = deciding.get(&link.from).zip(deciding.get(&link.to))
+            {
+                for from in senders {
+                    links.extend(
+                        receivers.iter().map(|to| Link { from: from.clone(), to: to.clone() }),
+                    );
                 }
             }
         }
