@@ -23,6 +23,9 @@ use crate::login::Login;
 /// Redirections of one command before it counts as refused.
 const REDIRECTIONS_MAX: usize = 5;
 
+/// The most keys whose owner a client remembers. Keys keep retiring in a long run.
+const OWNERS_MAX: usize = 4096;
+
 /// It shares no connection, so a request that hangs delays no other client.
 pub struct RedisClient {
     /// `None` for registers.
@@ -142,6 +145,9 @@ impl RedisClient {
         time: TimeToConnect,
     ) -> Result<(RedisValue, String), Trouble> {
         let mut address = self.owners.remove(key).unwrap_or_else(|| self.own.clone());
+        if self.owners.len() >= OWNERS_MAX {
+            self.owners.clear();
+        }
         let (mut asking, mut redirections, mut followers) = (false, 0, Vec::new());
         while redirections <= REDIRECTIONS_MAX {
             match self.send_to(&address, command, asking, time).await {

@@ -228,7 +228,8 @@ pub(crate) async fn open(
     address: &str,
     time: TimeToConnect,
 ) -> Result<MultiplexedConnection, String> {
-    time.connect(address, connect(login.clone(), address.to_string())).await
+    // Unboxed, it would make the future of every request so large that musl maps memory for each.
+    time.connect(address, Box::pin(connect(login.clone(), address.to_string()))).await
 }
 
 async fn connect(login: Login, address: String) -> RedisResult<MultiplexedConnection> {

@@ -96,3 +96,16 @@ async fn only_a_declared_rejection_is_resent_and_a_dead_node_is_skipped() {
     let (reply, _) = ask(section, &ports[..2], Function::Write).await;
     assert!(matches!(&reply, Reply::Fail(why) if why.starts_with(NOT_LEADER)), "{reply:?}");
 }
+
+/// Each is allocated, and musl maps and unmaps large blocks one by one.
+#[tokio::test]
+async fn the_future_of_a_request_is_small() {
+    let node = Node { name: "n1".into(), index: 1, ip: [127, 0, 0, 1].into(), port: None };
+    let settings = [("read", "primary"), ("wait", "0")].map(|(name, it)| (name.into(), it.into()));
+    let cluster = Cluster::new(vec![node.clone()], settings.into());
+    let driver = RedisDriver::new(&json!({}), &cluster.settings).unwrap();
+    let mut client = driver.connect(&cluster, &node).await.unwrap();
+    let request = Request { f: Function::Read, key: "k1".into(), value: Value::Nil };
+    let size = size_of_val(&*client.request(&request));
+    assert!(size < 4096, "{size} bytes");
+}

@@ -15,6 +15,7 @@ use std::collections::HashMap;
 use std::io;
 use std::ops::ControlFlow;
 use std::thread;
+use std::time::Duration;
 
 use serde::Serialize;
 use splitbrain_checkers::history::{Event, Name, Operation, Process};
@@ -24,6 +25,8 @@ use register::Register;
 
 /// How many retired keys are kept, for their operations that are still in flight.
 const RETIRED_KEYS: usize = 64;
+/// Events accumulate for this long, because waking the thread for each costs more than checking it.
+const BATCH: Duration = Duration::from_millis(5);
 
 /// A completed operation.
 #[derive(Debug, Clone, Serialize)]
@@ -53,6 +56,9 @@ pub fn follow(
                 event.process == Process::Nemesis && ["settle", "end"].contains(&event.f.as_str());
             if is_over || observe(&event).is_break() {
                 return;
+            }
+            if events.is_empty() {
+                thread::sleep(BATCH);
             }
         }
     };

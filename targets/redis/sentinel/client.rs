@@ -154,7 +154,9 @@ impl SentinelClient {
     }
 
     async fn take_primary(&mut self) -> Result<Server, String> {
-        let Some(mut primary) = self.primary.take() else { return self.open_primary().await };
+        let Some(mut primary) = self.primary.take() else {
+            return Box::pin(self.open_primary()).await;
+        };
         // A client outside the nodes keeps its connection through a partition.
         refuse_across_a_cut(&self.cluster, &self.node.name, &primary.address)?;
         if primary.asked.elapsed() < ROLE_LIFETIME || self.cluster.connection_limit().is_none() {
@@ -162,7 +164,7 @@ impl SentinelClient {
         }
         match primary.role().await.map_err(|error| format!("{}: {error}", primary.address))? {
             Role::Primary => Ok(primary),
-            Role::Replica(_) => self.open_primary().await,
+            Role::Replica(_) => Box::pin(self.open_primary()).await,
         }
     }
 
