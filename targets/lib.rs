@@ -34,6 +34,8 @@ pub mod driver;
 pub mod exchange;
 pub mod external;
 pub mod http;
+#[doc(hidden)]
+pub mod idle;
 #[cfg(feature = "kafka")]
 pub mod kafka;
 #[cfg(any(feature = "kafka", feature = "rabbitmq"))]

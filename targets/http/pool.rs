@@ -24,6 +24,7 @@ use super::condition::Answer;
 use super::grpc::{Api, Transport};
 use super::origin::{Origin, basic, split};
 use super::signature::Signer;
+use crate::idle::IdlePool;
 use crate::login::{Login, Secret, Tls};
 
 /// How often the kernel asks whether a silent server is still there, and when it gives it up. So an idle
@@ -49,7 +50,7 @@ struct Server {
     /// How its URLs begin.
     written: String,
     origin: Origin,
-    idle: Mutex<Vec<Connection>>,
+    idle: Mutex<IdlePool<Connection>>,
 }
 
 /// Why there is no answer.
@@ -89,7 +90,7 @@ impl Pool {
     pub async fn send(&self, url: &str, mut request: Request<String>) -> Result<Answer, NoAnswer> {
         let server = self.address(url, &mut request)?;
         loop {
-            let kept = server.take_idle();
+            let kept = locked(&server.idle).pop_where(Connection::is_ready);
             let was_kept = kept.is_some();
             let mut connection = match kept {
                 Some(connection) => connection,
@@ -154,6 +155,8 @@ impl Pool {
 
     fn server(&self, written: &str) -> Result<Arc<Server>, String> {
         let mut servers = locked(&self.servers);
+        // A former leader gets no more requests.
+        servers.iter().for_each(|server| locked(&server.idle).expire());
         if let Some(known) = servers.iter().find(|server| server.written == written) {
             return Ok(known.clone());
         }
@@ -173,16 +176,6 @@ impl Pool {
 }
 
 impl Server {
-    /// The connection that was used last of those that can take a request now.
-    fn take_idle(&self) -> Option<Connection> {
-        let mut idle = locked(&self.idle);
-        let ready = idle.iter().rposition(Connection::is_ready);
-        if ready.is_none() {
-            idle.retain(|connection| !connection.is_closed());
-        }
-        Some(idle.remove(ready?))
-    }
-
     fn silence(&self, unsent: bool, cause: &dyn Error) -> NoAnswer {
         let what = if unsent { "cannot connect to" } else { "no response from" };
         NoAnswer { unsent, text: format!("{what} {}: {}", self.origin.uri, chain(cause)) }

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 
 use super::account::Account;
 use crate::driver::{Barrier, Cluster, Node};
+use crate::idle::IDLE_TIMEOUT;
 use crate::login::Way;
 
 /// Where a node listens unless it says otherwise.
@@ -171,6 +172,7 @@ fn options(
     options.connect_timeout = Some(connect_limit);
     options.heartbeat_freq = Some(HEARTBEAT);
     options.max_pool_size = Some(CONNECTIONS_MAX);
+    options.max_idle_time = Some(IDLE_TIMEOUT);
     options.max_connecting = Some(CONNECTIONS_MAX);
     options.write_concern = concerns.write.clone();
     options.read_concern = concerns.read.clone();

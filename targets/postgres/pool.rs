@@ -17,6 +17,7 @@ use super::outcome::Trouble;
 use super::session::Session;
 use crate::connecting::TimeToConnect;
 use crate::driver::{Barrier, Cluster, Node};
+use crate::idle::IdlePool;
 
 /// How long a search takes at least, so that what refuses at once is not asked in a busy loop.
 const SEARCH_LEAST: Duration = Duration::from_millis(100);
@@ -34,7 +35,7 @@ pub struct Pool {
     connect_limit: Duration,
     /// A permit for each connection that may be in use, including those that are being cancelled.
     permits: Arc<Semaphore>,
-    idle: Mutex<Vec<Session>>,
+    idle: Mutex<IdlePool<Session>>,
     /// Who accepted last.
     known: Mutex<Option<Node>>,
     /// When the last search that found nobody ended, and why. Held while one is under way.
@@ -190,7 +191,7 @@ impl Pool {
         }
     }
 
-    fn idle(&self) -> MutexGuard<'_, Vec<Session>> {
+    fn idle(&self) -> MutexGuard<'_, IdlePool<Session>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

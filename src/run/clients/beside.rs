@@ -6,6 +6,7 @@
 //! process, or a new one, up to as many as the rate needs when every operation times out. Without
 //! a rate, each client waits for its answer (a closed loop). On an existing cluster the
 //! connection limit caps the operations in flight, and those that do not fit are skipped.
+//! Idle processes beyond `clients` expire, which closes their connections.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -15,6 +16,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use splitbrain_checkers::history::{Kind, Time};
 use splitbrain_targets::driver::Node;
+use splitbrain_targets::idle::IdlePool;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
@@ -73,7 +75,7 @@ pub(super) struct Beside {
     pub shared: Arc<ClientContext>,
     pub node: Node,
     pub duties: Duties,
-    pub idle: RefCell<Vec<LogicalProcess>>,
+    pub idle: RefCell<IdlePool<LogicalProcess>>,
     pub in_flight: Cell<usize>,
     /// The most operations in flight.
     pub limit: usize,
@@ -111,11 +113,11 @@ impl Beside {
         let limit = if workload.shell.is_some() { limit.min(MOST_PROCESSES) } else { limit };
         let long_waits = LongWaits::new(workload.load.long_timeout, limit);
         Rc::new(Beside {
+            idle: IdlePool::keeping(workload.clients).into(),
             collisions: Collisions::new(shared.seed.wrapping_add(node.index as u64)).into(),
             shared,
             node,
             duties: told.duties,
-            idle: RefCell::default(),
             in_flight: Cell::new(0),
             limit,
             is_capped: limit < wanted,

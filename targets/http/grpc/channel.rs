@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 use crate::http::origin::Origin;
 use crate::http::pool::{Cause, NoAnswer, basic_login, chain, dial, locked};
 use crate::http::protocol::GRPC_STATUSES;
+use crate::idle::IdlePool;
 use crate::login::{Login, Tls};
 
 /// A response up to this size needs no extra round trip for flow control.
@@ -28,7 +29,7 @@ pub struct Channel {
     tls: Option<Tls>,
     login: Option<HeaderValue>,
     /// By origin.
-    idle: Mutex<HashMap<String, Vec<Connection>>>,
+    idle: Mutex<HashMap<String, IdlePool<Connection>>>,
 }
 
 struct Connection {
