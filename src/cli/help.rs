@@ -19,7 +19,20 @@ const COMMAND_HEADINGS: [(&str, &str); 5] = [
 /// Each heading with its flags. They are not set at the declarations, because released structs
 /// declare most of these flags.
 const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
-    ("Target", &["target", "set", "config", "without", "control", "node", "node-count", "latency"]),
+    (
+        "Target",
+        &[
+            "target",
+            "set",
+            "config",
+            "without",
+            "control",
+            "node",
+            "node-count",
+            "latency",
+            "data-dir",
+        ],
+    ),
     (
         "Existing cluster",
         &["attach", "discover", "compose", "supporting", "failover", "applications", "yes"],

@@ -75,6 +75,10 @@ pub struct RunOptions {
     /// Run as `hunt` does: compare the replicas after each episode, and stop if the cluster does not recover
     #[arg(long)]
     pub(crate) for_hunt: bool,
+    /// Keep the data of the sandbox's nodes under this directory instead of in memory. It is deleted
+    /// after the run
+    #[arg(long, value_name = "DIR")]
+    pub(crate) data_dir: Option<PathBuf>,
     /// Let the `shell` commands of a recorded run execute
     #[arg(long)]
     pub(crate) allow_shell: bool,

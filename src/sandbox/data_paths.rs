@@ -1,4 +1,4 @@
-//! Where the sandbox keeps the data of the nodes: on its own tmpfs.
+//! Where the sandbox keeps the data of the nodes: on its own tmpfs, unless `--data-dir` is mounted there.
 
 use std::path::{Path, PathBuf};
 
@@ -7,7 +7,7 @@ pub const DATA_ROOT: &str = "/run/splitbrain";
 pub const SHARED: &str = "/run/splitbrain-shared";
 /// `{data}` in a container, relative to its root.
 pub const CONTAINER_DATA: &str = "splitbrain";
-const BACKING_ROOT: &str = "/run/splitbrain-disks";
+pub(super) const BACKING_ROOT: &str = "/run/splitbrain-disks";
 
 /// A node's data directory, `{data}` in a recipe.
 pub fn data_of(node: &str) -> PathBuf {

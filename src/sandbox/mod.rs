@@ -9,10 +9,11 @@
 //! - [`shell`]: a command inside a node of a run that is up.
 //!
 //! Linux only. When pid 1 of the sandbox is gone, the kernel ends every process in it, and rules, devices
-//! and mounts vanish with their namespaces. All that is cleaned up by code of ours are [`MemoryGroups`].
+//! and mounts vanish with their namespaces. Only [`MemoryGroups`] and the data of `--data-dir` need cleanup.
 
 mod clock;
 pub(crate) mod container;
+mod data_directory;
 pub(crate) mod data_paths;
 mod disk;
 pub(crate) mod dns;
@@ -38,6 +39,7 @@ mod topology;
 mod user;
 
 pub use clock::{NodeClock, Reading};
+pub(crate) use data_directory::DataDirectory;
 pub(crate) use disk::{NodeBreakpoint, SharedDisk};
 pub use disk::{NodeDisk, serve_disk};
 pub(crate) use enter::enter_with;

@@ -52,7 +52,7 @@ pub(super) fn split(ids: IdRange) -> Result<Copy, Refusal> {
 }
 
 /// A thread that has finished its work, such as an installer's, takes a moment to exit.
-fn remaining_threads() -> usize {
+pub(super) fn remaining_threads() -> usize {
     use std::time::{Duration, Instant};
     let deadline = Instant::now() + Duration::from_secs(5);
     loop {

@@ -29,6 +29,7 @@ mod cost;
 mod crash_points;
 mod crdt;
 mod cuts;
+mod data_dir;
 mod deletes;
 mod demo;
 mod disks;

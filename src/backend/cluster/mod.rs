@@ -1,7 +1,7 @@
 //! The cluster under test: starts its nodes, waits until they are ready, watches and stops them.
 //!
 //! A node is a server and the processes beside it, in the node's own namespaces. Configuration,
-//! logs and exit statuses go to the results. Data is on the sandbox's tmpfs.
+//! logs and exit statuses go to the results. Data is on the sandbox's tmpfs, or in `--data-dir`.
 
 mod bootstrap;
 pub mod command;

@@ -20,7 +20,7 @@ use crate::report::terminal::terminal;
 use crate::report::workloads;
 use crate::run::console::Console;
 use crate::run::recording;
-use crate::sandbox::{self, MemoryGroups, Running, Side};
+use crate::sandbox::{self, DataDirectory, MemoryGroups, Running, Side};
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
 use crate::store::{CLUSTER, PURPOSE, RunFolder, SQL_ERRORS};
@@ -30,6 +30,7 @@ use crate::support::screen::{self, Screen};
 /// Where a run keeps its results, and how it prints them.
 pub(super) struct RunSettings<'a> {
     pub results: &'a Path,
+    pub data_dir: Option<&'a Path>,
     /// Skip the confirmation on an existing cluster.
     pub yes: bool,
     pub json: bool,
@@ -42,6 +43,7 @@ impl<'a> RunSettings<'a> {
     pub fn new(results: &'a Path, json: bool, verbose: u8) -> Self {
         RunSettings {
             results,
+            data_dir: None,
             yes: false,
             json,
             progress_json: false,
@@ -52,7 +54,7 @@ impl<'a> RunSettings<'a> {
 
     fn of(arguments: &'a RunArguments, verbose: u8) -> Self {
         let RunArguments { ref results, yes, json, progress_json, cuts_per_year, .. } = *arguments;
-        RunSettings { results, yes, json, progress_json, cuts_per_year, verbose }
+        RunSettings { results, data_dir: None, yes, json, progress_json, cuts_per_year, verbose }
     }
 }
 
@@ -82,7 +84,13 @@ pub(crate) fn test(
     // An audit or a hunt attributes a failure to its own faults, and its control runs must have none.
     let is_scheduled_only = arguments.progress_json || planned.plan.for_hunt;
     let console = if is_scheduled_only { None } else { command::console(&mut planned.plan)? };
-    play(planned, &RunSettings::of(arguments, verbose), Purpose::Test, console)
+    let data_dir = options.data_dir.as_deref();
+    play(
+        planned,
+        &RunSettings { data_dir, ..RunSettings::of(arguments, verbose) },
+        Purpose::Test,
+        console,
+    )
 }
 
 /// Records and judges a planned run. A `console` accepts faults from the user or from the command.
@@ -92,7 +100,10 @@ pub(super) fn play(
     purpose: Purpose,
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
-    let resources = prepare(&mut plan, console.as_ref()).map_err(refuse)?;
+    let mut resources = prepare(&mut plan, console.as_ref()).map_err(refuse)?;
+    if let Some(parent) = settings.data_dir {
+        resources.data = Some(data_directory(parent, &plan).map_err(refuse)?);
+    }
     let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
     super::outlook::say_changes(&plan.all_changes());
     for told in if is_interactive { target_warnings(&plan.target) } else { outlook(&plan) } {
@@ -142,6 +153,17 @@ pub(super) fn play(
 pub(super) struct Resources {
     expanded: Expanded,
     memory: Option<MemoryGroups>,
+    data: Option<DataDirectory>,
+}
+
+fn data_directory(parent: &Path, plan: &RunSpec) -> Result<DataDirectory, String> {
+    if plan.target.is_attached() {
+        return Err("an existing cluster keeps its own data. Remove `--data-dir`".into());
+    }
+    DataDirectory::create(parent, images::ids(&plan.target)).map_err(|error| {
+        let parent = parent.display();
+        format!("cannot use `--data-dir {parent}`: {error}\nChoose an existing, writable directory on a disk")
+    })
 }
 
 /// Pins the images, and checks that this host can run the plan.
@@ -150,13 +172,13 @@ pub(super) fn prepare(plan: &mut RunSpec, console: Option<&Console>) -> Result<R
     let expanded = Expanded::of(&plan.target)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&Console::prepared(console, plan))?;
-    Ok(Resources { expanded, memory })
+    Ok(Resources { expanded, memory, data: None })
 }
 
 /// Records and judges the run in `folder`. The error has the exit code and the reason for no verdict.
 pub(super) fn record(
     plan: RunSpec,
-    Resources { expanded, memory }: Resources,
+    Resources { expanded, memory, data }: Resources,
     folder: &RunFolder,
     settings: &RunSettings,
     console: Option<Console>,
@@ -182,6 +204,9 @@ pub(super) fn record(
     } else {
         match sandbox::enter_with(images::ids(&plan.target)) {
             Ok(Side::Inside(inside)) => {
+                if let Some(Err(error)) = data.as_ref().map(|it| it.mount(&inside)) {
+                    std::process::exit(fault(format!("cannot mount `--data-dir`: {error}")) as i32);
+                }
                 if let Some(groups) = memory {
                     inside.limit_memory(groups);
                 }
