@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::{Partition, Proof};
 use crate::faults::SKIPPED;
 use crate::spec::{PACE_MARK, RATE_MARK, fail_fast, hunt};
 use crate::support::text;
-use crate::workload::canaries::WATCH_MARK;
+use crate::workload::canaries::{EXHAUSTED_MARK, WATCH_MARK};
 use crate::workload::final_reads::READ_REPAIR_MARK;
 
 /// Events of splitbrain that are no faults.
@@ -22,6 +22,7 @@ const MARKS: &[&str] = &[
     RATE_MARK,
     fail_fast::MARK,
     WATCH_MARK,
+    EXHAUSTED_MARK,
     READ_REPAIR_MARK,
     SKIPPED,
 ];

@@ -16,6 +16,7 @@ use splitbrain_checkers::verdict::{Exercise, Verdict};
 use super::{Recorded, outside_files, triggers};
 use crate::faults::SKIPPED;
 use crate::store::Ending;
+use crate::workload::canaries::EXHAUSTED_MARK;
 
 /// One sentence for each. `verdict` has examined all partitions of the run.
 pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
@@ -42,7 +43,17 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
     let missing = if skipped.is_empty() { unrecorded(recorded) } else { skipped };
     let outside = outside_files::unverified(&recorded.outside_files);
     let faults = partitions.chain(outside).chain(faults).chain(network(recorded));
-    faults.chain(triggers::never_fired(recorded)).chain(missing).collect()
+    faults.chain(triggers::never_fired(recorded)).chain(missing).chain(canaries(recorded)).collect()
+}
+
+/// Without canaries, later writes can hide what a fault has left behind.
+fn canaries(recorded: &Recorded) -> Option<String> {
+    let mark =
+        recorded.reading.history.nemesis.iter().find(|it| it.f.as_str() == EXHAUSTED_MARK)?;
+    Some(format!(
+        "the emulated type ran out of canary keys in the fault that ended at {}; put all faults into `phases`",
+        mark.time
+    ))
 }
 
 fn network(recorded: &Recorded) -> Option<String> {

@@ -290,9 +290,11 @@ impl<'a> Startup<'a> {
             data_type,
             keys: workload.keys,
             spare_keys: match self.plan.has_canaries() {
-                true => canaries::keys_for(workload.faults().count(), cluster.nodes.len()),
+                true => canaries::keys_for(workload.injections(), cluster.nodes.len()),
                 false => 0,
             },
+            operations: workload.most_operations(cluster.nodes.len()),
+            may_ignore_keys: self.plan.may_ignore_keys() || target.types.is_keyless(data_type),
             writes_per_key: workload.writes_per_key,
             transaction: &workload.transaction,
             hold: workload.hold,

@@ -116,6 +116,24 @@ impl WorkloadSpec {
         self.phases.iter().flat_map(PhaseSpec::faults)
     }
 
+    /// How many faults the phases inject. A rolling fault counts once per node.
+    pub fn injections(&self) -> usize {
+        self.faults().map(|fault| fault.turns(Duration::MAX).len().max(1)).sum()
+    }
+
+    /// An upper estimate of the operations on this many nodes.
+    pub fn most_operations(&self, nodes: usize) -> u64 {
+        /// The assumed operations per second of a closed loop: for each client, and at most in total.
+        const CLOSED_LOOP: (f64, f64) = (500.0, 5_000.0);
+        let clients = (self.clients * nodes) as f64;
+        let of_phase = |phase: &PhaseSpec| {
+            let rate = phase.rate().or(self.rate).map(|rate| rate * clients);
+            rate.unwrap_or(CLOSED_LOOP.1.min(CLOSED_LOOP.0 * clients))
+                * phase.longest().as_secs_f64()
+        };
+        self.phases.iter().filter(|phase| !phase.is_settle()).map(of_phase).sum::<f64>() as u64
+    }
+
     /// The `when` and `until` of all faults.
     pub fn triggers(&self) -> impl Iterator<Item = &Trigger> {
         self.faults().flat_map(|fault| fault.timing.when.iter().chain(&fault.timing.until))

@@ -40,9 +40,18 @@ pub(crate) struct Overload {
     pub longest_gap: Duration,
 }
 
+/// What remains of the beats that were freed.
+#[derive(Default)]
+struct Discarded {
+    until: Time,
+    overloads: Vec<Overload>,
+}
+
 /// Beats until it is dropped.
 pub struct Heart {
     beats: Arc<Mutex<Vec<Beat>>>,
+    /// Locked after `beats`.
+    discarded: Mutex<Discarded>,
     stopping: Arc<AtomicBool>,
     cpus: Arc<Cpus>,
 }
@@ -54,7 +63,12 @@ impl Heart {
     /// If the system cannot start a thread.
     pub fn start(clock: Clock) -> Heart {
         let cpus = Arc::new(Cpus::here());
-        let heart = Heart { beats: Arc::default(), stopping: Arc::default(), cpus: cpus.clone() };
+        let heart = Heart {
+            beats: Arc::default(),
+            discarded: Mutex::default(),
+            stopping: Arc::default(),
+            cpus: cpus.clone(),
+        };
         let (beats, stopping) = (Arc::clone(&heart.beats), Arc::clone(&heart.stopping));
         let work = move || {
             for number in (0_usize..).take_while(|_| !stopping.load(Ordering::Relaxed)) {
@@ -77,7 +91,12 @@ impl Heart {
         is_stalled: impl Fn(Time) -> bool + Send + 'static,
     ) -> Heart {
         let cpus = Arc::new(Cpus::here());
-        let heart = Heart { beats: Arc::default(), stopping: Arc::default(), cpus };
+        let heart = Heart {
+            beats: Arc::default(),
+            discarded: Mutex::default(),
+            stopping: Arc::default(),
+            cpus,
+        };
         let (beats, mut at) = (Arc::downgrade(&heart.beats), Time(0));
         // It records ahead, because a wakeup for each beat would cost more than the run.
         tokio::spawn(async move {
@@ -96,22 +115,35 @@ impl Heart {
         heart
     }
 
-    /// Frees the beats before `time`, which then count as missed.
+    /// Frees the beats before `time`, and keeps their overloads.
     pub(crate) fn discard_before(&self, time: Time) {
-        self.beats.lock().unwrap_or_else(PoisonError::into_inner).retain(|beat| beat.at >= time);
+        let mut beats = self.beats.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(last) = beats.partition_point(|beat| beat.at < time).checked_sub(1) else {
+            return;
+        };
+        let count = last - last % BEATS_PER_SAMPLE;
+        let mut discarded = self.discarded.lock().unwrap_or_else(PoisonError::into_inner);
+        discarded.overloads.extend(self.overloads_in(&beats[..=count]));
+        discarded.until = beats[count].at;
+        beats.drain(..count);
     }
 
-    /// How it beat between two instants.
+    /// How it beat between two instants, without the time whose beats were freed.
     pub fn between(&self, from: Time, to: Time) -> Pulse {
         let beats = self.beats.lock().unwrap_or_else(PoisonError::into_inner);
-        let within: Vec<&Beat> =
-            beats.iter().filter(|beat| (from..to).contains(&beat.at)).collect();
-        self.pulse(&within, from, to)
+        let from = from.max(self.discarded.lock().unwrap_or_else(PoisonError::into_inner).until);
+        let later = &beats[beats.partition_point(|beat| beat.at < from)..];
+        self.pulse(&Vec::from_iter(later.iter().take_while(|beat| beat.at < to)), from, to)
     }
 
     /// The intervals so far in which the pulse was weak.
     pub(crate) fn overloads(&self) -> Vec<Overload> {
         let beats = self.beats.lock().unwrap_or_else(PoisonError::into_inner);
+        let discarded = self.discarded.lock().unwrap_or_else(PoisonError::into_inner);
+        [&discarded.overloads[..], &self.overloads_in(&beats)].concat()
+    }
+
+    fn overloads_in(&self, beats: &[Beat]) -> Vec<Overload> {
         let sample = |first: usize| {
             // Consecutive samples share a beat, so that no gap falls between them.
             let within: Vec<&Beat> = beats[first..].iter().take(BEATS_PER_SAMPLE + 1).collect();
@@ -148,7 +180,12 @@ mod tests {
     fn beating(cpu: impl Fn(u32) -> Option<Reading>) -> Heart {
         let beats = (0..100).map(|beat| Beat { at: Time::default() + PACE * beat, cpu: cpu(beat) });
         let beats = Arc::new(Mutex::new(beats.collect()));
-        Heart { beats, stopping: Arc::default(), cpus: Arc::new(Cpus::here()) }
+        Heart {
+            beats,
+            discarded: Mutex::default(),
+            stopping: Arc::default(),
+            cpus: Arc::new(Cpus::here()),
+        }
     }
 
     #[test]
@@ -202,5 +239,16 @@ mod tests {
         assert_eq!(heart.overloads(), []);
         heart.beats.lock().unwrap().drain(10..39);
         assert_eq!(heart.overloads()[0].longest_gap, 30 * PACE);
+    }
+
+    #[test]
+    fn freed_beats_keep_their_overloads_and_do_not_count_as_missed() {
+        let (heart, at) = (beating(|_| None), |beat: u32| Time::default() + PACE * beat);
+        heart.beats.lock().unwrap().extend((150..1000).map(|it| Beat { at: at(it), cpu: None }));
+        let overloads = heart.overloads();
+        heart.discard_before(at(800));
+        assert_eq!((overloads.len(), heart.beats.lock().unwrap().len()), (1, 250));
+        assert_eq!(heart.overloads(), overloads);
+        assert!(!heart.between(at(0), at(1000)).is_weak());
     }
 }

@@ -30,9 +30,9 @@ use super::{Asked, BackgroundClient, BackgroundProcess, Keys, Transaction, Workl
 
 /// The nemesis event that lists the keys that are read from a heal on.
 pub const WATCH_MARK: &str = "watch-replicas";
+/// The nemesis event that ends a fault for which an emulated type had too few keys left.
+pub const EXHAUSTED_MARK: &str = "canaries-exhausted";
 
-/// The most canary keys of a run. All of them get final reads.
-const MOST_KEYS: usize = 500;
 /// The replicated keys before the first fault, which should reach every shard, and before each later one.
 const REPLICATED: (usize, usize) = (12, 1);
 /// How many of the workload's last keys stand in for the canaries.
@@ -52,8 +52,9 @@ const TURN: Duration = Duration::from_secs(1);
 const READ_PAUSE: (Duration, Duration) = (Duration::from_millis(15), Duration::from_millis(250));
 
 /// How many keys to create in advance, for a type whose keys must exist before their first write.
-pub fn keys_for(faults: usize, nodes: usize) -> usize {
-    (faults * (5 * nodes + 1 + REPLICATED.1) + nodes + REPLICATED.0).min(MOST_KEYS)
+pub fn keys_for(injections: usize, nodes: usize) -> usize {
+    // Each node has an early, an own and a deleted key. Two of them are also written after the last fault.
+    injections * ((ATTEMPTS + 3) * nodes + 1 + REPLICATED.1) + 2 * nodes + REPLICATED.0
 }
 
 pub struct Canaries {
@@ -67,7 +68,7 @@ pub struct Canaries {
     /// The workload's and the deleted keys that were last written in a fault, until they are compared.
     untouched: BTreeSet<Name>,
     nodes: usize,
-    keys_left: usize,
+    is_exhausted: bool,
     random: ChaCha8Rng,
     /// `None` between faults.
     fault: Option<FaultKeys>,
@@ -133,7 +134,7 @@ impl Canaries {
             to_overwrite: BTreeMap::new(),
             untouched: BTreeSet::new(),
             nodes,
-            keys_left: MOST_KEYS,
+            is_exhausted: false,
             random,
             fault: None,
             watched: Vec::new(),
@@ -185,6 +186,11 @@ impl Canaries {
         keys
     }
 
+    /// Whether a write in a fault was left out for lack of a key.
+    pub fn is_exhausted(&self) -> bool {
+        self.is_exhausted
+    }
+
     /// The write that is due at this node, if any. `new_key` returns a key that nothing else uses.
     pub fn next_write(
         &mut self,
@@ -195,9 +201,11 @@ impl Canaries {
             let asked = Asked { f, slot: 0, transaction: &Transaction::default() };
             (self.data_type.request)(keys, &asked, &mut self.random)
         };
+        let is_in_fault = self.fault.is_some();
         let new_keys = || {
-            self.keys_left = self.keys_left.checked_sub(1)?;
-            Some(Keys::fixed(vec![new_key()?]))
+            let key = new_key();
+            self.is_exhausted |= is_in_fault && key.is_none();
+            Some(Keys::fixed(vec![key?]))
         };
         let Some(FaultKeys { shared, turn_ends, writers }) = &mut self.fault else {
             if !self.writes_once {
@@ -448,5 +456,23 @@ mod tests {
         }
         tokio::time::advance(Duration::from_secs(2)).await;
         assert!(canaries.next_read(&"n1".into()).is_some(), "the agreed state may not be the last");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_keys_created_in_advance_suffice_for_the_planned_faults_and_no_more() {
+        let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 1, 1);
+        let mut keys = (0..keys_for(100, 1)).map(|number| Name::from(number.to_string()));
+        for (faults, is_exhausted) in [(100, false), (30, true)] {
+            for _ in 0..faults {
+                while canaries.next_write(&"n1".into(), || keys.next()).is_some() {}
+                canaries.faults_changed();
+                for _ in 0..2 * ATTEMPTS {
+                    canaries.next_write(&"n1".into(), || keys.next());
+                    tokio::time::advance(WRITE_PAUSE).await;
+                }
+                canaries.heal();
+            }
+            assert_eq!(canaries.is_exhausted(), is_exhausted);
+        }
     }
 }

@@ -24,7 +24,7 @@ impl Create<'_> {
     /// was done since.
     ///
     /// # Errors
-    /// What the database said last when the time was up.
+    /// The database's last error, if no write succeeded `within` this time.
     pub async fn at(
         self,
         registers: &dyn Driver,
@@ -32,7 +32,7 @@ impl Create<'_> {
         within: Duration,
     ) -> Result<Keys, String> {
         const PAUSE: Duration = Duration::from_millis(50);
-        let deadline = Instant::now() + within;
+        let mut deadline = Instant::now() + within;
         let value = encode(&(self.specification.empty)());
         let mut names = Vec::new();
         let mut nodes = cluster.nodes.iter().cycle();
@@ -57,7 +57,10 @@ impl Create<'_> {
                 }
             };
             match why {
-                None => names.push(request.key),
+                None => {
+                    names.push(request.key);
+                    deadline = Instant::now() + within;
+                }
                 Some(why) if Instant::now() >= deadline => return Err(why),
                 Some(_) => sleep(PAUSE).await,
             }

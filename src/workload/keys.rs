@@ -2,15 +2,20 @@
 //!
 //! `writes-per-key: auto` also replaces a register after 50 writes. A fifth of the keys stay in use across
 //! faults, because only an old key can show a very stale read. The keys of emulated types stay too.
+//! Any key retires when its object has grown to the size limit of its type.
 
 use std::fmt;
 
 use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Name, Value};
 
+use crate::support::screen::say;
+
 /// The `writes-per-key` that stands for `auto`: keys retire when a fault begins or ends.
 pub const AUTO_WRITES_PER_KEY: u32 = u32::MAX;
-/// One key in this many never retires.
+/// The size limit of a set and of an emulated object that grows, in updates. Requests carry the whole object.
+pub const SIZE_LIMIT: u32 = 250;
+/// One key in this many retires only by size.
 const ONE_LASTING_IN: usize = 5;
 
 /// Called with each key before its first use.
@@ -19,7 +24,7 @@ pub type Heard = Box<dyn Fn(&Name) + Send + Sync>;
 /// The keys that are in use at a time.
 ///
 /// A retired key is never written again, so the final reads show whether its last write survived. A
-/// fifth of the keys (at least one of several) never retire: a read cannot be staler than its key is
+/// fifth of the keys (at least one of several) retire only by size: a read cannot be staler than its key is
 /// old, so these keys show how stale reads get in a long partition.
 pub struct Keys {
     /// What names begin with.
@@ -33,7 +38,9 @@ pub struct Keys {
     /// The keys of so many slots, the first ones, outlive the others.
     lasting: usize,
     /// After so many updates a lasting key retires too. Only types whose objects grow set a limit.
-    lasting_updates: u32,
+    size_limit: u32,
+    /// The workload's own `writes-per-key`, or `u32::MAX` if keys must stay.
+    lowest_size_limit: u32,
     /// Whether keys also retire when a fault begins or ends.
     is_auto: bool,
     /// Whether a write that would overwrite a value takes a new key instead.
@@ -43,6 +50,8 @@ pub struct Keys {
     heard: Option<Heard>,
     /// The keys that exist but are not in use. `None` if any new name will do.
     spare: Option<Vec<Name>>,
+    /// How many of the spare keys are reserved to replace full ones.
+    replacements: usize,
 }
 
 #[derive(Debug)]
@@ -70,12 +79,14 @@ impl Keys {
             names: Vec::new(),
             updates: updates.unwrap_or(u32::MAX),
             lasting: if active > 1 { active.div_ceil(ONE_LASTING_IN) } else { 0 },
-            lasting_updates: u32::MAX,
+            size_limit: u32::MAX,
+            lowest_size_limit: updates.map_or(u32::MAX, |_| requested_size(updates)),
             is_auto: updates == Some(AUTO_WRITES_PER_KEY),
             writes_once: false,
             base: 0,
             heard,
             spare: None,
+            replacements: 0,
         };
         for _ in 0..active {
             let fresh = keys.fresh();
@@ -92,12 +103,14 @@ impl Keys {
             lasting: names.len(),
             names,
             updates: u32::MAX,
-            lasting_updates: u32::MAX,
+            size_limit: u32::MAX,
+            lowest_size_limit: u32::MAX,
             is_auto: false,
             writes_once: false,
             base: 0,
             heard: None,
             spare: Some(Vec::new()),
+            replacements: 0,
         }
     }
 
@@ -112,10 +125,21 @@ impl Keys {
         Keys { spare, ..Keys::created(&self.prefix, self.names, self.heard) }
     }
 
+    /// Reserves this many of the spare keys to replace those that reach `size_limit`.
+    pub(super) fn with_replacements(self, replacements: usize, size_limit: u32) -> Keys {
+        Keys { replacements, size_limit, ..self }
+    }
+
+    /// Lets [`Keys::limit_size`] retire keys even without a `writes-per-key`.
+    pub(super) fn retiring_by_size(self) -> Keys {
+        Keys { lowest_size_limit: requested_size(Some(self.updates)), ..self }
+    }
+
     /// A new key that has no slot, but is one of [`Keys::all`]. `None` if fixed keys have run out.
     pub(super) fn extra(&mut self) -> Option<Name> {
         let Some(spare) = &mut self.spare else { return Some(self.fresh()) };
-        spare.pop().inspect(|name| self.names.push(name.clone()))
+        let is_unreserved = spare.len() > self.replacements;
+        spare.pop_if(|_| is_unreserved).inspect(|name| self.names.push(name.clone()))
     }
 
     /// Tells of a key that a database makes for one of these.
@@ -186,9 +210,9 @@ impl Keys {
         }
     }
 
-    /// Retires the lasting keys too after this many updates, but no earlier than the others.
-    pub(super) fn limit_lasting(&mut self, updates: u32) {
-        self.lasting_updates = updates.max(self.updates);
+    /// Retires every key after this many updates, unless the workload asks for more.
+    pub(super) fn limit_size(&mut self, updates: u32) {
+        self.size_limit = self.size_limit.min(updates.max(self.lowest_size_limit));
     }
 
     /// With `writes-per-key: auto`, retires every key that was updated, except the lasting ones. Returns
@@ -246,12 +270,20 @@ impl Keys {
 
     /// Puts a fresh key into the slot if its key has taken all its updates; whether it did.
     pub fn retire(&mut self, slot: usize) -> bool {
-        let limit = if slot < self.lasting { self.lasting_updates } else { self.updates };
-        let retires = self.active[slot].updates >= limit;
-        if retires {
-            self.active[slot] = Key::new(self.fresh());
+        let limit = if slot < self.lasting { u32::MAX } else { self.updates };
+        if self.active[slot].updates < limit.min(self.size_limit) {
+            return false;
         }
-        retires
+        if self.spare.is_some() && self.replacements == 0 {
+            say(
+                "splitbrain: warning: the emulated type has used all keys that were created in advance, \
+                 so its values grow and requests slow down from now on",
+            );
+            self.size_limit = u32::MAX;
+            return false;
+        }
+        self.replacements = self.replacements.saturating_sub(1);
+        self.extra().map(|name| self.active[slot] = Key::new(name)).is_some()
     }
 
     /// What this key was last seen to hold.
@@ -279,6 +311,11 @@ impl Keys {
     }
 }
 
+/// The number in a `writes-per-key`, or else 0.
+pub(super) fn requested_size(writes_per_key: Option<u32>) -> u32 {
+    writes_per_key.filter(|it| *it != AUTO_WRITES_PER_KEY).unwrap_or(0)
+}
+
 impl fmt::Debug for Keys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Keys").field("active", &self.active).finish_non_exhaustive()
@@ -299,7 +336,7 @@ mod tests {
     fn a_limited_lasting_key_retires_only_if_the_others_do() {
         for (updates, retires_at) in [(Some(2), Some(5)), (Some(7), Some(7)), (None, None)] {
             let mut keys = Keys::new("k", 2, updates, None);
-            keys.limit_lasting(5);
+            keys.limit_size(5);
             let mut is_last = |_: &u32| keys.update(0) > 0 && keys.retire(0);
             assert_eq!((1..10).find(&mut is_last), retires_at, "{updates:?}");
         }
@@ -327,5 +364,14 @@ mod tests {
         assert_eq!((&*keys.name(1), keys.update(1)), ("k3", 1));
         assert_eq!((keys.update(0), keys.update(0), keys.retire(0)), (1, 2, false));
         assert_eq!(heard.try_iter().collect::<Vec<_>>(), keys.all());
+    }
+
+    #[test]
+    fn replacements_and_extra_keys_have_separate_reserves() {
+        let names = ["a", "b", "c", "d"].map(Name::from).to_vec();
+        let mut keys = Keys::fixed(names).with_spares(1).with_replacements(2, 3);
+        assert_eq!([keys.extra(), keys.extra()], [Some("d".into()), None]);
+        let retired = Vec::from_iter((1..20).filter(|_| keys.update(0) > 0 && keys.retire(0)));
+        assert_eq!((retired, keys.all().len()), (vec![3, 6], 4));
     }
 }

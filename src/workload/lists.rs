@@ -36,7 +36,7 @@ static INFO: DataType = DataType {
     model: "list-append",
     last: Some(Last { f: "txn", request: read_alone, until_nothing: false }),
     request: |keys, asked, random| {
-        keys.limit_lasting(MOST_APPENDS);
+        keys.limit_size(MOST_APPENDS);
         steps::request("append", keys, asked, random)
     },
     ..PLAIN

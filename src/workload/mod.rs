@@ -60,11 +60,12 @@ use splitbrain_targets::driver::{Driver, Request};
 
 pub(crate) use background::{BackgroundClient, BackgroundProcess};
 pub use create::Create;
+pub(crate) use keys::SIZE_LIMIT;
 pub use keys::{AUTO_WRITES_PER_KEY, Heard, Keys};
 pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;
-pub(crate) use objects::{RequestSource, WARM_UP_BASE};
+pub(crate) use objects::{AUTO_OVERWRITES, RequestSource, WARM_UP_BASE};
 use on_cas::Built;
 pub(crate) use on_cas::OnCas;
 #[cfg(test)]

@@ -44,6 +44,7 @@ static INFO: DataType = DataType {
 fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Request {
     let key = keys.name(asked.slot);
     let number = keys.offer(asked.slot, WANTED_BY, random);
+    keys.retire(asked.slot);
     let name: Name = format!("{key}-{number}").into();
     Request { f: asked.f.clone(), key, value: Value::Text(name) }
 }

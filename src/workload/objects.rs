@@ -15,7 +15,7 @@ use super::{Asked, DataType, HOLD, Keys, Transaction, WorkloadType};
 
 /// With `writes-per-key: auto`, a key whose writes replace each other also retires after this many, so
 /// that the final reads sample the whole run.
-const AUTO_OVERWRITES: u32 = 50;
+pub const AUTO_OVERWRITES: u32 = 50;
 /// The warm-up writes values above this, so that they are recognisable wherever they turn up. It is
 /// below the step between two priorities of a priority queue.
 pub const WARM_UP_BASE: u32 = 900_000;

@@ -13,7 +13,7 @@ use super::{Asked, DataType, Keys, Last, PLAIN, Properties, Table};
 
 /// How urgent a job is, from 1, the most urgent.
 const LEAST_URGENT: i64 = 5;
-/// No queue ever gets so many jobs.
+/// A queue retires before it gets so many jobs.
 const JOBS: i64 = 1_000_000;
 
 pub static PRIORITY_QUEUE: Table = Table {
@@ -51,6 +51,7 @@ static INFO: DataType = DataType {
 /// Jobs are numbered as the items of a queue are, behind how urgent they are: 3000017 is the 17th and has 3. So
 /// the smallest number goes first.
 fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Request {
+    keys.limit_size(JOBS as u32 - 1);
     let request = (QUEUE.info.request)(keys, asked, random);
     let value = match request.value {
         Value::Int(number) => Value::Int(random.random_range(1..=LEAST_URGENT) * JOBS + number),

@@ -11,7 +11,7 @@ use splitbrain_targets::driver::Request;
 
 use super::audit::{Audit, Trail};
 use super::on_cas::{Caller, Effect, OnCas};
-use super::{Asked, DataType, Features, Keys, PLAIN, Properties, WorkloadType};
+use super::{Asked, DataType, Features, Keys, PLAIN, Properties, SIZE_LIMIT, WorkloadType};
 
 #[derive(Clone, Copy)]
 pub struct Set {
@@ -74,6 +74,7 @@ impl WorkloadType for Set {
 /// Elements are 1, 2, 3, ... of each set. What is removed was added before, by somebody; as long as nothing
 /// was, something is added.
 fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Request {
+    keys.limit_size(SIZE_LIMIT);
     let (slot, key) = (asked.slot, keys.name(asked.slot));
     let (f, element) = match (asked.f.as_str(), keys.updates(slot)) {
         ("read", _) => return Request { f: Function::Read, key, value: Value::Nil },

@@ -7,12 +7,13 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver};
 use splitbrain_targets::tables::KEY_PREFIX;
 
+use super::keys::{SIZE_LIMIT, requested_size};
 use super::on_cas::OnCas;
 use super::script::Script;
 use super::{Create, Heard, Keys, Objects, Transaction, WorkloadType};
 use crate::support::progress::Progress;
 
-/// How long the cluster may take to accept the empty objects of an emulated type.
+/// How long the cluster may take to accept an empty object of an emulated type.
 const CREATED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Receives the name of each key or schema before it is created, so that it can be deleted afterwards.
@@ -24,6 +25,10 @@ pub struct Setup<'a> {
     pub keys: usize,
     /// How many further keys an emulated type creates, for canaries.
     pub spare_keys: usize,
+    /// An upper estimate of the workload's operations.
+    pub operations: u64,
+    /// Whether the target may store a single object, so that only a `writes-per-key` replaces a key.
+    pub may_ignore_keys: bool,
     pub writes_per_key: Option<u32>,
     pub transaction: &'a Transaction,
     pub hold: Duration,
@@ -96,20 +101,39 @@ impl Setup<'_> {
     pub async fn create_keys(&self) -> Result<Prepared, SetupFailure> {
         Ok(Prepared {
             database: self.database.clone(),
-            objects: self.objects("k", self.spare_keys).await?,
-            warm_up_objects: self.objects("warm-up-", 0).await?.for_warm_up(),
+            objects: self.objects("k", self.spare_keys, self.emulated_size_limit()).await?,
+            warm_up_objects: self.objects("warm-up-", 0, None).await?.for_warm_up(),
         })
     }
 
-    /// An object that is built on compare-and-set has to be written first, empty.
-    async fn objects(&self, infix: &str, spare: usize) -> Result<Objects, SetupFailure> {
+    /// After how many updates an emulated object retires, if it grows.
+    fn emulated_size_limit(&self) -> Option<u32> {
+        let grows = self.data_type.stores_data() && !self.data_type.has_bounded_size();
+        (grows && !self.may_ignore_keys)
+            .then(|| SIZE_LIMIT.max(requested_size(self.writes_per_key)))
+    }
+
+    /// An object that is built on compare-and-set has to be written first, empty. A fault could lose that write, so
+    /// the keys that are needed later are created now too.
+    async fn objects(
+        &self,
+        infix: &str,
+        spare: usize,
+        size_limit: Option<u32>,
+    ) -> Result<Objects, SetupFailure> {
         let (info, prefix) = (self.data_type.info(), &format!("{}{infix}", self.prefix));
         let heard =
             self.announce.clone().map(|announce| -> Heard { Box::new(move |key| announce(key)) });
         let keys = match self.emulation() {
-            None => Keys::new(prefix, self.keys, self.writes_per_key, heard),
+            None if self.may_ignore_keys => {
+                Keys::new(prefix, self.keys, self.writes_per_key, heard)
+            }
+            None => Keys::new(prefix, self.keys, self.writes_per_key, heard).retiring_by_size(),
             Some(specification) => {
-                let create = Create { specification, prefix, keys: self.keys + spare, heard };
+                let replacements =
+                    size_limit.map_or(0, |it| self.operations / u64::from(it)) as usize;
+                let keys = self.keys + spare + replacements;
+                let create = Create { specification, prefix, keys, heard };
                 let keys = create.at(&*self.database, self.cluster, CREATED_WITHIN).await.map_err(
                     |why| {
                         SetupFailure::Database(format!(
@@ -119,6 +143,7 @@ impl Setup<'_> {
                     },
                 )?;
                 keys.with_spares(self.keys)
+                    .with_replacements(replacements, size_limit.unwrap_or(u32::MAX))
             }
         };
         Ok(Objects::of(self.data_type, keys, self.transaction).held_for(self.hold))

@@ -45,8 +45,9 @@ static INFO: DataType = DataType {
 
 /// One at a time. The things of a key are 1, 2, 3, ...
 fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Request {
-    let thing = keys.offer(asked.slot, WANTED_BY, random);
-    Request { f: asked.f.clone(), key: keys.name(asked.slot), value: Value::Int(thing.into()) }
+    let (key, thing) = (keys.name(asked.slot), keys.offer(asked.slot, WANTED_BY, random));
+    keys.retire(asked.slot);
+    Request { f: asked.f.clone(), key, value: Value::Int(thing.into()) }
 }
 
 /// The state: how many of each thing were taken.

@@ -54,8 +54,7 @@ impl WorkloadType for Text {
 
 /// The characters of each text are 1, 2, 3, ...
 fn request(keys: &mut Keys, asked: &Asked<'_>, random: &mut dyn RngCore) -> Request {
-    keys.limit_auto(MOST_INSERTS);
-    keys.limit_lasting(MOST_INSERTS);
+    keys.limit_size(MOST_INSERTS);
     let (key, inserts) = (keys.name(asked.slot), keys.updates(asked.slot));
     let integer = |number: u32| Value::Int(number.into());
     let (f, value) = match asked.f.as_str() {

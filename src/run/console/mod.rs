@@ -27,7 +27,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{interval, timeout};
 
 use super::clients::NodeClients;
-use super::session::Session;
+use super::session::{SAMPLES_KEPT, Session};
 use super::timeline::Timeline;
 use super::{Run, no_thread, or_crash, stopped};
 use crate::backend::Backend;
@@ -38,8 +38,8 @@ use crate::store::Ending;
 use crate::support::error::HarnessFault;
 use ports::Forward;
 use protocol::{CONTROL, Response, Status};
+use service::Service;
 pub use service::{Rejection, WORKLOAD_FILE};
-use service::{SAMPLES_KEPT, Service};
 pub use web::Web;
 use web::{Call, Page};
 

@@ -33,9 +33,6 @@ const SHORTEST: Duration = Duration::from_millis(200);
 /// On an existing cluster, a partition must contain a whole round of connection attempts, which time out.
 const SHORTEST_ATTACHED_PARTITION: Duration = Duration::from_secs(3);
 
-/// How long samples are kept before a fault or the present. Verification looks back far less.
-pub const SAMPLES_KEPT: Duration = Duration::from_secs(10);
-
 /// Why a fault is not injected.
 pub struct Rejection {
     /// Plain sentences, for the page.
@@ -79,7 +76,6 @@ struct Entry {
     verifiable: Time,
     /// `None` until its heal starts.
     to: Option<Time>,
-    is_healed: bool,
 }
 
 impl<'a> Service<'a> {
@@ -207,16 +203,7 @@ impl<'a> Service<'a> {
 
     /// Frees the samples that no fault needs for its verification, so that a session can last for days.
     pub fn discard_samples(&self) {
-        // The faults of a timeline need samples too.
-        if !self.console.is_interactive() {
-            return;
-        }
-        // A fault has no entry until it is in effect.
-        let Ok(_injecting) = self.injecting.try_lock() else { return };
-        let faults = self.faults.borrow();
-        let oldest = faults.values().filter(|entry| !entry.is_healed).map(|entry| entry.from).min();
-        let needed = oldest.unwrap_or_else(|| self.session.shared.clock.now());
-        self.session.discard_samples(needed - SAMPLES_KEPT);
+        self.session.discard_samples();
     }
 
     /// Records the faults so far. Those of a command stay out of the plan: it injects them again in a replay.
@@ -307,15 +294,7 @@ impl<'a> Service<'a> {
             Some(_) if self.plan.target.is_attached() => began + SHORTEST_ATTACHED_PARTITION,
             _ => began + SHORTEST,
         };
-        let entry = Entry {
-            text,
-            spec,
-            status: status.clone(),
-            from,
-            verifiable,
-            to: None,
-            is_healed: false,
-        };
+        let entry = Entry { text, spec, status: status.clone(), from, verifiable, to: None };
         self.faults.borrow_mut().insert(id, entry);
         if is_brief {
             self.revert(id).await?;
@@ -383,7 +362,6 @@ impl<'a> Service<'a> {
             None => return Ok(None),
         };
         self.session.heal(FaultId(id)).await?;
-        self.faults.borrow_mut().entry(id).and_modify(|entry| entry.is_healed = true);
         self.save()?;
         Ok(Some(status))
     }

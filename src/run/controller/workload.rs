@@ -155,6 +155,7 @@ impl<'a> WorkloadControl<'a> {
     /// If the history cannot be written.
     pub fn update(&mut self) -> Result<(), HarnessFault> {
         let (session, now, operations) = (self.session, self.now(), &mut self.log.operations);
+        session.discard_samples();
         self.group.shared.tally.seen.collect(operations);
         self.has_written = self.has_written
             || rejected_writes::writes(&self.plan.workload, operations)

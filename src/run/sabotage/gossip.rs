@@ -61,7 +61,7 @@ pub enum Merge {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flaw {
     DropsHints,
-    /// The repair after the first fault is stuck until the second one heals.
+    /// The repair after the culprit, or else the first fault, is stuck until the next one heals.
     RepairsAfterNextFault,
     /// A repair copies only the keys that the replica lacks.
     SkipsExistingKeys,
@@ -210,7 +210,9 @@ impl State {
         if flaw == Some(Flaw::RestoresDeleted) && heals > culprit.fault && self.links.is_empty() {
             std::mem::take(&mut self.deleted).into_iter().for_each(|it| self.resurrect(0, it));
         }
-        if flaw == Some(Flaw::RepairsAfterNextFault) && heals < 2 {
+        if flaw == Some(Flaw::RepairsAfterNextFault)
+            && (culprit.fault..culprit.fault + 2).contains(&heals)
+        {
             return;
         }
         let mut due = Vec::new();

@@ -76,7 +76,7 @@ pub async fn record(plan: &RunSpec, native: &'static DataType, sabotage: Sabotag
     let incident =
         (sabotage == Sabotage::Crashes).then_some((Event::Exits(2), Trigger::AfterHeal(5)));
     let processes = Processes::new(&plan, Lifecycle { incident, ..Lifecycle::default() });
-    let has_fault = plan.workload.faults().next().is_some();
-    let driver = Arc::new(StoreDriver(Store::new(native, sabotage, &processes, has_fault)));
+    let faults = plan.workload.faults().count();
+    let driver = Arc::new(StoreDriver(Store::new(native, sabotage, &processes, faults)));
     backend::play(&plan, &processes, driver, Arc::new(processes.clone())).await.unwrap()
 }

@@ -12,6 +12,7 @@ mod figures;
 mod gossip;
 mod harness;
 mod leader_only;
+mod long_runs;
 mod new_type;
 mod probes;
 mod process;

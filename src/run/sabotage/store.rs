@@ -123,7 +123,8 @@ pub struct Store {
     sabotage: Sabotage,
     state: Mutex<State>,
     processes: Processes,
-    has_fault: bool,
+    /// The sabotage begins at the last of them.
+    faults: usize,
 }
 
 impl Store {
@@ -131,17 +132,20 @@ impl Store {
         data_type: &'static DataType,
         sabotage: Sabotage,
         processes: &Processes,
-        has_fault: bool,
+        faults: usize,
     ) -> Arc<Store> {
         let (state, processes) = (Mutex::default(), processes.clone());
-        Arc::new(Store { data_type, sabotage, state, processes, has_fault })
+        Arc::new(Store { data_type, sabotage, state, processes, faults })
     }
 
     /// Follows the phases of the run. Call before each request.
     fn advance(&self) {
         let (state, now) = (&mut *self.state.lock().unwrap(), self.processes.clock().now());
-        let is_due =
-            if self.has_fault { self.processes.heals() > 0 } else { now > Time(0) + PHASE };
+        let is_due = if self.faults > 0 {
+            self.processes.heals() >= self.faults
+        } else {
+            now > Time(0) + PHASE
+        };
         if is_due && !state.has_healed {
             (state.healed, state.requests) = (now, Some(0));
             self.heal(state);

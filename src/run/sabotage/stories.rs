@@ -15,6 +15,7 @@ use super::gossip::{Culprit, Flaw, Gossip, Object};
 use super::process::{Lifecycle, Processes};
 use crate::analysis::story::EventKind;
 use crate::analysis::{RunData, Status, judge_run};
+use crate::support::error::HarnessFault;
 
 const ISOLATE: &str = "partition: { isolate: NODE }";
 const KILL: &str = "kill: NODE";
@@ -106,20 +107,27 @@ impl StoryCase {
             format!("[{{ healthy: 3s }}, {}, {{ settle: 3s }}]", Vec::from_iter(faults).join(", "));
         let played = match &self.store {
             Store::Gossip(case) => case.play_phases(&phases, seed).await,
-            Store::Leader(design, checks) => {
-                let workload = format!(
-                    "type: register\nclients: 1\nrate: 10/s\nkeys: 4\nwrites-per-key: 8\n\
-                     check: [{checks}]\nphases: {phases}"
-                );
-                let target = "driver: memory\nnodes: 3\nstart: exec true";
-                let plan = backend::load(&workload, target, true, seed);
-                let processes = Processes::new(&plan, Lifecycle::default());
-                let cluster = Arc::new(SimulatedCluster::new(*design, None, &plan, &processes));
-                backend::play(&plan, &processes, cluster.clone(), cluster).await
-            }
+            Store::Leader(design, checks) => play_with_leader(*design, checks, &phases, seed).await,
         };
         played.unwrap()
     }
+}
+
+/// Plays the phases on a cluster of registers that has a leader.
+pub async fn play_with_leader(
+    design: Design,
+    checks: &str,
+    phases: &str,
+    seed: u64,
+) -> Result<Recording, HarnessFault> {
+    let workload = format!(
+        "type: register\nclients: 1\nrate: 10/s\nkeys: 4\nwrites-per-key: 8\n\
+         check: [{checks}]\nphases: {phases}"
+    );
+    let plan = backend::load(&workload, "driver: memory\nnodes: 3\nstart: exec true", true, seed);
+    let processes = Processes::new(&plan, Lifecycle::default());
+    let cluster = Arc::new(SimulatedCluster::new(design, None, &plan, &processes));
+    backend::play(&plan, &processes, cluster.clone(), cluster).await
 }
 
 /// The positions in the schedule of the faults that the story has.

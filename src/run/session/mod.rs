@@ -13,6 +13,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use splitbrain_checkers::history::{Name, Time, Value};
@@ -37,11 +38,16 @@ use crate::store::{RunFolder, probes};
 use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
-use crate::workload::canaries::WATCH_MARK;
+use crate::workload::canaries::{EXHAUSTED_MARK, WATCH_MARK};
 pub(super) use crash_points::Hit;
 use order::Steps;
 pub(super) use readiness::ReadySign;
 pub(super) use roles::is_missing_leader;
+
+/// How long samples are kept before a fault or the present. Verification looks back far less.
+pub(super) const SAMPLES_KEPT: Duration = Duration::from_secs(10);
+/// The pulse also tells whether the host was overloaded during a slow recovery.
+const PULSE_KEPT: Duration = Duration::from_secs(120);
 
 pub(crate) struct Session {
     pub folder: RunFolder,
@@ -58,6 +64,10 @@ pub(crate) struct Session {
     operator: Arc<dyn Operator>,
     partitions: Arc<ActivePartitions>,
     last_id: Cell<FaultId>,
+    /// The faults between the start of their injection and their complete record.
+    unrecorded: Cell<usize>,
+    /// When samples were last discarded.
+    discarded: Cell<Time>,
     active: RefCell<BTreeMap<FaultId, ActiveFault>>,
     /// The faults that were injected on request, including those that have healed.
     requested: RefCell<BTreeSet<FaultId>>,
@@ -127,6 +137,8 @@ impl Session {
             shared,
             groups,
             last_id: Cell::default(),
+            unrecorded: Cell::default(),
+            discarded: Cell::default(),
             active: RefCell::default(),
             requested: RefCell::default(),
             stopping: Steps::default(),
@@ -181,6 +193,8 @@ impl Session {
             resolved.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
         let id = FaultId(self.last_id.get().0 + 1);
         self.last_id.set(id);
+        self.discard_samples();
+        self.unrecorded.update(|count| count + 1);
         let _stopping = (kind.leaves != NodeState::Up).then(|| self.stopping.start(&nodes));
         if kind.is_command() {
             self.stopping.finished(&nodes).await;
@@ -303,14 +317,13 @@ impl Session {
         self.active.borrow().get(&id).map(|fault| (fault.record.nodes.clone(), fault.record.began))
     }
 
-    /// Frees the samples from before `time`. Every fault from before then must have healed.
-    pub fn discard_samples(&self, time: Time) {
-        self.handles.nemesis.discard_probes(time);
-
-        // A node that has not responded since its restart is judged by the pulse since the last heal.
-        let is_awaited = |node| self.monitor.unconfirmed_restart(node).is_some();
-        if !self.topology.all().iter().any(is_awaited) {
-            self.heart.discard_before(time);
+    /// Frees old probes and pulse samples, unless a fault needs them for its verification. Cheap to call often.
+    pub fn discard_samples(&self) {
+        let now = self.shared.clock.now();
+        if self.unrecorded.get() == 0 && now.since(self.discarded.get()) >= SAMPLES_KEPT {
+            self.discarded.set(now);
+            self.handles.nemesis.discard_probes(now - SAMPLES_KEPT);
+            self.heart.discard_before(now - PULSE_KEPT);
         }
     }
 
@@ -363,6 +376,12 @@ impl Session {
     }
 
     async fn end(&self, fault: ActiveFault) -> Result<(), HarnessFault> {
+        self.heal_and_record(fault).await?;
+        self.unrecorded.update(|count| count - 1);
+        Ok(())
+    }
+
+    async fn heal_and_record(&self, fault: ActiveFault) -> Result<(), HarnessFault> {
         let ActiveFault { kind, mut record, has_own_record, leader, ongoing, injection, trigger } =
             fault;
         let _undoing = kind.is_command().then(|| self.undoing.start(&record.nodes));
@@ -420,6 +439,9 @@ impl Session {
             if !self.active.borrow().is_empty() {
                 canaries.faults_changed();
                 continue;
+            }
+            if canaries.is_exhausted() {
+                shared.mark(EXHAUSTED_MARK, Value::Nil)?;
             }
             let keys = canaries.heal();
             if !keys.is_empty() {

@@ -9,11 +9,28 @@ use crate::plan::workload::running_time;
 use crate::spec::{PhaseSpec, RunSpec};
 use crate::support::duration::format as time;
 use crate::support::text;
+use crate::workload::{AUTO_OVERWRITES, AUTO_WRITES_PER_KEY, SIZE_LIMIT};
 
 /// The column of a phase's description.
 const PHASE_INDENT: usize = 22;
 /// The column of firewall rules, which are never wrapped.
 const RULES_INDENT: usize = 8;
+
+/// From about this many keys, the first pass of the final reads takes seconds.
+const MANY_KEYS: u64 = 5_000;
+
+fn may_leave_many_keys(plan: &RunSpec) -> bool {
+    let workload = &plan.workload;
+    let operations = workload.most_operations(plan.target.nodes.serving().len());
+    let retired = match workload.writes_per_key {
+        _ if plan.decisions.writes_once => operations,
+        Some(AUTO_WRITES_PER_KEY) => operations / u64::from(AUTO_OVERWRITES),
+        Some(writes) => operations / u64::from(writes.max(1)),
+        None if workload.data_type.has_bounded_size() => 0,
+        None => operations / u64::from(SIZE_LIMIT),
+    };
+    workload.data_type.stores_data() && workload.keys as u64 + retired >= MANY_KEYS
+}
 
 /// Start, length and content of every phase.
 pub(super) fn print(page: &mut Page, plan: &RunSpec, rules: &dyn Fn(&PhaseSpec) -> String) {
@@ -51,6 +68,9 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec, rules: &dyn Fn(&PhaseSpec) 
                 format!("partition: {faults}{longer}")
             }
         };
+        if phase.is_settle() && plan.views().iter().any(may_leave_many_keys) {
+            what += ". This run may leave thousands of keys, and all are read even if that exceeds the limit";
+        }
         if phase.has_fixed_roles() {
             what += ", with the roles fixed at the start of the phase";
         }
