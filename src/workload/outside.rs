@@ -44,6 +44,7 @@ pub(crate) fn properties_of(info: &DataType) -> Properties {
         stores_data: true,
         overwrites,
         can_hide_loss: is_number,
+        infers_loss: false,
         has_bounded_size: is_number,
         can_be_padded: overwrites,
         is_held: false,

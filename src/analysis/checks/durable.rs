@@ -35,12 +35,9 @@ pub(crate) static DURABLE: CheckDef = CheckDef {
     request: Some(Check::Durable),
     listing: Listing::IfChecked,
     label: Label::Negated,
-    rank: |_, plan| {
-        if plan.workload.data_type.properties().infers_loss {
-            Rank::InferredLoss
-        } else {
-            Rank::DataLoss
-        }
+    rank: |_, plan| match plan.workload.data_type.properties().infers_loss {
+        true => Rank::InferredLoss,
+        false => Rank::DataLoss,
     },
     run: |def, context| {
         let replicas = context.replicas.as_ref().map(|(replicas, finding)| (replicas, finding));
