@@ -125,16 +125,12 @@ fn context<'a>(recorded: &'a Recorded, leaders: &'a [(Time, Name)]) -> Context<'
     context
 }
 
-/// The positions of the partitions that belong to no qualifying phase. A phase with timing fields leaves
-/// any number of records, so the marks of the healthy phases align the records with the plan.
+/// The positions of the partitions that belong to no qualifying phase.
 fn timed_partitions(recorded: &Recorded, partitions: &[Partition]) -> Vec<usize> {
-    let episodes = Vec::from_iter(recorded.plan.workload.phases.split(|phase| !phase.is_fault()));
-    let marks = recorded.reading.history.nemesis.iter().filter(|it| it.f.as_str() == "healthy");
+    let episodes = window::Episodes::of(recorded);
     let is_timed = |position: &usize| {
-        let episode = marks.clone().filter(|it| it.time <= partitions[*position].commanded).count();
-        episodes.get(episode).is_some_and(|it| {
-            !it.is_empty() && !it.iter().any(PhaseSpec::has_only_plain_partitions)
-        })
+        let phases = episodes.at(partitions[*position].commanded);
+        !phases.is_empty() && !phases.iter().any(PhaseSpec::has_only_plain_partitions)
     };
     (0..partitions.len()).filter(is_timed).collect()
 }

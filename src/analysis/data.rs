@@ -71,7 +71,9 @@ pub struct RunData {
     pub incomplete: Option<String>,
     /// Logs, leaders, exits and kept data.
     pub diagnosis: super::Diagnosis,
-    /// Requested faults that were not shown to have taken effect, a sentence each.
+    /// One for each fault window.
+    pub(crate) fault_stats: Vec<super::fault_stats::FaultStats>,
+    /// Sentences on the faults that were not shown to have taken effect, and prevent a pass.
     pub unverified: Vec<String>,
     pub(crate) outside_files: crate::sandbox::outside::OutsideRecord,
     /// The names of the options that the servers may have ignored.

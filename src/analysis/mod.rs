@@ -21,6 +21,7 @@ mod diagnosis;
 mod error_counts;
 mod evidence;
 pub(crate) mod exits;
+pub(crate) mod fault_stats;
 mod faults;
 mod focus;
 mod invented;
@@ -111,8 +112,10 @@ pub use stale::{longest_use, stale};
 pub use summary::{Side, Summary};
 pub use triggers::TriggerNote;
 pub(crate) use triggers::{has_fired, never_fired};
+pub(crate) use unverified::RandomFaults;
 pub use warnings::warnings;
 pub use window::faults_of;
+pub(crate) use window::serving;
 pub(crate) use workloads::Workloads;
 
 /// What was recorded. Partitions and faults have their display names.
@@ -157,6 +160,7 @@ pub(crate) struct Judged {
     pub promises: Option<Promises>,
     pub isolation: Option<Isolation>,
     pub verdict: Verdict,
+    pub fault_stats: Vec<fault_stats::FaultStats>,
     pub unverified: Vec<String>,
     pub unchecked_loss: Option<String>,
 }
@@ -266,8 +270,12 @@ fn judge(context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
         convergence: replicas.map(|(replicas, _)| replicas).zip(convergent.as_ref()),
     };
     let mut verdict = cap::verdict(recorded, &inputs, gaps.incomplete.as_deref());
-    let unverified =
-        [unverified::unverified(recorded, &verdict), cap::bypassed(recorded, &inputs)].concat();
+    let mut fault_stats = fault_stats::measure(recorded, &context.windows, inputs.availability);
+    let unverified = [
+        unverified::unverified(recorded, &verdict, &mut fault_stats),
+        cap::bypassed(recorded, &inputs),
+    ]
+    .concat();
     if !faults.is_empty() && !partitions.is_empty() {
         verdict = cap::before_other_faults(&context, inputs);
     }
@@ -292,6 +300,7 @@ fn judge(context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
         findings,
         promises,
         verdict,
+        fault_stats,
         unverified,
     }
 }

@@ -274,6 +274,7 @@ impl Invented {
             outside_files: Default::default(),
             unconfirmed_options: Vec::new(),
             adjusted_options: Vec::new(),
+            fault_stats: Vec::new(),
             unverified: Vec::new(),
             unchecked_loss: None,
             measurements: Default::default(),

@@ -1,4 +1,5 @@
-//! Faults that were requested but not shown to have taken effect. Each prevents a pass.
+//! Faults that were requested but not shown to have taken effect. Each prevents a pass, except for a few
+//! [random ones](RandomFaults).
 //!
 //! - A partition must drop packets at every rule, let no probe or data cross, and leave the other links up.
 //! - A link fault must affect packets, and delay or lose probes as requested. The host may drop at most
@@ -9,17 +10,73 @@
 //! - An admin operation must succeed within 60 s, unless a fault stops its node. A new leader must follow a
 //!   transfer within 10 s.
 
-use splitbrain_checkers::history::{Event, Value};
+use splitbrain_checkers::history::{Event, Time, Value};
 use splitbrain_checkers::partition::Proof;
 use splitbrain_checkers::verdict::{Exercise, Verdict};
 
-use super::{Recorded, outside_files, triggers};
+use super::fault_stats::{FaultStats, by_kind};
+use super::{Recorded, RunData, Source, Status, outside_files, triggers};
 use crate::faults::SKIPPED;
 use crate::store::Ending;
+use crate::support::text::{self, seconds};
 use crate::workload::canaries::EXHAUSTED_MARK;
 
-/// One sentence for each. `verdict` has examined all partitions of the run.
-pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
+/// The share of each kind of random fault that may be unverified.
+const TOLERATED_PERCENT: usize = 5;
+/// A longer label would push the reason out of the headline.
+const LABEL_COLUMNS: usize = 60;
+
+/// The unverified faults of `random` phases, in one sentence per kind. The user asked for none of them in particular, so
+/// the others of its kind can stand in for a few.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct RandomFaults {
+    /// Warnings.
+    pub tolerated: Vec<String>,
+    /// Reasons for an unknown outcome.
+    pub excessive: Vec<String>,
+}
+
+impl RandomFaults {
+    pub fn of(rows: &[FaultStats]) -> RandomFaults {
+        let mut all = RandomFaults::default();
+        for (kind, mut own) in by_kind(rows) {
+            own.retain(|(_, row)| row.is_random);
+            let mut unverified = own.iter().filter_map(|&(position, row)| {
+                Some(sentence(position, row.start, &row.label, row.unverified.as_ref()?))
+            });
+            let Some(first) = unverified.next() else { continue };
+            let (count, total) = (1 + unverified.count(), own.len());
+            let is_tolerated = count * 100 <= total * TOLERATED_PERCENT;
+            let list = if is_tolerated { &mut all.tolerated } else { &mut all.excessive };
+            list.push(format!(
+                "{first} ({count} of {total} random `{kind}` faults; up to {TOLERATED_PERCENT} % are tolerated)"
+            ));
+        }
+        all
+    }
+}
+
+impl RunData {
+    /// Whether the outcome is unknown only because too many random faults are unverified.
+    pub(crate) fn lacks_only_random_faults(&self) -> bool {
+        let (excessive, mut reasons) =
+            (RandomFaults::of(&self.fault_stats).excessive, self.outcome.reasons.iter());
+        self.outcome.status == Status::Unknown
+            && reasons.all(|it| it.source == Source::Fault && excessive.contains(&it.message))
+    }
+}
+
+fn sentence(position: usize, start: Time, label: &str, reason: &str) -> String {
+    let (start, label) = (seconds::instant(start, 1), text::fit(label, LABEL_COLUMNS));
+    format!("fault {} at {start}, \"{label}\", could not be verified: {reason}", position + 1)
+}
+
+/// The reasons that prevent a pass. Also marks the unverified `rows`. `verdict` has examined all partitions of the run.
+pub(super) fn unverified(
+    recorded: &Recorded,
+    verdict: &Verdict,
+    rows: &mut [FaultStats],
+) -> Vec<String> {
     let partitions = recorded.partitions.iter().zip(&verdict.partitions);
     let partitions = partitions.filter_map(|(partition, examined)| {
         let ((Proof::Missing { reason }, _) | (_, Exercise::Crossed { reason, .. })) =
@@ -27,13 +84,24 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
         else {
             return None;
         };
-        Some(format!("partition \"{}\" could not be verified: {reason}", partition.name))
+        Some((partition.began, partition.name.clone(), reason.clone()))
     });
     let nodes = recorded.plan.target.nodes.topology().selectable().to_vec();
     let faults = recorded.faults.iter().filter_map(|fault| {
         let reason = fault.unverified()?;
-        Some(format!("fault \"{}\" could not be verified: {reason}", fault.label(&nodes)))
+        Some((fault.began, fault.label(&nodes), reason))
     });
+    let mut mark = |(start, label, reason): (Time, String, String)| {
+        let position = rows.partition_point(|row| row.start <= start) - 1;
+        let listed =
+            (!rows[position].is_random).then(|| sentence(position, start, &label, &reason));
+        rows[position].unverified.get_or_insert(reason);
+        listed
+    };
+    let mut reasons = Vec::from_iter(partitions.filter_map(&mut mark));
+    reasons.extend(outside_files::unverified(&recorded.outside_files));
+    reasons.extend(faults.filter_map(mark));
+    reasons.extend(RandomFaults::of(rows).excessive);
     let marks = recorded.reading.history.nemesis.iter().filter(|it| it.f.as_str() == SKIPPED);
     let sentence = |mark: &Event| match &mark.value {
         Value::Text(sentence) => sentence.to_string(),
@@ -41,9 +109,8 @@ pub fn unverified(recorded: &Recorded, verdict: &Verdict) -> Vec<String> {
     };
     let skipped: Vec<String> = marks.map(sentence).collect();
     let missing = if skipped.is_empty() { unrecorded(recorded) } else { skipped };
-    let outside = outside_files::unverified(&recorded.outside_files);
-    let faults = partitions.chain(outside).chain(faults).chain(network(recorded));
-    faults.chain(triggers::never_fired(recorded)).chain(missing).chain(canaries(recorded)).collect()
+    reasons.extend(network(recorded).into_iter().chain(canaries(recorded)));
+    [reasons, triggers::never_fired(recorded), missing].concat()
 }
 
 /// Without canaries, later writes can hide what a fault has left behind.
@@ -94,4 +161,27 @@ fn unrecorded(recorded: &Recorded) -> Vec<String> {
         format!("{kind}.jsonl records only {recorded} of {planned} planned {kind}")
     };
     missing.map(describe).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// An unverified random kill, and then verified faults.
+    fn followed_by(count: usize, kind: &str, is_random: bool) -> RandomFaults {
+        let mut rows =
+            vec![FaultStats { kind: kind.into(), is_random, ..FaultStats::default() }; count + 1];
+        (rows[0].kind, rows[0].is_random, rows[0].unverified) =
+            ("kill".into(), true, Some("no effect".into()));
+        RandomFaults::of(&rows)
+    }
+
+    #[test]
+    fn only_random_faults_of_its_kind_stand_in_for_an_unverified_one() {
+        let counts = |it: RandomFaults| (it.tolerated.len(), it.excessive.len());
+        assert_eq!(counts(followed_by(19, "kill", true)), (1, 0));
+        assert_eq!(counts(followed_by(18, "kill", true)), (0, 1));
+        assert_eq!(counts(followed_by(99, "pause", true)), (0, 1));
+        assert_eq!(counts(followed_by(99, "kill", false)), (0, 1));
+    }
 }

@@ -45,6 +45,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         limits: Vec::new(),
         cost,
         incomplete: judged.incomplete,
+        fault_stats: judged.fault_stats,
         unverified: judged.unverified,
         outside_files: recorded.outside_files,
         unconfirmed_options: recorded.unconfirmed_options,

@@ -11,7 +11,7 @@ use super::overlaps::{Overlaps, exhausted};
 use super::replicas::{Cause, Replicas};
 use super::requests::Retries;
 use super::restart_loops::restart_loops;
-use super::{RunData, Status, baseline, durable, outside_files, rejected_writes};
+use super::{RandomFaults, RunData, Status, baseline, durable, outside_files, rejected_writes};
 use crate::drivers::errors::is_not_leader;
 use crate::faults::fault_names;
 use crate::support::text;
@@ -43,6 +43,7 @@ pub fn warnings(data: &RunData) -> Vec<String> {
     let isolation = data.plan.isolation_warning().filter(|_| data.outcome.status == Status::Fail);
     warnings
         .flatten()
+        .chain(RandomFaults::of(&data.fault_stats).tolerated.into_iter().map(|it| it + "."))
         .chain(isolation.map(|it| it + "."))
         .chain(Retries::of(data).and_then(Retries::warning))
         .chain(restart_loops(data))

@@ -1,11 +1,19 @@
 //! Fault windows: the periods in which any fault was in effect, from both record files.
 
-use splitbrain_checkers::history::{Name, Time};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::history::{History, Name, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 
-use super::RunData;
+use super::{Recorded, RunData};
 use crate::faults::fault_names;
 use crate::faults::{FaultRecord, Spelling};
+use crate::spec::PhaseSpec;
+
+/// A shorter fault needs no response to show that it caused no outage.
+const SHORTEST_OUTAGE: Duration = Duration::from_millis(100);
 
 /// The windows of a run in time order, in the form that the availability checker takes. Faults that
 /// overlap are one window. A window without a partition blocks no link.
@@ -73,6 +81,45 @@ pub fn classified<'a>(windows: &'a [Partition], faults: &[FaultRecord]) -> &'a [
     let Some(end) = first_other_fault(faults) else { return windows };
     let has_healed = |window: &&Partition| window.healed.is_some_and(|healed| healed <= end);
     &windows[..windows.iter().take_while(has_healed).count()]
+}
+
+/// The nodes that responded in the window. An outage needs two failed operations, so at a low rate its
+/// absence proves nothing.
+pub(crate) fn serving<'a>(
+    history: &'a History,
+    nodes: &'a [Name],
+    window: &Partition,
+    class: Class,
+) -> BTreeSet<&'a Name> {
+    if window.heal_commanded.since(window.began) < SHORTEST_OUTAGE {
+        return nodes.iter().collect();
+    }
+    let at = |time| history.operations.partition_point(|it| it.invoke < time);
+    let during = history.operations[at(window.began)..at(window.heal_commanded)].iter();
+    let served = during.filter(|it| it.class() == Some(class) && it.answered());
+    served.filter_map(|it| it.node.as_ref()).collect()
+}
+
+/// The plan's fault phases by time. A phase leaves any number of records, so the marks of the healthy phases align
+/// the records with the plan.
+pub(super) struct Episodes<'r> {
+    phases: Vec<&'r [PhaseSpec]>,
+    healthy: Vec<Time>,
+}
+
+impl<'r> Episodes<'r> {
+    pub fn of(recorded: &'r Recorded) -> Episodes<'r> {
+        let marks = recorded.reading.history.nemesis.iter().filter(|it| it.f.as_str() == "healthy");
+        Episodes {
+            phases: recorded.plan.workload.phases.split(|phase| !phase.is_fault()).collect(),
+            healthy: marks.map(|it| it.time).collect(),
+        }
+    }
+
+    /// The fault phases that follow the last healthy phase before this time.
+    pub fn at(&self, time: Time) -> &'r [PhaseSpec] {
+        self.phases.get(self.healthy.partition_point(|it| *it <= time)).copied().unwrap_or_default()
+    }
 }
 
 fn join(window: &mut Partition, other: Partition) {

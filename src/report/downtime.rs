@@ -2,7 +2,7 @@
 //! figures come from [`RunData::outages`].
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Class, Downtime};
@@ -10,16 +10,13 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
 use super::labels;
-use crate::analysis::{RunData, faults_of};
+use crate::analysis::{RunData, faults_of, serving};
 use crate::support::text;
 pub use crate::support::text::length;
 
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
 /// A common availability objective.
 const OBJECTIVE: f64 = 0.9999;
-
-/// A shorter fault needs no response to show that it caused no outage.
-const SHORTEST_OUTAGE: Duration = Duration::from_millis(100);
 
 /// Of a side with more nodes, only the first is named.
 const NAMED: usize = 4;
@@ -50,8 +47,10 @@ pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
     let classes = [Class::Read, Class::Write].map(|class| (class, outages.cluster(class)));
     let row = |(fault, window): (usize, &Partition)| {
         classes.each_ref().map(|(class, all)| {
-            let is_known =
-                |it: &&Downtime| it.outages > 0 || !serving(data, window, *class).is_empty();
+            let is_known = |it: &&Downtime| {
+                it.outages > 0
+                    || !serving(&data.history, &data.availability.nodes, window, *class).is_empty()
+            };
             all.get(fault).filter(is_known).map_or("-".into(), total)
         })
     };
@@ -79,7 +78,8 @@ pub(super) fn worst_fault(data: &RunData) -> Option<usize> {
 pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
     let outages = data.outages();
     let of_window = |(fault, window): (usize, &Partition)| {
-        let classes = [Class::Read, Class::Write].map(|it| (it, serving(data, window, it)));
+        let classes = [Class::Read, Class::Write]
+            .map(|it| (it, serving(&data.history, &data.availability.nodes, window, it)));
         let half = window.heal_commanded.since(window.began) / 2;
         let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for node in &data.availability.nodes {
@@ -115,21 +115,6 @@ impl Side {
         });
         Side { nodes, down }
     }
-}
-
-/// The nodes that responded in the window. An outage needs two failed operations, so at a low rate its
-/// absence proves nothing.
-fn serving<'a>(data: &'a RunData, window: &Partition, class: Class) -> BTreeSet<&'a Name> {
-    let during = window.began..window.heal_commanded;
-    if during.end.since(during.start) < SHORTEST_OUTAGE {
-        return data.availability.nodes.iter().collect();
-    }
-    let served = data
-        .history
-        .operations
-        .iter()
-        .filter(|it| during.contains(&it.invoke) && it.class() == Some(class) && it.answered());
-    served.filter_map(|it| it.node.as_ref()).collect()
 }
 
 fn total(downtime: &Downtime) -> String {

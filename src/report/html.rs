@@ -23,9 +23,9 @@ use super::regions::{self, RegionRow};
 use super::replicas;
 use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
-use super::{command, logs, messages};
+use super::{command, fault_stats, logs, messages};
 use crate::analysis::check::Promises;
-use crate::analysis::{KeyPrefix, RunData, Scope, Status, distances, stale};
+use crate::analysis::{KeyPrefix, RandomFaults, RunData, Scope, Status, distances, stale};
 use crate::support::text;
 use crate::support::text::direction;
 
@@ -60,6 +60,7 @@ struct Page<'a> {
     counts: FaultCounts,
     /// Rendered parts, each of which may be empty.
     story: String,
+    fault_stats: String,
     messages: String,
     command: String,
     logs: String,
@@ -132,6 +133,7 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         sections: Sections::of(&recording)?,
         counts: FaultCounts::of(&recording),
         story: story::render(&recording, &data.diagnosis.story)?,
+        fault_stats: fault_stats::html(fault_stats::of_run(data), |_| None)?,
         messages: messages::section(data)?,
         command: command::section(data),
         logs: logs::section(data),
@@ -246,6 +248,7 @@ pub fn state_style(state: State) -> &'static str {
 /// A sentence on everything that the run could not determine.
 fn unknowns(data: &RunData) -> Vec<String> {
     let mut unknowns = data.unverified.clone();
+    unknowns.extend(RandomFaults::of(&data.fault_stats).tolerated);
     for finding in &data.findings {
         if let Validity::Unknown { reason } = &finding.validity {
             unknowns.push(format!("{} is unknown: {reason}", finding.check));

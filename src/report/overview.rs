@@ -280,7 +280,7 @@ fn faults(data: &RunData) -> Vec<FaultRow> {
         FaultRow {
             triggers: triggers(window),
             name: fault_name(data, window),
-            from: format!("{:.1} s", start.as_secs_f64()),
+            from: text::seconds::instant(start, 1),
             length: text::duration(end.since(start)),
             sides,
             notes: faults_of(&data.faults, window).flat_map(|it| it.notes_about(&clues)).collect(),
@@ -307,13 +307,13 @@ fn own_times(data: &RunData, window: &Partition) -> Vec<String> {
         .iter()
         .filter(|it| (window.began..window.heal_commanded).contains(&it.began))
         .map(|it| (it.name.clone(), it.began..it.heal_commanded));
-    let ends = |it: &Range<Time>| [it.start, it.end].map(|it| text::seconds::format(it, 1));
+    let ends = |it: &Range<Time>| [it.start, it.end].map(|it| text::seconds::instant(it, 1));
     let whole = ends(&period(data, window));
     let mut parts = Vec::from_iter(partitions.chain(others).filter(|(_, it)| ends(it) != whole));
     parts.sort_by_key(|(_, it)| it.start);
     let line = |(name, it): &(String, Range<Time>)| {
         let length = text::duration(it.end.since(it.start));
-        format!("{}: from {} s for {length}", topology.labelled(name), ends(it)[0])
+        format!("{}: from {} for {length}", topology.labelled(name), ends(it)[0])
     };
     parts.iter().map(line).collect()
 }

@@ -5,7 +5,7 @@
 
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
-use super::{command, logs, regions, requests};
+use super::{command, fault_stats, logs, regions, requests};
 use crate::analysis::story::Story;
 use crate::analysis::{RunData, Status};
 use crate::spec::Change;
@@ -60,13 +60,17 @@ pub(super) fn of_overview(
     let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum());
     let height = overview.faults.iter().map(|row| fault_cells(row).len()).max().unwrap_or(1);
     let room = (room / height).max(1 + if height == 1 { FAULTS } else { FAULTS_WITH_SIDES });
+    let stats = fault_stats::terminal(fault_stats::of_run(data), screen);
     // A run with regions is about their latencies.
     let table = match regions::table(data, LINES / 2, screen) {
-        table if table.is_empty() => {
+        table if !table.is_empty() => table,
+        _ if !stats.is_empty() && data.safety_violations().is_empty() => {
+            [stats, caveat(&overview.faults, &[], screen)].concat()
+        }
+        _ => {
             let has_clients = data.plan.workload.clients > 0;
             faults(&overview.faults, overview.main_fault, has_clients, room, screen)
         }
-        table => table,
     };
     let ([header, checks, notes], [example, output, end]) = (above, below);
     let story = story(&data.diagnosis.story, screen);
@@ -235,18 +239,20 @@ fn faults(
             (_, later) => format!("{earlier} earlier and {later} later faults"),
         };
         lines.push(screen.soft(&format!("{more} in the report")));
-        // A fault's last note is its caveat, which must be shown even if the fault is not.
-        let mut caveats = all.iter().filter_map(|row| row.notes.last());
-        if let Some(caveat) = caveats.find(|caveat| !noted.contains(caveat)) {
-            lines.extend(paragraph("  ", caveat, 3, screen));
-        }
+        lines.extend(caveat(all, &noted, screen));
     }
     lines
 }
 
+/// A fault's last note is its caveat, which must be shown even if the fault is not.
+fn caveat(all: &[FaultRow], noted: &[&String], screen: Screen) -> Vec<String> {
+    let caveat = all.iter().filter_map(|row| row.notes.last()).find(|it| !noted.contains(it));
+    caveat.map_or_else(Vec::new, |it| paragraph("  ", it, 3, screen))
+}
+
 /// The lines of each row, in left-aligned columns. Where the table is too wide, the column `flexible`
 /// continues on further lines.
-fn align<const N: usize>(
+pub(super) fn align<const N: usize>(
     rows: &[[String; N]],
     flexible: usize,
     columns: usize,

@@ -21,6 +21,8 @@ pub(crate) enum PhaseSpec {
         /// The limit of that extension. There is none unless it exceeds `length`.
         most: Duration,
         rate: Option<f64>,
+        /// Whether a `random` phase drew it.
+        is_random: bool,
     },
     /// No writes: every key is read on every node until all agree or the limit is reached.
     Settle { limit: Duration },
@@ -53,7 +55,13 @@ impl PhaseSpec {
 
     /// A fault phase that is not extended.
     pub fn of_faults(faults: impl IntoIterator<Item = FaultSpec>, length: Duration) -> PhaseSpec {
-        let mut phase = PhaseSpec::Faults { faults: Vec::new(), length, most: length, rate: None };
+        let mut phase = PhaseSpec::Faults {
+            faults: Vec::new(),
+            length,
+            most: length,
+            rate: None,
+            is_random: false,
+        };
         phase.set_faults(faults);
         phase
     }
@@ -83,6 +91,17 @@ impl PhaseSpec {
 
     pub fn is_fault(&self) -> bool {
         matches!(self, PhaseSpec::Faults { .. })
+    }
+
+    pub fn is_random(&self) -> bool {
+        matches!(self, PhaseSpec::Faults { is_random: true, .. })
+    }
+
+    /// Only a fault phase changes.
+    pub fn set_random(&mut self, new: bool) {
+        if let PhaseSpec::Faults { is_random, .. } = self {
+            *is_random = new;
+        }
     }
 
     pub fn is_settle(&self) -> bool {

@@ -201,6 +201,7 @@ impl WorkloadSpec {
                 fault.options = fault.options.without_rendered();
             });
             phase.set_lengths(phase.length(), phase.length());
+            phase.set_random(false);
         }
         workload
     }

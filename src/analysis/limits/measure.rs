@@ -135,9 +135,13 @@ pub(super) fn needs_fault(run: &RunData) -> Result<(), String> {
 
 /// Why the figures may not be those of the run that was planned.
 pub fn doubt(run: &RunData) -> Option<String> {
+    // The share of unverified random faults decides the outcome by itself.
+    let is_random = |number: usize| run.fault_stats.get(number - 1).is_some_and(|it| it.is_random);
     let unproven = run.partitions.iter().zip(1..).find_map(|(cut, number)| match &cut.proof {
-        Proof::Missing { reason } => Some(format!("partition {number} is unverified: {reason}")),
-        Proof::Confirmed => None,
+        Proof::Missing { reason } if !is_random(number) => {
+            Some(format!("partition {number} is unverified: {reason}"))
+        }
+        _ => None,
     });
     run.incomplete.clone().or(unproven)
 }

@@ -227,7 +227,7 @@ pub(super) fn split_workload(spec: &WorkloadSpec) -> (Workload, Extras) {
         },
         Extras {
             data,
-            load: StoredLoad::new(load, spec.phase_rates()),
+            load: StoredLoad::new(load, spec),
             network,
             await_recovery,
             options: config,

@@ -1,13 +1,13 @@
-//! The stored form of [`Load`].
+//! The stored form of [`Load`], and of the fields that the released phase lacks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::implied;
 use crate::faults::format::is_default;
-use crate::spec::{KeyChoice, Load, PhaseSpec, RatePolicy, Routing};
+use crate::spec::{KeyChoice, Load, PhaseSpec, RatePolicy, Routing, WorkloadSpec};
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -15,6 +15,8 @@ pub(super) struct StoredLoad {
     policy: StoredPolicy,
     #[serde(skip_serializing_if = "is_default")]
     phase_rates: BTreeMap<usize, f64>,
+    #[serde(skip_serializing_if = "is_default")]
+    random_phases: BTreeSet<usize>,
     #[serde(skip_serializing_if = "is_default")]
     routing: Routing,
     #[serde(skip_serializing_if = "is_default")]
@@ -38,11 +40,13 @@ enum StoredPolicy {
 impl StoredLoad {
     pub fn new(
         Load { policy, routing, key_choice, long_timeout, retries }: Load,
-        phase_rates: BTreeMap<usize, f64>,
+        workload: &WorkloadSpec,
     ) -> StoredLoad {
+        let phases = &workload.phases;
         StoredLoad {
             policy: StoredPolicy::Decided(policy),
-            phase_rates,
+            phase_rates: workload.phase_rates(),
+            random_phases: (0..phases.len()).filter(|it| phases[*it].is_random()).collect(),
             routing,
             key_choice,
             long_timeout,
@@ -50,15 +54,24 @@ impl StoredLoad {
         }
     }
 
-    /// Also gives the `phases` their rates. `workload` is the name or path in the plan's request.
+    /// Also completes the `phases`. `workload` is the name or path in the plan's request.
     pub fn resolve(self, workload: &str, phases: &mut [PhaseSpec]) -> Load {
-        let StoredLoad { policy, phase_rates, routing, key_choice, long_timeout, retries } = self;
+        let StoredLoad {
+            policy,
+            phase_rates,
+            random_phases,
+            routing,
+            key_choice,
+            long_timeout,
+            retries,
+        } = self;
         let policy = match policy {
             StoredPolicy::IfBuiltIn => implied::rate_policy(workload),
             StoredPolicy::Decided(policy) => policy,
         };
         for (index, phase) in phases.iter_mut().enumerate() {
             phase.set_rate(phase_rates.get(&index).copied());
+            phase.set_random(random_phases.contains(&index));
         }
         Load { policy, routing, key_choice, long_timeout, retries }
     }

@@ -86,7 +86,9 @@ fn draw(
         }
         let drawn = choices.choose(random).and_then(|choices| choices.choose(random));
         phases.push(PhaseSpec::healthy(pause));
-        phases.push(PhaseSpec::of_faults(drawn.cloned(), lasts));
+        let mut phase = PhaseSpec::of_faults(drawn.cloned(), lasts);
+        phase.set_random(true);
+        phases.push(phase);
         left -= pause + lasts;
     }
 }

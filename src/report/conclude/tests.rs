@@ -1,6 +1,7 @@
 //! Recorded runs, judged from their files: the exit code, the terminal, the page, JUnit, the badge and
 //! both JSON files give the same outcome.
 
+mod random;
 mod requests;
 mod roles;
 
@@ -241,7 +242,12 @@ fn a_fault_without_an_effect_prevents_a_pass() {
     with("power-cut").is(Pass);
     let effect = Some(r#"{"unverified": {"reason": "no-disk-write"}}"#);
     let (said, _) = Recording { effect, ..with("power-cut") }.is(Unknown);
-    assert!(said.contains("\"power-cut n3\" could not be verified: nothing was written"), "{said}");
+    assert!(
+        said.contains(
+            "fault 1 at 1.0 s, \"power-cut n3\", could not be verified: nothing was written"
+        ),
+        "{said}"
+    );
 }
 
 #[test]

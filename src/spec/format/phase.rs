@@ -101,15 +101,19 @@ impl From<&Phase> for PhaseSpec {
     fn from(phase: &Phase) -> PhaseSpec {
         match *phase {
             Phase::Healthy { length } => PhaseSpec::healthy(length),
-            Phase::Faults { length, most, .. } => {
-                PhaseSpec::Faults { faults: phase.faults(), length, most, rate: None }
-            }
+            Phase::Faults { length, most, .. } => PhaseSpec::Faults {
+                faults: phase.faults(),
+                length,
+                most,
+                rate: None,
+                is_random: false,
+            },
             Phase::Settle { limit } => PhaseSpec::Settle { limit },
         }
     }
 }
 
-/// Without the rate, which a plan stores among its extras.
+/// Without `rate` and `is_random`, which a plan stores among its extras.
 impl From<&PhaseSpec> for Phase {
     fn from(spec: &PhaseSpec) -> Phase {
         match spec.clone() {

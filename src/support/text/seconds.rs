@@ -2,6 +2,8 @@
 
 use splitbrain_checkers::history::{Operation, Time};
 
+const CLOCK_FROM: Time = Time(600_000_000_000);
+
 /// The decimals of intervals that are shown together: the fewest of 3, 6 or 9 at which an interval that
 /// ended before another began still does, and the first time differs from the last.
 pub(crate) fn decimals(intervals: impl IntoIterator<Item = (Time, Time)>) -> u32 {
@@ -27,6 +29,22 @@ pub(crate) fn format(time: Time, decimals: u32) -> String {
     format!("{}.{:02$}", units / per_second, units % per_second, decimals as usize)
 }
 
+/// `6:45:36`, or `6:45:36.3` with one decimal.
+pub(crate) fn clock(time: Time, decimals: u32) -> String {
+    let (units, per_second) = (rounded(time, decimals), 10_u64.pow(decimals));
+    let seconds = units / per_second;
+    let whole = format!("{}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+    match decimals as usize {
+        0 => whole,
+        width => format!("{whole}.{:0width$}", units % per_second),
+    }
+}
+
+/// A time of a run: `36.3 s` in its first ten minutes, and then `6:45:36.3`.
+pub(crate) fn instant(time: Time, decimals: u32) -> String {
+    if time < CLOCK_FROM { format(time, decimals) + " s" } else { clock(time, decimals) }
+}
+
 fn rounded(time: Time, decimals: u32) -> u64 {
     let unit = 10_u64.pow(9 - decimals);
     time.0.saturating_add(unit / 2) / unit
@@ -38,6 +56,12 @@ mod tests {
 
     fn of(intervals: &[(u64, u64)]) -> u32 {
         decimals(intervals.iter().map(|&(start, end)| (Time(start), Time(end))))
+    }
+
+    #[test]
+    fn late_times_have_hours_and_minutes() {
+        let shown = [36_300, 3_599_960, 24_336_300].map(|it| instant(Time(it * 1_000_000), 1));
+        assert_eq!(shown, ["36.3 s", "1:00:00.0", "6:45:36.3"]);
     }
 
     #[test]
