@@ -37,7 +37,8 @@ pub(super) fn healthy_latencies(history: &History, partitions: &[Partition]) -> 
             && operation.answered()
             && operation.complete.is_some_and(|complete| complete < first_cut)
     };
-    history.operations.iter().filter(healthy).filter_map(Operation::latency).collect()
+    let begun = history.operations.iter().take_while(|it| it.invoke < first_cut);
+    begun.filter(healthy).filter_map(Operation::latency).collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::requests::{self, ByCell};
-use super::spans::{self, Extent, SHORTEST, Span};
+use super::spans::{self, Extent, SHORTEST, Span, Spans};
 use super::{Availability, Class, Period};
 use crate::history::{History, Name, Time};
 use crate::partition::Partition;
@@ -20,7 +20,7 @@ pub(super) type Interval = (Time, Time);
 pub struct Outages<'a> {
     pub(super) availability: &'a Availability,
     /// Only nodes that received operations of the class.
-    cells: Vec<(&'a Name, Class, Vec<Span>)>,
+    cells: Vec<(&'a Name, Class, Spans)>,
 }
 
 /// The downtime from the start of one fault to the start of the next, or until clients stopped.
@@ -65,9 +65,7 @@ impl<'a> Outages<'a> {
             let own = spans::all(&requests, availability.clients_stopped());
             for ((class, requests), spans) in classes.iter().zip(requests).zip(&own) {
                 let others = own.iter().flat_map(|other| spans::unobserved(requests, other));
-                let mut spans = Vec::from_iter(spans.iter().cloned().chain(others));
-                spans.sort_by_key(|span| span.from);
-                cells.push((node, *class, spans));
+                cells.push((node, *class, spans.iter().cloned().chain(others).collect()));
             }
         }
         Outages { availability, cells }
@@ -76,41 +74,50 @@ impl<'a> Outages<'a> {
     /// The longest outages that the history allows, for an upper bound. Each starts with the last request that was
     /// served, or with its fault. Those that had too few requests to be proven count too.
     #[must_use]
-    pub fn widened(mut self) -> Outages<'a> {
+    pub fn widened(self) -> Outages<'a> {
         let faults = self.fault_starts();
-        for (.., spans) in &mut self.cells {
-            for span in spans.iter_mut().filter(|it| it.extent != Extent::Brief) {
-                let causes = faults.iter().copied().filter(|it| *it <= span.known);
-                span.widest.start = causes.fold(span.widest.start, Time::max).min(span.from);
-                (span.from, span.to) = (span.widest.start, span.widest.end);
-                span.extent = span.extent.min(Extent::Partial);
-            }
-            spans.sort_by_key(|span| span.from);
-        }
-        self
+        self.changed(|span| {
+            let causes = faults.iter().copied().filter(|it| *it <= span.known);
+            span.widest.start = causes.fold(span.widest.start, Time::max).min(span.from);
+            (span.from, span.to) = (span.widest.start, span.widest.end);
+            span.extent = span.extent.min(Extent::Partial);
+        })
     }
 
     /// The shortest outages that the history allows, for a lower bound. Each ends with its last request.
     #[must_use]
-    pub fn narrowed(mut self) -> Outages<'a> {
-        let spans = self.cells.iter_mut().flat_map(|(.., spans)| spans);
-        spans.filter(|it| it.extent != Extent::Brief).for_each(|it| it.to = it.surely_until);
+    pub fn narrowed(self) -> Outages<'a> {
+        self.changed(|span| span.to = span.surely_until)
+    }
+
+    /// Changes all spans but the brief ones.
+    fn changed(mut self, change: impl Fn(&mut Span)) -> Outages<'a> {
+        for (.., spans) in &mut self.cells {
+            spans.all.iter_mut().filter(|it| it.extent != Extent::Brief).for_each(&change);
+            *spans = spans.all.drain(..).collect();
+        }
         self
     }
 
     /// The disjoint outages of one node and class, in time order.
     pub fn spans(&self, node: &str, class: Class) -> Vec<Span> {
-        spans::outages(self.cell(node, class).unwrap_or_default())
+        self.disjoint(node, class).to_vec()
+    }
+
+    pub(super) fn disjoint(&self, node: &str, class: Class) -> &[Span] {
+        self.cell(node, class).map_or(&[], |it| &it.outages)
     }
 
     /// The downtime of one node and class within a period, and the number of its interruptions. Failures that are too
     /// brief for an outage count until the next request.
     pub fn within(&self, node: &str, class: Class, period: Range<Time>) -> (Duration, usize) {
-        spans::total(self.cell(node, class).unwrap_or_default(), period)
+        self.cell(node, class)
+            .map(|it| spans::total(it.around(&period), period))
+            .unwrap_or_default()
     }
 
-    fn cell(&self, node: &str, class: Class) -> Option<&[Span]> {
-        self.cells.iter().find(|it| (&**it.0, it.1) == (node, class)).map(|it| &it.2[..])
+    fn cell(&self, node: &str, class: Class) -> Option<&Spans> {
+        self.cells.iter().find(|it| (&**it.0, it.1) == (node, class)).map(|it| &it.2)
     }
 
     /// For each fault, how long no node served this class. Empty if there were no such operations.
@@ -130,7 +137,7 @@ impl<'a> Outages<'a> {
         let stop = self.availability.clients_stopped();
         let cells = self.cells.iter();
         let down = cells.filter(move |(.., outages)| {
-            outages.iter().any(|it| it.extent <= Extent::Partial && it.to >= stop)
+            outages.all.iter().any(|it| it.extent <= Extent::Partial && it.to >= stop)
         });
         down.map(|(node, class, _)| (*node, *class))
     }
@@ -138,7 +145,7 @@ impl<'a> Outages<'a> {
     /// The outages in which a node served almost nothing.
     pub(super) fn of_nodes(&self, class: Class) -> impl Iterator<Item = (&'a Name, Vec<Interval>)> {
         let cells = self.cells.iter().filter(move |(_, other, _)| *other == class);
-        cells.map(|(node, _, all)| {
+        cells.map(|(node, _, Spans { all, .. })| {
             let whole = Vec::from_iter(all.iter().filter(|it| !it.is_partial()).cloned());
             (*node, spans::outages(&whole).iter().map(|it| (it.from, it.to)).collect())
         })

@@ -22,7 +22,7 @@
 //!
 //! [`Outages`] gives the downtime per fault, and lists the outages.
 //!
-//! Cost: one sort of each node's operations and one pass over them per period.
+//! Cost: one sort of each node's operations and a few passes over them, however many periods there are.
 //!
 //! # Example
 //!
@@ -201,8 +201,11 @@ impl Availability {
 
     /// One row.
     pub fn row(&self, period: Period, node: &str, class: Class) -> Option<&Row> {
-        self.rows
+        // The rows of `check` are in time order, but the field is public, so the search wraps around.
+        let start = self.rows.partition_point(|row| row.period.position() < period.position());
+        self.rows[start..]
             .iter()
+            .chain(&self.rows[..start])
             .find(|row| row.period == period && &*row.node == node && row.class == class)
     }
 

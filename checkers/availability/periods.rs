@@ -22,6 +22,17 @@ pub enum Period {
     After { partition: usize },
 }
 
+impl Period {
+    /// Sorts as the periods follow each other.
+    pub(super) fn position(self) -> Option<(usize, bool)> {
+        match self {
+            Period::Healthy => None,
+            Period::Cut { partition } => Some((partition, false)),
+            Period::After { partition } => Some((partition, true)),
+        }
+    }
+}
+
 /// `healthy`, `partition 1`, `after 1`, counting from 1.
 impl fmt::Display for Period {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -99,13 +99,13 @@ fn recoveries_until(
         for node in &availability.nodes {
             for &class in &availability.classes {
                 let requests = requests.get(&(node, class)).map_or(&[][..], Vec::as_slice);
-                let outages = outages.spans(node, class);
+                let outages = outages.disjoint(node, class);
                 recoveries.push(Recovery {
                     partition: index,
                     node: node.clone(),
                     class,
-                    after_cut: back(requests, &outages, cut.began..healed, last_of_failover),
-                    after_heal: back(requests, &outages, healed..next, last_after_heal),
+                    after_cut: back(requests, outages, cut.began..healed, last_of_failover),
+                    after_heal: back(requests, outages, healed..next, last_after_heal),
                 });
             }
         }

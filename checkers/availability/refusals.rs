@@ -1,5 +1,6 @@
 //! Which responses are service. A store that refuses every write responds, but is not available.
 
+use std::cell::LazyCell;
 use std::time::Duration;
 
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -51,23 +52,38 @@ fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<
         }
     }
     let mut unexplained = FxHashSet::default();
+    let causes = LazyCell::new(|| causes(operations));
+    let mut partitions = Vec::from_iter(partitions);
+    partitions.sort_by_key(|it| it.began);
     for ((node, _), own) in cells {
         let streaks = own.split(|it| it.outcome == Outcome::Ok);
         let long = streaks.filter(|it| it.len() >= ENOUGH_FOR_UNAVAILABLE.min(own.len())).flatten();
+        let mut unhealed = partitions.iter().peekable();
+        // For each partition and object, `Cause::until` as this node knows it, from the start of the partition.
         let mut known = FxHashMap::default();
         // The rules of a user's SQL transaction may refuse for ever, and the history does not show why.
         for refusal in
             long.filter(|it| it.response().is_refusal() && it.f.as_str() != "transaction")
         {
-            let partition = partitions
-                .iter()
-                .find(|it| (it.began..it.heal_commanded).contains(&refusal.invoke));
-            let causes = known
-                .entry(partition.map(|it| it.began))
-                .or_insert_with(|| causes(operations, partition, node));
-            let spans = causes.get(&object(refusal)).map_or(&[][..], Vec::as_slice);
-            let begun = spans.partition_point(|(from, _)| Some(*from) <= refusal.complete);
-            if spans[..begun].last().is_none_or(|(_, to)| *to < refusal.invoke) {
+            while unhealed.next_if(|it| it.heal_commanded <= refusal.invoke).is_some() {}
+            let all = causes.get(&object(refusal)).map_or(&[][..], Vec::as_slice);
+            let begun = &all[..all.partition_point(|it| Some(it.write.invoke) <= refusal.complete)];
+            let until = match unhealed.peek().filter(|it| it.began <= refusal.invoke) {
+                None => until(begun),
+                Some(partition) => {
+                    let (before, during) = begun
+                        .split_at(begun.partition_point(|it| it.write.invoke < partition.began));
+                    let own: &mut Vec<_> =
+                        known.entry((partition.began, object(refusal))).or_default();
+                    for Cause { write, .. } in during.iter().skip(own.len()) {
+                        let side = write.node.as_ref().and_then(|it| partition.side(it));
+                        let earlier = own.last().copied().unwrap_or(until(before));
+                        own.push(after(write, earlier, side == partition.side(node)));
+                    }
+                    own[..during.len()].last().copied().unwrap_or(until(before))
+                }
+            };
+            if until < Some(refusal.invoke) {
                 unexplained.insert(refusal.index);
             }
         }
@@ -77,7 +93,8 @@ fn unexplained(operations: &[Operation], partitions: &[Partition]) -> FxHashSet<
 
 /// A store that accepts no write can still serve a read-only transaction or an empty queue.
 fn is_write(operation @ Operation { f, input, output, outcome, .. }: &Operation) -> bool {
-    let is_read = |step: &Value| matches!(step, Value::List(it) if it.first() == Some(&"r".into()));
+    let is_r = |kind: &Value| matches!(kind, Value::Text(it) if &**it == "r");
+    let is_read = |step: &Value| matches!(step, Value::List(it) if it.first().is_some_and(is_r));
     match (f.as_str(), input) {
         ("txn", Value::List(steps)) => !steps.iter().all(is_read),
         ("dequeue", _) => *outcome != Outcome::Ok || *output != Value::Nil,
@@ -90,36 +107,42 @@ fn object(operation: &Operation) -> Object<'_> {
     (operation.key.as_ref(), is_grant.then_some(&operation.input))
 }
 
-/// When each object gave this node a reason to refuse. The starts ascend, and the latest one decides.
-fn causes<'a>(
-    operations: &'a [Operation],
-    partition: Option<&Partition>,
-    node: &Name,
-) -> FxHashMap<Object<'a>, Vec<(Time, Time)>> {
-    let mut causes: FxHashMap<Object, Vec<(Time, Time)>> = FxHashMap::default();
-    let may_have_granted = |it: &Operation| {
-        it.outcome != Outcome::Fail && matches!(it.f.as_str(), "acquire" | "take" | "claim")
-    };
+/// A write that can explain refusals of its object.
+struct Cause<'a> {
+    write: &'a Operation,
+    /// Until when it and the earlier ones give a reason to refuse, at a node that knows them all.
+    until: Option<Time>,
+}
+
+/// Those of each object, in the order of their invocation.
+fn causes(operations: &[Operation]) -> FxHashMap<Object<'_>, Vec<Cause<'_>>> {
+    let mut causes: FxHashMap<Object, Vec<Cause>> = FxHashMap::default();
     let is_cause =
         |it: &&Operation| may_have_granted(it) || it.outcome == Outcome::Ok && is_write(it);
     for write in operations.iter().filter(is_cause) {
-        let (spans, end) =
-            (causes.entry(object(write)).or_default(), write.complete.unwrap_or(Time::MAX));
-        let is_known = partition.is_none_or(|partition| {
-            let side = write.node.as_ref().and_then(|it| partition.side(it));
-            write.invoke < partition.began || side == partition.side(node)
-        });
-        match (write.f.as_str(), spans.last_mut()) {
-            ("release", Some((_, held_until))) => *held_until = end.min(*held_until),
-            _ if !is_known => {}
-            _ if may_have_granted(write) => spans.push((write.invoke, Time::MAX)),
-            (_, last) => {
-                let end = last.map_or(end, |(_, earlier)| end.max(*earlier));
-                spans.push((write.invoke, end));
-            }
-        }
+        let own = causes.entry(object(write)).or_default();
+        own.push(Cause { write, until: after(write, until(own), true) });
     }
     causes
+}
+
+fn until(causes: &[Cause<'_>]) -> Option<Time> {
+    causes.last()?.until
+}
+
+/// How a write changes the time until which a node has a reason to refuse.
+fn after(write: &Operation, until: Option<Time>, is_known: bool) -> Option<Time> {
+    let end = Some(write.complete.unwrap_or(Time::MAX));
+    match write.f.as_str() {
+        "release" if until.is_some() => until.min(end),
+        _ if !is_known => until,
+        _ if may_have_granted(write) => Some(Time::MAX),
+        _ => until.max(end),
+    }
+}
+
+fn may_have_granted(write: &Operation) -> bool {
+    write.outcome != Outcome::Fail && matches!(write.f.as_str(), "acquire" | "take" | "claim")
 }
 
 #[cfg(test)]

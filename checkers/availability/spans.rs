@@ -94,6 +94,37 @@ impl Span {
     }
 }
 
+/// The spans of one node and class, indexed by time.
+#[derive(Debug)]
+pub(super) struct Spans {
+    /// Ordered by their starts.
+    pub all: Vec<Span>,
+    /// The disjoint [`outages`] among them.
+    pub outages: Vec<Span>,
+    /// For each of `all`, the latest end so far.
+    reach: Vec<Time>,
+}
+
+impl FromIterator<Span> for Spans {
+    fn from_iter<I: IntoIterator<Item = Span>>(spans: I) -> Spans {
+        let mut all = Vec::from_iter(spans);
+        all.sort_by_key(|span| span.from);
+        let reach = all.iter().scan(Time(0), |latest, span| {
+            *latest = span.to.max(*latest);
+            Some(*latest)
+        });
+        Spans { reach: reach.collect(), outages: outages(&all), all }
+    }
+}
+
+impl Spans {
+    /// A slice with all that overlap the period.
+    pub fn around(&self, period: &Range<Time>) -> &[Span] {
+        let later = &self.all[self.reach.partition_point(|end| *end <= period.start)..];
+        &later[..later.partition_point(|span| span.from < period.end)]
+    }
+}
+
 /// The spans of every extent, for the requests of each class at one node. They can overlap.
 pub(super) fn all(classes: &[&[Request<'_>]], stop: Time) -> Vec<Vec<Span>> {
     let mut each = Vec::from_iter(classes.iter().map(|requests| of_node(requests, stop)));

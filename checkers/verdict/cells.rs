@@ -62,10 +62,11 @@ pub(super) fn quorum<'p>(
 }
 
 impl Cells {
+    /// `operations` include all that were due during the partition.
     pub fn of(
         operations: &[Operation],
         partition: &Partition,
-        standard: &Standard,
+        (standard, rule): (&Standard, &ServiceRule),
         classes: &[Class],
         overloads: &[Range<Time>],
     ) -> Cells {
@@ -76,14 +77,13 @@ impl Cells {
         };
         let quorum = quorum(partition, &standard.nodes, &standard.storage, &standard.voters);
         let sides = Vec::from_iter(partition.components.iter().filter_map(with_clients));
-        let rule = ServiceRule::new(operations, std::slice::from_ref(partition));
         Cells {
-            division: division(operations, partition, &sides, (standard, &rule)),
+            division: division(operations, partition, &sides, (standard, rule)),
             sides,
             majority: quorum.and_then(with_clients),
             quorum: quorum.cloned().unwrap_or_default(),
             knows_voters: !standard.voters.is_empty() || !standard.storage.is_empty(),
-            all: standard.cells(operations, partition, classes, &rule),
+            all: standard.cells(operations, partition, classes, rule),
             busy_share: busy_share(partition, overloads),
             split: Split::of(partition, standard),
         }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cells::Cells;
 use super::classify::Served;
-use super::probes::{Pair, Probes, Sides, Writers, probes};
+use super::probes::{Pair, Probes, Sides, Writers, invoked_between, probes};
 use super::shards::Division;
 use super::storage::join_sides;
 use super::{Context, Evidence, Inputs};
@@ -80,17 +80,35 @@ pub(super) fn partitions(inputs: &Inputs, context: &Context) -> Vec<Exercised> {
     let standard = Standard::of(inputs.history, inputs.partitions, inputs.availability)
         .with_storage(context.storage)
         .with_voters(context.voters);
+    let rule = ServiceRule::new(&inputs.history.operations, inputs.partitions);
+    // Operations are ordered by invocation, which is at most this far from their scheduled time.
+    let lags = inputs
+        .history
+        .operations
+        .iter()
+        .map(|it| it.invoke.since(it.due()) + it.due().since(it.invoke));
+    let lag = lags.max().unwrap_or_default();
+    let unused_class = missing_class(inputs);
     let one = |(index, partition): (usize, &Partition)| {
         let sides = Sides::of(partition);
         let probes = probes(inputs.history, partition, &sides, &writers);
+        let around =
+            invoked_between(inputs.history, partition.began - lag, partition.heal_commanded + lag);
         let cells = Cells::of(
-            &inputs.history.operations,
+            around,
             partition,
-            &standard,
+            (&standard, &rule),
             &inputs.availability.classes,
             context.overloads,
         );
-        let exercise = exercise(inputs, index, &sides, &probes, &cells);
+        let missing = missing_side(inputs, partition)
+            .or_else(|| cap_silent(&sides, &cells))
+            .or_else(|| unused_class.clone())
+            .or_else(|| too_few(inputs, index))
+            .or_else(|| missing_probes(&probes).filter(|_| !cells.is_one_sided()));
+        let doubt = starved(inputs, index, &cells)
+            .or_else(|| came_back(inputs, index, &cells, around, &rule));
+        let exercise = exercise(partition, &probes, &cells, missing, doubt);
         let index_of = |pair: Pair| pair.map(|operation| operation.index);
         let verdict = PartitionVerdict {
             name: partition.name.clone(),
@@ -110,13 +128,12 @@ pub(super) fn partitions(inputs: &Inputs, context: &Context) -> Vec<Exercised> {
 }
 
 fn exercise(
-    inputs: &Inputs,
-    index: usize,
-    sides: &Sides,
+    partition: &Partition,
     probes: &Probes,
     cells: &Cells,
+    missing: Option<String>,
+    doubt: Option<String>,
 ) -> Exercise {
-    let partition = &inputs.partitions[index];
     if let Proof::Missing { reason } = &partition.proof {
         return Exercise::Unproven { reason: reason.clone() };
     }
@@ -128,12 +145,6 @@ fn exercise(
         );
         return Exercise::Crossed { reason, operations: [write.index, read.index] };
     }
-    let missing = missing_side(inputs, partition)
-        .or_else(|| cap_silent(sides, cells))
-        .or_else(|| missing_class(inputs))
-        .or_else(|| too_few(inputs, index))
-        .or_else(|| missing_probes(probes).filter(|_| !cells.is_one_sided()));
-    let doubt = starved(inputs, index, cells).or_else(|| came_back(inputs, index, cells));
     match (missing, doubt) {
         (Some(reason), _) => Exercise::NotExercised { reason },
         (None, Some(reason)) => Exercise::Doubtful { reason },
@@ -213,12 +224,17 @@ const ENOUGH_TO_BE_BACK: usize = 20;
 /// A side that was served again before the heal had not halted: failing over took longer than the target
 /// declares, and what was judged lay in that time. So it is where a slow machine makes the latency
 /// bound long, which ends the judged window early.
-fn came_back(inputs: &Inputs, index: usize, cells: &Cells) -> Option<String> {
+fn came_back(
+    inputs: &Inputs,
+    index: usize,
+    cells: &Cells,
+    operations: &[Operation],
+    rule: &ServiceRule,
+) -> Option<String> {
     let judged = inputs.availability.window(Period::Cut { partition: index })?;
     let heal = inputs.partitions[index].heal_commanded;
-    let rule = ServiceRule::new(&inputs.history.operations, inputs.partitions);
     let again = |row: &Cell| {
-        let due = inputs.history.operations.iter().filter(|operation| {
+        let due = operations.iter().filter(|operation| {
             is_of(operation, &row.node, row.class)
                 && (judged.judged_to..heal).contains(&operation.due())
         });

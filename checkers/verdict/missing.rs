@@ -8,7 +8,7 @@ use super::cells::Cells;
 use super::exercise::cap_silent;
 use super::probes::Sides;
 use super::shards::Division;
-use crate::availability::{Class, Level, Standard};
+use crate::availability::{Class, Level, ServiceRule, Standard};
 use crate::history::Operation;
 use crate::partition::Partition;
 
@@ -143,7 +143,8 @@ pub fn missing(
 }
 
 fn cells(operations: &[Operation], partition: &Partition, standard: &Standard) -> Cells {
-    Cells::of(operations, partition, standard, &Class::used_by(operations), &[])
+    let rule = ServiceRule::new(operations, std::slice::from_ref(partition));
+    Cells::of(operations, partition, (standard, &rule), &Class::used_by(operations), &[])
 }
 
 fn has_unavailable_reads(cells: &Cells) -> bool {

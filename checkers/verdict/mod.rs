@@ -21,7 +21,7 @@
 //! The worst partition counts. A violation that was found in an inconclusive run is still
 //! a violation: it makes the verdict's rank invalid.
 //!
-//! Beyond what the findings cost, a verdict costs one pass over the history per partition.
+//! Beyond what the findings cost, a verdict costs a few passes over the history.
 //!
 //! # Example
 //!

@@ -11,6 +11,7 @@ use super::overlaps::{Overlaps, exhausted};
 use super::replicas::{Cause, Replicas};
 use super::requests::Retries;
 use super::restart_loops::restart_loops;
+use super::window::invoked_in;
 use super::{RandomFaults, RunData, Status, baseline, durable, outside_files, rejected_writes};
 use crate::drivers::errors::is_not_leader;
 use crate::faults::fault_names;
@@ -133,7 +134,7 @@ fn untested_failover(data: &RunData) -> Option<String> {
                     .is_some_and(|(node, time)| is_across(node, time))
         };
         data.diagnosis.leaders.iter().any(|span| is_across(&span.node, span.from))
-            || data.history.operations.iter().any(is_written)
+            || invoked_in(&data.history, partition).iter().any(is_written)
     });
     let (_, leader, _) =
         isolated.first().filter(|_| !was_replaced && data.outcome.cap.is_none())?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::history::{History, Name, Time};
+use splitbrain_checkers::history::{History, Name, Operation, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 
 use super::{Recorded, RunData};
@@ -83,6 +83,13 @@ pub fn classified<'a>(windows: &'a [Partition], faults: &[FaultRecord]) -> &'a [
     &windows[..windows.iter().take_while(has_healed).count()]
 }
 
+/// The operations that were invoked while the fault was in effect.
+pub(super) fn invoked_in<'h>(history: &'h History, window: &Partition) -> &'h [Operation] {
+    let later =
+        &history.operations[history.operations.partition_point(|it| it.invoke < window.began)..];
+    &later[..later.partition_point(|it| it.invoke < window.heal_commanded)]
+}
+
 /// The nodes that responded in the window. An outage needs two failed operations, so at a low rate its
 /// absence proves nothing.
 pub(crate) fn serving<'a>(
@@ -94,8 +101,7 @@ pub(crate) fn serving<'a>(
     if window.heal_commanded.since(window.began) < SHORTEST_OUTAGE {
         return nodes.iter().collect();
     }
-    let at = |time| history.operations.partition_point(|it| it.invoke < time);
-    let during = history.operations[at(window.began)..at(window.heal_commanded)].iter();
+    let during = invoked_in(history, window).iter();
     let served = during.filter(|it| it.class() == Some(class) && it.answered());
     served.filter_map(|it| it.node.as_ref()).collect()
 }

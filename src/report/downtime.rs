@@ -77,15 +77,19 @@ pub(super) fn worst_fault(data: &RunData) -> Option<usize> {
 /// were down for most of the window are listed apart.
 pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
     let outages = data.outages();
+    let of_node = |node: &Name| [Class::Read, Class::Write].map(|class| outages.node(node, class));
+    let downtimes = Vec::from_iter(data.availability.nodes.iter().map(|it| (it, of_node(it))));
     let of_window = |(fault, window): (usize, &Partition)| {
-        let classes = [Class::Read, Class::Write]
-            .map(|it| (it, serving(&data.history, &data.availability.nodes, window, it)));
+        let serving = [Class::Read, Class::Write]
+            .map(|it| serving(&data.history, &data.availability.nodes, window, it));
         let half = window.heal_commanded.since(window.began) / 2;
         let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for node in &data.availability.nodes {
-            let down = classes.each_ref().map(|(class, serving)| {
-                let down = outages.node(node, *class).get(fault).copied();
-                down.filter(|it| it.outages > 0 || serving.contains(node))
+        for &(node, ref own) in &downtimes {
+            let down = [0, 1].map(|class| {
+                own[class]
+                    .get(fault)
+                    .copied()
+                    .filter(|it| it.outages > 0 || serving[class].contains(node))
             });
             let is_stopped = faults_of(&data.faults, window).any(|it| it.silences(node));
             let is_mostly_down = down.map(|it| it.map(|it| it.total > half));

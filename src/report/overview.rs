@@ -268,7 +268,8 @@ fn isolation(data: &RunData) -> Option<String> {
 
 fn faults(data: &RunData) -> Vec<FaultRow> {
     // A `when` fires just before its window, and an `until` is armed in it.
-    let window_at = |time| data.partitions.iter().find(|window| time <= window.heal_commanded);
+    let window_at =
+        |time| data.partitions.get(data.partitions.partition_point(|it| it.heal_commanded < time));
     let triggers = |window: &Partition| {
         let is_its = |note: &&TriggerNote| window_at(note.time).is_some_and(|it| it == window);
         let triggers = data.triggers.iter().filter(is_its).map(|note| note.text.clone());

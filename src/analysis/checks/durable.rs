@@ -323,14 +323,16 @@ fn blind_spot(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<S
     let queued = audits.iter().flat_map(|audit| &audit.queued);
     let queued = queued.filter(|span| !window.can_wipe || span.read >= window.end);
     let mut verified = audits.iter().flat_map(|audit| &audit.verified).chain(queued);
-    let is_verified = verified.any(|span| span.contains(window.start));
+    let mut is_verified = || verified.any(|span| span.contains(window.start));
     let is_evidence = |span: &Span| match window.can_wipe {
         true => span.contains(window.end),
         false => span.read >= window.end,
     };
-    let is_observed = audits.iter().flat_map(|audit| &audit.observed).any(is_evidence)
-        && misses().all(|miss| miss.span.read < window.start);
-    (can_hide && !is_verified && !is_observed).then(|| {
+    let is_observed = || {
+        audits.iter().flat_map(|audit| &audit.observed).any(is_evidence)
+            && misses().all(|miss| miss.span.read < window.start)
+    };
+    (can_hide && !is_verified() && !is_observed()).then(|| {
         format!("later operations hide whether data from before `{}` survived{advice}", window.name)
     })
 }

@@ -12,6 +12,7 @@ use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, worst};
+use super::periods::Periods;
 use super::scope::Scope;
 use crate::analysis::RunData;
 use crate::analysis::window::is_silenced;
@@ -111,10 +112,11 @@ fn within(
     percent: usize,
     delays: &Delays,
 ) -> Answer {
+    let spans = Periods::from_iter(spans.iter().cloned());
     let is_counted = |it: &&Operation| {
         it.node.as_ref() == Some(node)
             && it.class() == Some(*class)
-            && spans.iter().any(|span| span.contains(&it.due()))
+            && spans.overlap(it.due(), it.due())
     };
     let counted = run.history.operations.iter().filter(is_counted);
     let mut samples: Vec<Sample> = counted.filter_map(|it| Sample::of(it, run)).collect();

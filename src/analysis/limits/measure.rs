@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering::{self, Less};
 use std::ops::Range;
+use std::time::Duration;
 
 use splitbrain_checkers::availability::{Class, Level, Period, Row, answered_within};
 use splitbrain_checkers::convergence::{Agreement, Convergence, KeyStatus};
@@ -148,6 +149,8 @@ pub fn doubt(run: &RunData) -> Option<String> {
 
 fn available(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     needs_fault(run)?;
+    let lags = run.history.operations.iter().map(|it| it.invoke.0.abs_diff(it.due().0));
+    let lag = Duration::from_nanos(lags.max().unwrap_or(0));
     let cell = |row: &Row| {
         let Period::Cut { partition } = row.period else { return None };
         if !scope.covers(partition, &row.node, row.class) {
@@ -160,14 +163,15 @@ fn available(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
             return Some(Err(format!("{place}: too few operations")));
         }
         let amount =
-            Amount::share(answered.answered + disrupted(run, row, delays), answered.attempted);
+            Amount::share(answered.answered + disrupted(run, row, delays, lag), answered.attempted);
         Some(Ok(Measured { amount, place, open: None }))
     };
     worst(run.availability.rows.iter().filter_map(cell), Less)
 }
 
-/// How many of the row's failures the delays may have caused.
-fn disrupted(run: &RunData, row: &Row, delays: &Delays) -> usize {
+/// How many of the row's failures the delays may have caused. No invocation is further than `lag` from its
+/// scheduled time.
+fn disrupted(run: &RunData, row: &Row, delays: &Delays, lag: Duration) -> usize {
     let window = run.availability.window(row.period).filter(|it| delays.disrupt(it.from..it.to));
     let Some(window) = window else { return 0 };
     let bound = run.availability.latency_bound;
@@ -177,7 +181,11 @@ fn disrupted(run: &RunData, row: &Row, delays: &Delays) -> usize {
             && !answered_within(it, bound)
             && delays.disrupt(it.due()..it.due() + bound)
     };
-    run.history.operations.iter().filter(is_disrupted).count()
+    let at = |time| run.history.operations.partition_point(|it| it.invoke < time);
+    run.history.operations[at(window.judged_from - lag)..at(window.judged_to + lag)]
+        .iter()
+        .filter(is_disrupted)
+        .count()
 }
 
 /// What the nodes held in the end, and why not all of that is known, if so.

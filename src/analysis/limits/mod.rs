@@ -8,6 +8,7 @@ mod leader;
 mod loss;
 mod measure;
 mod outages;
+mod periods;
 mod propagation;
 mod recovery;
 mod scope;

@@ -56,7 +56,9 @@ impl<'a> Outage<'a> {
     /// The parts outside these periods.
     fn without(self, periods: impl Iterator<Item = Range<Time>>) -> Vec<Outage<'a>> {
         let mut parts = vec![self.during.clone()];
-        for Range { start, end } in periods {
+        for Range { start, end } in
+            periods.filter(|it| it.start < self.during.end && self.during.start < it.end)
+        {
             let around =
                 |it: &Range<Time>| [it.start..it.end.min(start), it.start.max(end)..it.end];
             parts = parts.iter().flat_map(around).filter(|it| !it.is_empty()).collect();
@@ -97,7 +99,10 @@ fn covered<'a>(run: &'a RunData, scope: &Scope, all: &Outages) -> Result<Vec<Out
     }
     let unexplained = |outage: Outage<'a>| {
         let Outage { node, class, is_partial, .. } = outage;
-        let isolations = run.partitions.iter().enumerate().filter(|&(partition, window)| {
+        let Range { start, end } = outage.during;
+        let windows = run.partitions.iter().enumerate();
+        let overlapping = windows.filter(|(_, it)| it.began < end && start < it.heal_commanded);
+        let isolations = overlapping.filter(|&(partition, window)| {
             let row = run.availability.row(Period::Cut { partition }, node, class);
             row.is_some_and(|row| row.level == Level::Unavailable || is_partial)
                 && isolates(run, window, node)

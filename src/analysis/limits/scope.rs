@@ -115,7 +115,7 @@ impl Scope {
 }
 
 pub(super) fn episode_at(run: &RunData, time: Time) -> usize {
-    run.partitions.iter().rposition(|window| window.commanded <= time).unwrap_or(0)
+    run.partitions.partition_point(|window| window.commanded <= time).saturating_sub(1)
 }
 
 /// `None` if no side has more than half of the voters.

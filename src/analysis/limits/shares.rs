@@ -2,15 +2,17 @@
 //!
 //! `conflicts` leaves out writes that timed out or failed for another reason.
 
+use std::collections::HashMap;
+
 use splitbrain_checkers::availability::{Class, ServiceRule};
 use splitbrain_checkers::history::{Function, Operation};
 use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured};
+use super::periods::Periods;
 use super::scope::{Scope, episode_at};
 use crate::analysis::RunData;
-use crate::faults::FaultRecord;
 use crate::spec::expect::{Amount, may_conflict};
 use crate::support::text;
 
@@ -20,22 +22,21 @@ const FEWEST: usize = 20;
 /// The covered operations that were sent and decided, at nodes that no fault kept down. One that was in flight when
 /// a fault began belongs to that fault.
 fn covered<'a>(run: &'a RunData, scope: &'a Scope) -> impl Iterator<Item = &'a Operation> {
+    let mut stops = HashMap::new();
     run.history.operations.iter().filter(move |operation| {
         let Some((node, class)) = operation.node.as_ref().zip(operation.class()) else {
             return false;
         };
         let overdue = operation.due() + run.availability.latency_bound;
         let decided = operation.complete.map_or(overdue, |complete| complete.min(overdue));
-        let keeps_down = |fault: &FaultRecord| {
-            fault.commanded <= decided
-                && operation.due() < fault.heal_commanded
-                && fault.silences(node)
-                && !fault.is_brief()
-        };
+        let stops = stops.entry(node).or_insert_with(|| {
+            let faults = run.faults.iter().filter(|it| it.silences(node) && !it.is_brief());
+            Periods::from_iter(faults.map(|it| it.commanded..it.heal_commanded))
+        });
         decided <= run.history.end
             && operation.response() != Response::FromRead
             && scope.covers(episode_at(run, decided), node, class)
-            && !run.faults.iter().any(keeps_down)
+            && !stops.overlap(operation.due(), decided)
     })
 }
 

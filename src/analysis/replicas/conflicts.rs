@@ -1,6 +1,6 @@
 //! Keys that several sides of a partition wrote, and the side whose writes survived.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::convergence::{self, Convergence, KeyState, KeyStatus};
@@ -45,6 +45,8 @@ pub fn of(
     let lost: HashSet<u64> = finals.lost.iter().map(|it| it.write).collect();
     let writers =
         BTreeSet::from_iter(polls.values().flat_map(|log| &log.writes).flat_map(|it| &it.node));
+    let breached = BTreeSet::from_iter(finals.breaches.iter().map(|it| it.key()));
+    let mut values = HashMap::new();
     let of_window = |(fault, window): (usize, &Partition)| {
         let empty = |nodes: &Vec<Name>| SideWrites {
             nodes: nodes.iter().filter(|it| writers.contains(it)).cloned().collect(),
@@ -54,19 +56,16 @@ pub fn of(
         };
         let sides = window.components.iter().map(empty).collect();
         let mut found = Conflicts { fault, keys: 0, contested: 0, merged: 0, sides };
-        for state in &finals.keys {
-            let Some(log) = polls.get(&state.key) else { continue };
-            let (held, mut wrote, mut survived) =
-                (final_values(state), BTreeSet::new(), BTreeSet::new());
-            let is_intact_counter = data_type.copies == Some(convergence::DataType::Counter)
-                && finals.breaches.iter().all(|it| *it.key() != state.key);
+        for (state, log) in polls.active_states(finals, window.began..window.heal_commanded) {
+            let held = values.entry(&state.key).or_insert_with(|| final_values(state));
+            let (mut wrote, mut survived) = (BTreeSet::new(), BTreeSet::new());
             for write in log.acknowledged(window.began..window.heal_commanded) {
                 let Some(side) = write.class().and(side(window, write)) else { continue };
                 found.sides[side].acknowledged += 1;
                 found.sides[side].lost += usize::from(lost.contains(&write.index));
                 wrote.insert(side);
                 let is_kept = match data_type.copies {
-                    Some(convergence::DataType::Counter) => is_intact_counter,
+                    Some(convergence::DataType::Counter) => !breached.contains(&state.key),
                     _ => write.f.as_str() != "remove" && held.contains(written(write)),
                 };
                 survived.extend((is_kept && state.status == KeyStatus::Agreed).then_some(side));

@@ -17,7 +17,7 @@ const SEQUENTIAL_WRITES: usize = 5;
 pub struct Coverage {
     /// The fault windows in which writes were acknowledged, and every side has such a key.
     pub covered: usize,
-    /// The first side without one, in words.
+    /// The first side without one and the number of further such windows, in words.
     pub gap: Option<String>,
 }
 
@@ -29,17 +29,17 @@ impl Coverage {
 
 /// `overwrites`: only the last write of a key leaves a trace.
 pub fn of(polls: &Polls<'_>, windows: &[Partition], overwrites: bool) -> Coverage {
-    let keys: Vec<_> = polls.values().map(|log| (log, log.quiet_since(Time::MAX))).collect();
-    let mut coverage = Coverage::default();
+    let (mut coverage, mut gaps) = (Coverage::default(), 0);
     for window in windows {
         let mut sides: BTreeMap<Option<usize>, (Vec<&Operation>, bool)> = BTreeMap::new();
-        for (log, quiet) in &keys {
+        for (_, log) in polls.active(window.began..window.heal_commanded) {
+            let quiet = log.quiet_since(Time::MAX);
             for (later, write) in
                 log.acknowledged(window.began..window.heal_commanded).rev().enumerate()
             {
                 let (writes, has_key) = sides.entry(side(window, write)).or_default();
                 writes.push(write);
-                *has_key |= *quiet < window.heal_commanded && (later == 0 || !overwrites);
+                *has_key |= quiet < window.heal_commanded && (later == 0 || !overwrites);
             }
         }
         sides.retain(|_, (writes, has_key)| *has_key || sequential(writes) >= SEQUENTIAL_WRITES);
@@ -48,11 +48,15 @@ pub fn of(polls: &Polls<'_>, windows: &[Partition], overwrites: bool) -> Coverag
             continue;
         };
         let nodes = side.map(|side| format!(" at {}", text::list(&window.components[side])));
+        gaps += 1;
         coverage.gap.get_or_insert(format!(
             "no key was last written{} during `{}`, so later writes may have hidden divergence",
             nodes.unwrap_or_default(),
             window.name
         ));
+    }
+    if let Some(gap) = coverage.gap.as_mut().filter(|_| gaps > 1) {
+        *gap += &format!(" (also in {})", text::count(gaps - 1, "later fault", "later faults"));
     }
     coverage
 }

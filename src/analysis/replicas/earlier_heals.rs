@@ -36,8 +36,7 @@ pub fn judge(
         let back = all_responding(polls, window.healed.unwrap_or(healed), end);
         let (mut has_writes, mut has_agreement, mut is_open) = (false, false, false);
         let mut overdue = Vec::new();
-        for state in &finals.keys {
-            let Some(log) = polls.get(&state.key) else { continue };
+        for (state, log) in polls.active_states(finals, window.began..end) {
             has_writes |= log.acknowledged(window.began..healed).next().is_some();
             let quiet = log.quiet_since(end).max(healed);
             match bounds(log, state.cells.len(), quiet..end) {
@@ -52,8 +51,8 @@ pub fn judge(
             }
         }
         if !overdue.is_empty() {
-            let state = Convergence { healed: Some(healed), keys: overdue, ..finals.clone() };
-            heals.diverged.get_or_insert((number, state));
+            let state = || Convergence { healed: Some(healed), keys: overdue, ..finals.clone() };
+            heals.diverged.get_or_insert_with(|| (number, state()));
         } else if is_open || has_writes && !has_agreement {
             heals.unjudged.push(number);
         }
@@ -64,7 +63,7 @@ pub fn judge(
 /// When the last node began to respond to replica reads. The time that a restart takes is left to `recovers`.
 fn all_responding(polls: &Polls<'_>, healed: Time, end: Time) -> Time {
     let mut firsts = BTreeMap::new();
-    for (node, polls) in polls.values().flat_map(|log| log.polls_in(healed..end)) {
+    for (node, polls) in polls.active(healed..end).flat_map(|(_, log)| log.polls_in(healed..end)) {
         let first = firsts.entry(node).or_insert(Time::MAX);
         *first = polls[0].complete.min(*first);
     }

@@ -1,9 +1,10 @@
 //! The writes and the replica reads of each key.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::{Deref, Range};
 
 use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::convergence::{Convergence, KeyState};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time};
 
 use super::divergence::outliers;
@@ -11,13 +12,19 @@ use crate::workload::WorkloadType;
 use crate::workload::final_reads::replicas::canonical;
 
 /// By key.
-pub struct Polls<'h>(BTreeMap<&'h Name, KeyLog<'h>>);
+pub struct Polls<'h> {
+    keys: BTreeMap<&'h Name, KeyLog<'h>>,
+    /// The invocations of all `writes` and `polls`, in order.
+    activity: Vec<(Time, &'h Name)>,
+}
 
 /// Each list is in the order of invocation.
 #[derive(Default)]
 pub struct KeyLog<'h> {
     /// Those that may have taken effect.
     pub writes: Vec<&'h Operation>,
+    /// For each write, when it and all earlier ones were over.
+    quiet: Vec<Time>,
     /// The successful reads of clients.
     pub reads: Vec<&'h Operation>,
     pub polls: Vec<Poll<'h>>,
@@ -35,6 +42,7 @@ pub struct Poll<'h> {
 impl<'h> Polls<'h> {
     pub(crate) fn of(data_type: &dyn WorkloadType, history: &'h History) -> Polls<'h> {
         let (mut keys, mut states) = (BTreeMap::<&Name, KeyLog<'h>>::new(), HashMap::new());
+        let mut activity = Vec::new();
         for operation in history.operations.iter().filter(|it| it.outcome != Outcome::Fail) {
             let (Some(key), Some(node)) = (&operation.key, &operation.node) else { continue };
             let log = keys.entry(key).or_default();
@@ -44,13 +52,39 @@ impl<'h> Polls<'h> {
                     let state =
                         *states.entry(canonical(data_type, &operation.output)).or_insert(next);
                     log.polls.push(Poll { operation, node, complete, state });
+                    activity.push((operation.invoke, key));
                 }
                 (Function::Read, Some(_)) => log.reads.push(operation),
-                (f, _) if Class::of(f) == Some(Class::Write) => log.writes.push(operation),
+                (f, _) if Class::of(f) == Some(Class::Write) => {
+                    let end = acknowledgement(operation).unwrap_or(operation.invoke);
+                    log.quiet.push(log.quiet.last().map_or(end, |earlier| end.max(*earlier)));
+                    log.writes.push(operation);
+                    activity.push((operation.invoke, key));
+                }
                 _ => {}
             }
         }
-        Polls(keys)
+        Polls { keys, activity }
+    }
+
+    /// The keys with a write or a replica read that began in the period, in order.
+    pub fn active(&self, period: Range<Time>) -> impl Iterator<Item = (&'h Name, &KeyLog<'h>)> {
+        let later =
+            &self.activity[self.activity.partition_point(|(time, _)| *time < period.start)..];
+        let keys = later.iter().take_while(|(time, _)| *time < period.end).map(|(_, key)| *key);
+        BTreeSet::from_iter(keys).into_iter().map(|key| (key, &self.keys[key]))
+    }
+
+    /// The [active](Self::active) keys that have a final state.
+    pub fn active_states<'f>(
+        &self,
+        finals: &'f Convergence,
+        period: Range<Time>,
+    ) -> impl Iterator<Item = (&'f KeyState, &KeyLog<'h>)> {
+        self.active(period).filter_map(|(key, log)| {
+            let position = finals.keys.binary_search_by_key(&key, |state| &state.key).ok()?;
+            Some((&finals.keys[position], log))
+        })
     }
 
     /// For each node, the number of keys on which it differed at its latest read, whenever that changed.
@@ -96,7 +130,7 @@ impl<'h> Deref for Polls<'h> {
     type Target = BTreeMap<&'h Name, KeyLog<'h>>;
 
     fn deref(&self) -> &Self::Target {
-        &self.0
+        &self.keys
     }
 }
 
@@ -112,9 +146,7 @@ impl<'h> KeyLog<'h> {
 
     /// When the writes that began before `end` were over. An indeterminate one counts from its invocation.
     pub fn quiet_since(&self, end: Time) -> Time {
-        let ends =
-            self.writes_before(end).iter().map(|it| acknowledgement(it).unwrap_or(it.invoke));
-        ends.max().unwrap_or_default()
+        self.quiet[..self.writes_before(end).len()].last().copied().unwrap_or_default()
     }
 
     /// The writes that were invoked and acknowledged within the period.

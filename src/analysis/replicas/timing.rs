@@ -74,10 +74,9 @@ pub fn heals(
 
 /// The keys that were watched after a heal in this period.
 pub fn watched(history: &History, period: Range<Time>) -> BTreeSet<&Name> {
-    let marks = history
-        .nemesis
-        .iter()
-        .filter(|it| it.f.as_str() == WATCH_MARK && period.contains(&it.time));
+    let later = &history.nemesis[history.nemesis.partition_point(|it| it.time < period.start)..];
+    let marks =
+        later.iter().take_while(|it| it.time < period.end).filter(|it| it.f.as_str() == WATCH_MARK);
     let keys = marks.flat_map(|it| if let Value::List(keys) = &it.value { &keys[..] } else { &[] });
     keys.filter_map(|key| if let Value::Text(key) = key { Some(key) } else { None }).collect()
 }
@@ -90,8 +89,7 @@ fn heal(
     period: Range<Time>,
     sample: Option<&BTreeSet<&Name>>,
 ) -> Option<Heal> {
-    let keys = finals.keys.iter().filter_map(|state| {
-        let log = polls.get(&state.key)?;
+    let keys = polls.active_states(finals, period.clone()).filter_map(|(state, log)| {
         // A later write needs time of its own to spread.
         let quiet = log.quiet_since(period.end).max(period.start);
         let (differed, agreed) = bounds(log, state.cells.len(), quiet..period.end)?;

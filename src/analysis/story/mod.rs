@@ -182,6 +182,6 @@ impl Story {
             }
             _ => 1,
         };
-        times.map(|it| seconds::format(it, decimals) + " s").collect()
+        times.map(|it| seconds::instant(it, decimals)).collect()
     }
 }

@@ -158,7 +158,8 @@ pub(super) fn of_course(record: &Record<'_>) -> Vec<Event> {
     let downtimes = (record.run.outcome.status == Status::Fail).then(|| Downtimes::of(record));
     let worst = record.faults.iter().min_by_key(|fault| {
         let outage = downtimes.as_ref().and_then(|it| it.after(record, fault)).map(|it| it.1);
-        let failures = failed.iter().filter(|it| fault.is_active(it.invoke)).count();
+        let before = |time| failed.partition_point(|it| it.invoke < time);
+        let failures = before(fault.ended).saturating_sub(before(fault.began));
         (Reverse(outage), fault.is_verified(), !fault.is_outage(), Reverse(failures))
     });
     let mut events = vec![record.start(Time::MAX)];

@@ -19,7 +19,7 @@ pub(crate) enum Timing {
 
 impl Timing {
     pub fn of(time: Time, windows: &[Partition]) -> Timing {
-        match windows.iter().rposition(|window| window.commanded <= time) {
+        match windows.partition_point(|window| window.commanded <= time).checked_sub(1) {
             None => Timing::Healthy,
             Some(last) if time <= end(&windows[last]) => Timing::During(last),
             Some(last) => Timing::After(last),

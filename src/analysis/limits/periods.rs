@@ -1,0 +1,40 @@
+//! Periods that are searched in logarithmic time, so that a limit does not cost operations times faults.
+
+use std::ops::Range;
+
+use splitbrain_checkers::history::Time;
+
+/// The starts in ascending order, each with the latest end so far.
+pub(super) struct Periods(Vec<Range<Time>>);
+
+impl FromIterator<Range<Time>> for Periods {
+    fn from_iter<I: IntoIterator<Item = Range<Time>>>(periods: I) -> Periods {
+        let (mut all, mut latest) = (Vec::from_iter(periods), Time(0));
+        all.sort_by_key(|period| period.start);
+        for period in &mut all {
+            latest = latest.max(period.end);
+            period.end = latest;
+        }
+        Periods(all)
+    }
+}
+
+impl Periods {
+    /// Whether one has started by `to` and ends after `from`.
+    pub fn overlap(&self, from: Time, to: Time) -> bool {
+        self.0[..self.0.partition_point(|it| it.start <= to)].last().is_some_and(|it| from < it.end)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_period_inside_another_does_not_end_it() {
+        let periods =
+            Periods::from_iter([(7, 8), (2, 3), (1, 5)].map(|(from, to)| Time(from)..Time(to)));
+        assert!((0..9).filter(|it| periods.overlap(Time(*it), Time(*it))).eq([1, 2, 3, 4, 7]));
+        assert!(periods.overlap(Time(5), Time(7)) && !periods.overlap(Time(5), Time(6)));
+    }
+}
