@@ -63,7 +63,10 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, ending: Option<&str>) -> Ve
     (context.storage, context.voters, context.overloads) = (&storage, &voters, &overloads);
     (context.ending, context.optional) = (ending, &optional);
     let verdict = verdict_in(inputs, &context);
-    if let Some(reason) = recorded.plan.target.survey.missing_voters() {
+    let outlasts_history =
+        inputs.partitions.iter().any(|it| inputs.history.end < it.heal_commanded);
+    let unread = ending.filter(|_| outlasts_history).map(String::from);
+    if let Some(reason) = recorded.plan.target.survey.missing_voters().or(unread) {
         let sentence = format!("has no CAP verdict: {reason}");
         let rank = verdict.rank.max(Rank::Unknown);
         return Verdict { kind: Kind::Inconclusive, sentence, rank, ..verdict };

@@ -35,7 +35,7 @@ pub(crate) use isolation::isolation_notes;
 pub(crate) use packed::run_packed;
 pub(crate) use promises::undecided;
 pub use promises::{Promises, promises};
-pub(crate) use read::{Input, Source};
+pub(crate) use read::{Input, Source, read_start};
 pub use read::{ReadError, read, read_bytes, read_recorded};
 
 /// What an object held before its first operation.

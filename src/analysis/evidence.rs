@@ -17,7 +17,7 @@ use super::{Reason, Recorded, RunData, Source, Status, baseline};
 use crate::faults::FaultRecord;
 use crate::spec::{WorkloadSpec, fail_fast};
 use crate::store::Ending;
-use crate::support::text;
+use crate::support::{bytes, text};
 use crate::workload::final_reads::settle_start;
 use crate::workload::{first_reads, is_read_only_transaction};
 
@@ -73,7 +73,7 @@ pub struct Gaps {
     pub incomplete: Option<String>,
     /// The summary of [`missing_work`].
     work: Option<String>,
-    /// Whether `--fail-fast` or an interrupt left out the rest of the schedule.
+    /// Whether `--fail-fast`, an interrupt or a lack of memory left out the rest of the schedule.
     was_stopped: bool,
 }
 
@@ -81,7 +81,8 @@ impl Gaps {
     pub(super) fn of(recorded: &Recorded, checks: &[&CheckDef]) -> Gaps {
         let Recorded { plan, reading, faults, .. } = recorded;
         let work = missing_work(checks, &plan.workload, &reading.history, faults);
-        let was_stopped = matches!(recorded.record.ending, Some(Ending::Interrupted));
+        let was_stopped = recorded.memory_shortage.is_some()
+            || matches!(recorded.record.ending, Some(Ending::Interrupted));
         Gaps { incomplete: incomplete(recorded), work: work.map(|it| it.summary), was_stopped }
     }
 
@@ -169,6 +170,15 @@ fn incomplete(recorded: &Recorded) -> Option<String> {
     let history = &recorded.reading.history;
     let has_mark = |name: &str| history.nemesis.iter().any(|mark| mark.f.as_str() == name);
     let facts = &recorded.process_facts;
+    if let Some(memory) = recorded.memory_shortage {
+        return Some(format!(
+            "the {} {} sufficed only for the history up to {}; run `splitbrain report` with more memory, or \
+             use `--soak`",
+            bytes::rounded(memory.bytes),
+            memory.source,
+            text::seconds::instant(history.end, 1)
+        ));
+    }
     Some(match &recorded.record.ending {
         Some(Ending::Complete) if !has_mark("end") => {
             format!("history.jsonl ends at {}, before the run did", history.end)

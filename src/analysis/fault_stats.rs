@@ -64,7 +64,7 @@ pub(super) fn measure(
     let history = &recorded.reading.history;
     let outages = Outages::new(history, windows, availability);
     let classes = Vec::from_iter(availability.classes.iter().map(|it| (*it, outages.cluster(*it))));
-    let episodes = Episodes::of(recorded);
+    let (episodes, is_truncated) = (Episodes::of(recorded), recorded.is_truncated());
     let row = |(position, window): (usize, &Partition)| {
         let others = faults_of(&recorded.faults, window).map(|it| it.fault.as_str());
         let partition = (!window.cut.is_empty()).then_some(PARTITION.name);
@@ -76,11 +76,15 @@ pub(super) fn measure(
         });
         let downtimes = Vec::from_iter(downtimes);
         let longest = downtimes.iter().flatten().max().copied();
+        let next = windows.get(position + 1).map_or(Time::MAX, |it| it.commanded);
+        let is_recorded = !is_truncated || next <= history.end;
         FaultStats {
             label: window.name.clone(),
             start: window.began,
-            downtime: longest.filter(|it| !it.time.is_zero() || !downtimes.contains(&None)),
-            recovery: recovery(availability, position),
+            downtime: longest
+                .filter(|it| !it.time.is_zero() || !downtimes.contains(&None))
+                .filter(|_| is_recorded),
+            recovery: recovery(availability, position).filter(|_| is_recorded),
             unverified: None,
             // The user's command may inject other faults at the same time.
             is_random: matches!(

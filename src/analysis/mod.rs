@@ -77,7 +77,8 @@ use crate::faults::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
-use crate::store::{ADJUSTED_OPTIONS, PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
+use crate::store::{ADJUSTED_OPTIONS, Ending, PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
+use crate::support::memory::{Headroom, headroom};
 use crate::support::screen::say;
 use crate::workload::final_reads::settle_start;
 pub(crate) use changes::changes;
@@ -118,11 +119,17 @@ pub use window::faults_of;
 pub(crate) use window::serving;
 pub(crate) use workloads::Workloads;
 
+/// The memory that the analysis may need for each byte that the history takes, and in any case.
+pub(crate) const MEMORY_PER_HISTORY_BYTE: u64 = 3;
+const BASE_MEMORY: u64 = 48 << 20;
+
 /// What was recorded. Partitions and faults have their display names.
 pub(crate) struct Recorded {
     pub plan: RunSpec,
     pub record: RunRecord,
     pub reading: Reading,
+    /// The available memory, if it sufficed only for the start of the history.
+    pub memory_shortage: Option<Headroom>,
     pub partitions: Vec<Partition>,
     pub faults: Vec<FaultRecord>,
     pub process_facts: Vec<crate::store::processes::Fact>,
@@ -140,6 +147,15 @@ impl Recorded {
     pub fn has_facts(&self) -> bool {
         let mut marks = self.reading.history.nemesis.iter();
         marks.any(|mark| mark.f.as_str() == "end" && mark.value != Value::Nil)
+    }
+
+    /// Whether the run ended, but its history stops earlier. The history and the faults' records then cover different
+    /// times, so an outage may seem to last for ever, or to have no cause.
+    fn is_truncated(&self) -> bool {
+        let has_end = self.reading.history.nemesis.iter().any(|mark| mark.f.as_str() == "end");
+        self.memory_shortage.is_some()
+            || !has_end
+                && matches!(self.record.ending, Some(Ending::Complete | Ending::Fault { .. }))
     }
 
     pub fn has_lowered_rate(&self) -> bool {
@@ -211,8 +227,10 @@ pub(crate) fn judge_run_with(
 
 pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded> {
     let path = folder.history();
-    let mut reading =
-        check::read(&path).map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
+    let headroom = headroom();
+    let limit = headroom.bytes.saturating_sub(BASE_MEMORY) / MEMORY_PER_HISTORY_BYTE;
+    let (mut reading, is_whole) = check::read_start(&path, limit)
+        .map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
     for error in reading.history.operations.iter_mut().filter_map(|it| it.error.as_mut()) {
         *error = tagged(error).into();
     }
@@ -224,6 +242,7 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         plan,
         record: folder.record().context("run.json")?,
         reading,
+        memory_shortage: (!is_whole).then_some(headroom),
         partitions,
         faults,
         process_facts: folder.process_facts().context("processes.jsonl")?,

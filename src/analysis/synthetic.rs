@@ -105,6 +105,7 @@ pub(crate) fn in_context<T>(
     });
     let (problems, format, clock) = (Vec::new(), Format::JsonLines, Default::default());
     let recorded = Recorded {
+        memory_shortage: None,
         process_facts: Vec::new(),
         outside_files: Default::default(),
         unconfirmed_options: Vec::new(),

@@ -7,8 +7,8 @@ use splitbrain_checkers::verdict::{Exercise, Kind};
 
 use super::measurements::Measurements;
 use super::{
-    Cost, Judged, Machine, Outcome, PhaseSpan, Recorded, Role, RunData, Scope, VerdictView, cost,
-    faults, limits, longest_use, stale, triggers, wall_clock, window,
+    Cost, Held, Judged, LimitView, Machine, Outcome, PhaseSpan, Recorded, Role, RunData, Scope,
+    VerdictView, cost, faults, limits, longest_use, stale, triggers, wall_clock, window,
 };
 use crate::analysis::check::Promises;
 use crate::analysis::messages::verdict_reason;
@@ -22,6 +22,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
     let scope = scope(&recorded, folder);
     let cost = cost(&recorded, &judged);
     let verdict = verdict(&recorded, &judged, &scope, cost.as_ref());
+    let truncation = judged.incomplete.clone().filter(|_| recorded.is_truncated());
     let history = recorded.reading.history;
     let mut data = RunData {
         verdict,
@@ -56,7 +57,14 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         diagnosis: Default::default(),
     };
     let expected = expect::limits(&data.plan.workload.expect);
-    data.limits = expected.map(|limit| limits::judge(limit, &data)).collect();
+    data.limits = expected
+        .map(|limit| match truncation.clone() {
+            Some(measured) => {
+                LimitView { limit: limit.text.clone(), result: Held::Unknown, measured }
+            }
+            None => limits::judge(limit, &data),
+        })
+        .collect();
     data.outcome = Outcome::of(&data);
     data
 }

@@ -14,6 +14,8 @@ use crate::support::text;
 
 /// With more cuts than this, equal ones share their columns.
 const CUTS_APART: usize = 4;
+/// Further faults of a shared column are only counted.
+const NUMBERED: usize = 5;
 
 /// A column of the availability table.
 pub struct PeriodColumn {
@@ -94,7 +96,8 @@ fn cuts(data: &RunData) -> Vec<Vec<usize>> {
 /// The periods of each column.
 fn columns(data: &RunData) -> Vec<Vec<Period>> {
     let cuts = cuts(data);
-    let group = |partition: usize| cuts.iter().position(|group| group.contains(&partition));
+    let group =
+        |partition: usize| cuts.iter().position(|group| group.binary_search(&partition).is_ok());
     let kind = |period: Period| match period {
         Period::Healthy => (0, None),
         Period::Cut { partition } => (1, group(partition)),
@@ -112,7 +115,7 @@ fn columns(data: &RunData) -> Vec<Vec<Period>> {
 
 /// `partition 1`, `after 1, 3, 5`.
 fn label(data: &RunData, column: &[Period]) -> String {
-    let numbers: Vec<String> = column
+    let mut numbers: Vec<String> = column
         .iter()
         .filter_map(|period| match period {
             Period::Healthy => None,
@@ -121,6 +124,9 @@ fn label(data: &RunData, column: &[Period]) -> String {
             }
         })
         .collect();
+    if numbers.len() > NUMBERED + 1 {
+        numbers.splice(NUMBERED.., [format!("and {} more", column.len() - NUMBERED)]);
+    }
     match column {
         [only] => labels::period(data, *only),
         [Period::Cut { .. }, ..] => format!("{}s {}", data.stretch(), numbers.join(", ")),

@@ -104,6 +104,8 @@ struct Latencies {
 
 #[derive(Debug, Serialize)]
 struct Fault {
+    /// `None` in a history file.
+    kind: Option<String>,
     name: String,
     label: String,
     sides: String,
@@ -111,6 +113,8 @@ struct Fault {
     heal_commanded: f64,
     healed: Option<f64>,
     confirmed: bool,
+    /// The longer of its downtime and its recovery time, in seconds.
+    impact: Option<f64>,
     /// Per node: its side of the cut.
     side: Vec<Option<String>>,
 }
@@ -343,7 +347,9 @@ fn quantile(sorted: &[u64], share: f64) -> Option<f64> {
 }
 
 fn fault(data: &Recording<'_>, position: usize, partition: &Partition, nodes: &[Name]) -> Fault {
+    let stats = data.run.and_then(|run| run.fault_stats.get(position));
     Fault {
+        kind: stats.map(|it| it.kind.clone()),
         name: data.labelled(&partition.name),
         label: format!("{} {}", data.window_noun(), position + 1),
         // A fault of nodes leaves all of them on one side.
@@ -354,7 +360,9 @@ fn fault(data: &Recording<'_>, position: usize, partition: &Partition, nodes: &[
         began: partition.began.as_secs_f64(),
         heal_commanded: partition.heal_commanded.as_secs_f64(),
         healed: partition.healed.map(Time::as_secs_f64),
-        confirmed: partition.proof == Proof::Confirmed,
+        confirmed: partition.proof == Proof::Confirmed
+            && stats.is_none_or(|it| it.unverified.is_none()),
+        impact: stats.and_then(|it| Some(it.downtime.max(it.recovery)?.time.as_secs_f64())),
         side: nodes.iter().map(|node| data.side(partition, node)).collect(),
     }
 }

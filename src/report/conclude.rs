@@ -14,6 +14,7 @@ use crate::spec::{Change, RunSpec};
 use crate::store::node_data::NodeData;
 use crate::store::{BADGE, COST, FINDINGS, JUNIT, RunFolder, SUMMARY, VERDICT};
 use crate::support::exit::Exit;
+use crate::support::memory;
 use crate::support::screen::say;
 pub use no_verdict::NoVerdict;
 
@@ -22,20 +23,25 @@ pub struct Conclusion {
     pub workloads: Workloads,
     /// Of the whole run.
     pub summary: Summary,
+    /// Why files are missing from the directory, if any are.
+    pub unwritten: Option<anyhow::Error>,
 }
 
 /// Checks what the folder holds, and writes findings, verdict and reports into it. The plan is that of
 /// the run; more may be expected of it by now.
 pub fn conclude(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Conclusion> {
-    conclude_views(folder, plan.views(), None)
+    let mut conclusion = conclude_views(folder, plan.views(), None)?;
+    conclusion.unwritten.take().map_or(Ok(conclusion), Err)
 }
 
-/// The same for the [views](RunSpec::views) of a plan. If the run failed, `node_data` is kept.
+/// The same for the [views](RunSpec::views) of a plan. If the run failed, `node_data` is kept. A report that
+/// cannot be written is no error, so that a full disk does not hide the outcome.
 pub fn conclude_views(
     folder: &RunFolder,
     views: Vec<RunSpec>,
     node_data: Option<NodeData>,
 ) -> anyhow::Result<Conclusion> {
+    memory::exit_when_exhausted(Exit::HarnessFault);
     let mut all = Workloads::judge(folder, views)?;
     let outcome = all.outcome();
     if let Some(node_data) = node_data.filter(|_| outcome.status == Status::Fail) {
@@ -44,11 +50,25 @@ pub fn conclude_views(
             Err(error) => say(format!("splitbrain: cannot keep the nodes' data: {error}")),
         }
     }
-    for (data, summary) in &all.0 {
+    let mut conclusion =
+        Conclusion { summary: all.summary(folder), workloads: all, unwritten: None };
+    if let Err(error) = write_all(folder, &conclusion) {
+        say(format!(
+            "splitbrain: the reports could not be written to {}: {error:#}. Fix that or move the directory, \
+             and run `splitbrain report` on it",
+            folder.path().display()
+        ));
+        conclusion.unwritten = Some(error);
+    }
+    Ok(conclusion)
+}
+
+fn write_all(folder: &RunFolder, conclusion: &Conclusion) -> anyhow::Result<()> {
+    for (data, summary) in &conclusion.workloads.0 {
         write_reports(&folder.view(&data.plan), data, summary)?;
     }
-    let conclusion = Conclusion { summary: all.summary(folder), workloads: all };
     if conclusion.workloads.are_several() {
+        let outcome = conclusion.workloads.outcome();
         let verdict = serde_json::json!({ "outcome": outcome, "scope": conclusion.summary.scope });
         folder.write_json(VERDICT, &verdict)?;
         folder.write("report.html", workloads::html(&conclusion.workloads)?.as_bytes())?;
@@ -56,19 +76,19 @@ pub fn conclude_views(
         folder.write(BADGE, badge::of_outcome(&outcome).as_bytes())?;
         folder.write_json(SUMMARY, &conclusion.summary_file())?;
     }
-    Ok(conclusion)
+    Ok(())
 }
 
-/// The files of one workload.
+/// The files of one workload. The small ones come first, in case the disk fills up.
 fn write_reports(folder: &RunFolder, data: &RunData, summary: &Summary) -> anyhow::Result<()> {
     if let Ok(Some(recovery)) = crate::analysis::recovery::replay(folder) {
         folder.write_recovery(&recovery)?;
     }
+    folder.write(JUNIT, junit::junit(data)?.as_bytes())?;
+    folder.write(BADGE, badge::of_outcome(&data.outcome).as_bytes())?;
     folder.write(FINDINGS, json::findings(data)?.as_bytes())?;
     folder.write(VERDICT, json::verdict(data)?.as_bytes())?;
     folder.write("report.html", html::html(data)?.as_bytes())?;
-    folder.write(JUNIT, junit::junit(data)?.as_bytes())?;
-    folder.write(BADGE, badge::of_outcome(&data.outcome).as_bytes())?;
     if let Some(cost) = &data.cost {
         folder.write_json(COST, cost)?;
     }
@@ -126,8 +146,12 @@ impl Conclusion {
         }
     }
 
+    /// Missing files are a harness error, unless a violation was found.
     pub fn exit(&self) -> Exit {
-        self.workloads.worst().outcome.status.into()
+        match self.workloads.worst().outcome.status {
+            Status::Pass | Status::Unknown if self.unwritten.is_some() => Exit::HarnessFault,
+            status => status.into(),
+        }
     }
 }
 

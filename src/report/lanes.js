@@ -7,6 +7,10 @@ const byId = (id) => document.getElementById(id);
 
 const ENDINGS = ["answered", "failed", "indeterminate", "stale", "lost"];
 const ENDING_NAMES = ["served", "failed", "indeterminate", "stale", "lost"];
+// More bands of faults would merge into one. A run with more has a lane for each kind of fault.
+const MOST_BANDS = 40;
+const kindOf = (fault) => fault.kind ?? "faults";
+const FAULT_KINDS = run.faults.length > MOST_BANDS ? [...new Set(run.faults.map(kindOf))].sort() : [];
 let colours = {};
 let patterns = {};
 let view = { min: run.begin, max: run.end };
@@ -100,7 +104,8 @@ function clip(u, draw) {
 
 function drawFaults(u) {
   clip(u, (ctx, bbox) => {
-    for (const fault of run.faults) {
+    const visible = run.faults.filter((fault) => fault.began <= view.max && view.min <= endOf(fault));
+    for (const fault of visible.length > MOST_BANDS ? [] : visible) {
       const from = xOf(u, fault.began);
       const to = xOf(u, endOf(fault));
       ctx.globalAlpha = 0.16;
@@ -213,6 +218,22 @@ function drawCrash(ctx, x, y) {
     ctx.lineWidth = px(width);
     ctx.stroke();
   }
+}
+
+// The height of a bar is the fault's impact, relative to the worst. Unverified faults are drawn last, to stay visible.
+function drawFaultKinds(u) {
+  const worst = run.faults.reduce((all, fault) => Math.max(all, fault.impact), 0) || 1;
+  clip(u, (ctx) => {
+    const full = yOf(u, 0.85) - yOf(u, 0);
+    const bar = (fault, share, colour) => {
+      const [left, height] = [xOf(u, fault.began), Math.max(px(2), share * full)];
+      const bottom = yOf(u, FAULT_KINDS.indexOf(kindOf(fault)) + 0.95);
+      ctx.fillStyle = colour;
+      ctx.fillRect(left, bottom - height, Math.max(px(1.5), xOf(u, endOf(fault)) - left), height);
+    };
+    for (const fault of run.faults) bar(fault, fault.impact / worst, colours.fault);
+    for (const fault of run.faults) if (fault.kind && !fault.confirmed) bar(fault, 1, colours.indeterminate);
+  });
 }
 
 function drawCommand(u) {

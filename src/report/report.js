@@ -7,12 +7,17 @@ const readout = byId("readout");
 const charts = [];
 const LABELS = innerWidth < 600 ? 62 : 92; // px left of every lane, so that all lanes share one axis
 const NODE_LANE = run.nodes.length > 5 ? 15 : 24;
+const FAULT_LANE = 26;
 const COMMAND_LANE = 22;
 const REPLICA_LANE = 22;
 const LEADER_LANE = 20;
 const LINK_LANE = 13;
 const LABEL_ROW = 17;
 const MARK_WIDTH = 16;
+// The axis of a run of ten minutes or more shows h:mm:ss, with ticks at these distances in seconds.
+const IS_LONG = run.end >= 600;
+const CLOCK_STEPS = [1e-6, 1e-5, 1e-4, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 1800,
+  ...Array.from({ length: 24 }, (_, power) => 3600 * 2 ** power)];
 // Every lane draws itself; the chart only needs an axis.
 const NO_DATA = [[run.begin, run.end], [null, null]];
 let current = -1; // the violation that was gone to
@@ -38,18 +43,26 @@ function highestRate() {
   return highest;
 }
 
+// "6:45:36.3" of "24336.3".
+function withHours(decimal) {
+  const twoDigits = (number) => String(Math.floor(number) % 60).padStart(2, "0");
+  return decimal.replace(/\d+/, (whole) => `${Math.floor(whole / 3600)}:${twoDigits(whole / 60)}:${twoDigits(whole)}`);
+}
+
 function timeAxis(show) {
   return {
     show,
     side: 0,
     size: 26,
-    space: 20 + 10 * run.decimals,
+    space: (IS_LONG ? 50 : 20) + 10 * run.decimals,
+    ...(IS_LONG && { incrs: CLOCK_STEPS }),
     stroke: () => colours.soft,
     grid: { stroke: () => colours.rule, width: 1 },
     ticks: { stroke: () => colours.rule, width: 1, size: 5 },
     font: "11.5px system-ui, sans-serif",
     values: (u, splits) => splits.map((time) => {
-      const label = time.toFixed(9).replace(/\.?0+$/, "") + " s";
+      const decimal = time.toFixed(9).replace(/\.?0+$/, "");
+      const label = IS_LONG ? withHours(decimal) : decimal + " s";
       // A label that the edge clips would read as another time.
       const room = ((view.max - time) / (view.max - view.min)) * (u.width - LABELS) + 12;
       return room < 3.5 * label.length ? "" : label;
@@ -159,9 +172,14 @@ function powersOfTen([low, high]) {
 
 function build() {
   const plain = valuesAxis((u, splits) => splits.map(() => ""));
-  const rows = Math.max(1, ...run.faults.map((_, i) => rowOf(i) + 1));
+  const rows = Math.max(1, rowEnds.length);
   chart("marks", rows * LABEL_ROW + 22, true, { auto: false, range: () => [0, 1] },
     { ...plain, grid: { show: false } }, placeMarks);
+  if (FAULT_KINDS.length) {
+    byId("fault-kinds").parentElement.hidden = false;
+    chart("fault-kinds", FAULT_KINDS.length * FAULT_LANE, false, lanes(FAULT_KINDS.length),
+      lanesAxis(FAULT_KINDS), drawFaultKinds);
+  }
   chart("nodes", run.nodes.length * NODE_LANE, false, lanes(run.nodes.length),
     lanesAxis(run.labels), drawNodes);
   chart("command-lane", COMMAND_LANE, false, lanes(1), lanesAxis(["command"]), drawCommand);
@@ -183,14 +201,13 @@ function build() {
 // ---- Names of faults and marks of violations: real text over the first lane
 
 // Faults that overlap have their names in rows of their own.
-function rowOf(i) {
-  const fault = run.faults[i];
-  const taken = run.faults.slice(0, i)
-    .map((other, j) => (other.began < endOf(fault) && fault.began < endOf(other) ? rowOf(j) : -1));
+const rowEnds = [];
+const faultRows = run.faults.map((fault) => {
   let row = 0;
-  while (taken.includes(row)) row++;
+  while (rowEnds[row] > fault.began) row++;
+  rowEnds[row] = endOf(fault);
   return row;
-}
+});
 
 function placeMarks(u) {
   u.over.querySelectorAll(".band-label, .violation-marks").forEach((old) => old.remove());
@@ -214,7 +231,7 @@ function placeMarks(u) {
   };
   run.faults.forEach((fault, i) => {
     const detail = [fault.name, fault.sides].filter(Boolean).join(" · ");
-    band(fault.began, endOf(fault), fault.label, detail, "", rowOf(i));
+    band(fault.began, endOf(fault), fault.label, detail, "", faultRows[i]);
   });
   for (const phase of run.phases) {
     const room = place(phase.to) - place(phase.from);
@@ -342,7 +359,7 @@ function showValues(u) {
     .join("; ") || (phase ? phase.name : "");
   const down = run.links.filter((l) => l.down.some(([a, b]) => a <= time && time < b)).map((l) => l.name);
   const lines = [
-    seconds(time) + clockWords(time) + (where ? " · " + where : "") + leaderWords(time) + replicaWords(time),
+    (IS_LONG ? withHours(time.toFixed(0)) + " = " : "") + seconds(time) + clockWords(time) + (where ? " · " + where : "") + leaderWords(time) + replicaWords(time),
     nodeWords(bin),
     latencyWords("reads", run.reads, time) + " · " + latencyWords("writes", run.writes, time) +
       (down.length ? " · links down: " + down.join(", ") : ""),

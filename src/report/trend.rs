@@ -72,7 +72,7 @@ mod tests {
     #[test]
     fn a_long_series_stays_small_and_keeps_its_spike() {
         let point =
-            |second| (Time(second * 1_000_000_000), if second == 14_401 { 8.0 } else { 2.0 });
+            |second: u64| (Time(second * 1_000_000_000), if second == 14_401 { 8.0 } else { 2.0 });
         let series = Series { name: "<n1>".into(), points: (0..=28_800).map(point).collect() };
         let svg = chart("Latency", &[series], |it| format!("{it} ms")).unwrap();
         assert!(svg.contains("358,90 360,0 362,90") && svg.len() < 10_000, "{svg}");

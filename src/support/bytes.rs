@@ -45,6 +45,11 @@ pub(crate) fn format(bytes: usize) -> String {
     format!("{}{unit}", bytes as u64 / size)
 }
 
+/// `146 MiB`, `7.6 GiB`.
+pub(crate) fn rounded(bytes: u64) -> String {
+    if bytes < 1 << 30 { format!("{} MiB", bytes >> 20) } else { super::text::gibibytes(bytes) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -23,7 +23,7 @@ pub enum HarnessFault {
     DriverPanic { node: String, operation: String, message: String },
     #[error("{}", driver_broken(node, operation, why))]
     DriverBroken { node: String, operation: String, why: String },
-    #[error("the history could not be written: {0}\nFree some disk space and run again")]
+    #[error("{UNWRITTEN_HISTORY}: {0}\nFree some disk space and run again")]
     History(String),
     #[error("{0}")]
     Sandbox(String),
@@ -43,6 +43,9 @@ fn driver_broken(node: &str, operation: &str, why: &str) -> String {
         ),
     }
 }
+
+/// The start of the message of [`HarnessFault::History`], which `run.json` keeps only as text.
+pub(crate) const UNWRITTEN_HISTORY: &str = "the history could not be written";
 
 impl HarnessFault {
     /// A file of the run could not be written.

@@ -4,7 +4,7 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::OnceLock;
 
 use nix::sys::resource::{RLIM_INFINITY, Resource, getrlimit};
 
@@ -71,15 +71,15 @@ fn field(text: &str, name: &str) -> Option<u64> {
     })
 }
 
-static EXITS_WHEN_EXHAUSTED: AtomicBool = AtomicBool::new(false);
+static EXIT_WHEN_EXHAUSTED: OnceLock<Exit> = OnceLock::new();
 
 /// From now on, a failed allocation ends the process with a message instead of an abort. Only for
 /// commands that have nothing to clean up, in a program that uses [`Allocator`].
-pub(crate) fn exit_when_exhausted() {
-    EXITS_WHEN_EXHAUSTED.store(true, Ordering::Relaxed);
+pub(crate) fn exit_when_exhausted(exit: Exit) {
+    EXIT_WHEN_EXHAUSTED.get_or_init(|| exit);
 }
 
-/// The system allocator, with a hook that lets `splitbrain check` report a failed allocation. Stable
+/// The system allocator, with a hook that lets the analysis report a failed allocation. Stable
 /// Rust has no other way to do that.
 #[derive(Debug)]
 pub struct Allocator;
@@ -109,15 +109,17 @@ unsafe impl GlobalAlloc for Allocator {
 
 #[inline]
 fn checked(block: *mut u8) -> *mut u8 {
-    if block.is_null() && EXITS_WHEN_EXHAUSTED.load(Ordering::Relaxed) {
-        exhausted();
+    if block.is_null()
+        && let Some(exit) = EXIT_WHEN_EXHAUSTED.get()
+    {
+        exhausted(*exit);
     }
     block
 }
 
 /// Must not allocate.
 #[cold]
-fn exhausted() -> ! {
+fn exhausted(exit: Exit) -> ! {
     let mut stderr = io::stderr().lock();
     let _ = stderr.write_all(b"error: out of memory");
     for (resource, flag) in [(Resource::RLIMIT_AS, 'v'), (Resource::RLIMIT_DATA, 'd')] {
@@ -127,7 +129,7 @@ fn exhausted() -> ! {
     }
     let _ = stderr.write_all(b". Allow more memory, or check a shorter history.\n");
     // SAFETY: `_exit` runs no handlers, which might allocate.
-    unsafe { nix::libc::_exit(Exit::BadArguments as i32) }
+    unsafe { nix::libc::_exit(exit as i32) }
 }
 
 #[cfg(test)]

@@ -142,7 +142,7 @@ fn a_history_that_cannot_be_written_to_its_end() {
     assert_eq!(run.end(), 255, "{}", run.stderr());
     let said = run.stderr();
     assert!(said.contains("the history could not be written: File too large"), "{said}");
-    assert!(!run.run().join("findings.json").exists());
+    assert!(run.stdout().starts_with("UNKNOWN"), "{}", run.stdout());
     scene.assert_nothing_is_left();
 }
 

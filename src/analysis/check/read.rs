@@ -51,6 +51,29 @@ fn read_within(path: &Path, headroom: Headroom) -> Result<Recorded, ReadError> {
     Ok(recorded)
 }
 
+/// Reads the blocks at the start of a run's history until they take `limit` bytes of memory. The flag says whether
+/// that was the whole file.
+pub(crate) fn read_start(path: &Path, limit: u64) -> Result<(Reading, bool), ReadError> {
+    let (source, mapping) = (Source::new(path)?, Mapping::default());
+    let mut blocks = source.blocks()?;
+    if let Some(stream) = blocks.peek()?.and_then(|it| Stream::detect_with(it, &mapping)) {
+        // `limit` takes the place of the budget, which would reject the file.
+        let parse = |it: &Block| (stream.parse(&it.bytes, it.is_first, it.is_last), 0);
+        let (mut assembler, mut used) = (stream.assembler(), 0);
+        let joined = blocks.parse(&|it| stream.boundary(it), &parse, &mut |chunk| {
+            if used > limit {
+                return Err(None);
+            }
+            used += chunk.history_bytes() as u64;
+            assembler.push(chunk).map_err(Some)
+        })?;
+        if let Ok(()) | Err(None) = joined {
+            return Ok((assembler.finish_parsed()?.recorded.reading, joined.is_ok()));
+        }
+    }
+    Ok((source.whole(&mapping)?.recorded.reading, true))
+}
+
 /// A history in the most compact form that its checker supports.
 pub(crate) enum Input {
     Operations(Parsed),
@@ -229,6 +252,20 @@ mod tests {
         let mut file = tempfile::NamedTempFile::new().unwrap();
         file.write_all(bytes).unwrap();
         read(file.path()).unwrap()
+    }
+
+    #[test]
+    fn the_start_of_a_history_is_read_within_a_limit() {
+        let mut file = tempfile::NamedTempFile::new().unwrap();
+        file.write_all(&long_history()).unwrap();
+        let (all, is_whole) = read_start(file.path(), u64::MAX).unwrap();
+        assert!(is_whole && all.history == read(file.path()).unwrap().history);
+        let (start, is_whole) = read_start(file.path(), 1 << 20).unwrap();
+        let (_, completed) = start.history.operations.split_last().unwrap();
+        assert!(
+            !is_whole && start.problems.is_empty() && all.history.operations.starts_with(completed)
+        );
+        assert!((3_000..12_000).contains(&completed.len()), "{}", completed.len());
     }
 
     #[test]

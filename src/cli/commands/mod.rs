@@ -4,6 +4,7 @@ mod again;
 pub(super) mod agent_image;
 pub mod audit;
 pub(super) mod bundle;
+mod capacity;
 pub mod check;
 pub(super) mod child_run;
 pub mod clock;

@@ -34,8 +34,12 @@ pub(crate) fn execute(
                 Ok(missing) => missing,
                 Err(exit) => return exit,
             };
-            for told in
-                missing.into_iter().chain(outlook::outlook(&plan)).chain(supervision_warning(&plan))
+            let capacity = super::capacity::estimate(&plan, "results".as_ref());
+            for told in missing
+                .into_iter()
+                .chain(outlook::outlook(&plan))
+                .chain(capacity)
+                .chain(supervision_warning(&plan))
             {
                 say(format!("splitbrain: {told}"));
             }

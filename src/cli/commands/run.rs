@@ -23,7 +23,8 @@ use crate::run::recording;
 use crate::sandbox::{self, DataDirectory, MemoryGroups, Running, Side};
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
-use crate::store::{CLUSTER, PURPOSE, RunFolder, SQL_ERRORS};
+use crate::store::{CLUSTER, Ending, PURPOSE, RunFolder, SQL_ERRORS};
+use crate::support::error::UNWRITTEN_HISTORY;
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Screen};
 
@@ -106,7 +107,8 @@ pub(super) fn play(
     }
     let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
     super::outlook::say_changes(&plan.all_changes());
-    for told in if is_interactive { target_warnings(&plan.target) } else { outlook(&plan) } {
+    let outlook = || [outlook(&plan), super::capacity::estimate(&plan, settings.results)].concat();
+    for told in if is_interactive { target_warnings(&plan.target) } else { outlook() } {
         screen::say(format!("splitbrain: {told}"));
     }
     let faults = match &console {
@@ -234,10 +236,25 @@ pub(super) fn record(
     drop(memory);
     // The run rewrites the plan with the roles of the nodes, the faults that it injected and the rate that it used.
     let plan = folder.spec().map_err(|error| failed(&error))?;
+    let conclude =
+        || conclude_views(folder, plan.views(), node_data).map_err(|error| failed(&error));
     match nothing_to_conclude(exit_code, folder) {
+        Some(ending) if exit_code == Exit::HarnessFault as i32 && has_lost_its_disk(folder) => {
+            let unwritten = Some(anyhow::anyhow!(UNWRITTEN_HISTORY));
+            conclude().map(|it| Conclusion { unwritten, ..it }).map_err(|_| ending)
+        }
         Some(ending) => Err(ending),
-        None => conclude_views(folder, plan.views(), node_data).map_err(|error| failed(&error)),
+        None => conclude(),
     }
+}
+
+/// Whether the run could write the start of its history, but not the rest or its ending.
+fn has_lost_its_disk(folder: &RunFolder) -> bool {
+    folder.has_history()
+        && folder.record().is_ok_and(|record| match record.ending {
+            Some(Ending::Fault { message, .. }) => message.starts_with(UNWRITTEN_HISTORY),
+            ending => ending.is_none(),
+        })
 }
 
 /// How a run ends of which nothing can be concluded, and why, if it is one.

@@ -21,7 +21,7 @@ pub struct RunData {
 
 impl Conclusion {
     pub(crate) fn of(
-        conclude::Conclusion { workloads, summary }: conclude::Conclusion,
+        conclude::Conclusion { workloads, summary, .. }: conclude::Conclusion,
     ) -> Conclusion {
         let data = workloads.into_worst();
         Conclusion { data: RunData { plan: Plan::from(&data.plan), rest: data }, summary }

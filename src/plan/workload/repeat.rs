@@ -25,7 +25,11 @@ pub fn each(
         read(draft)?;
         if draft.workload.phases.len() > MOST_PHASES {
             let message = format!("`repeat` makes the workload longer than {MOST_PHASES} phases");
-            reader.refuse(&value.bytes, message, "use a smaller count");
+            reader.refuse(
+                &value.bytes,
+                message,
+                "use a smaller count, and repeat the schedule with `--soak`",
+            );
             return None;
         }
     }

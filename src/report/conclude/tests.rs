@@ -41,6 +41,8 @@ struct Recording {
     forgets: bool,
     /// The error that three operations out of four get, from the start.
     error: Option<&'static str>,
+    /// The history is truncated to so many of its 12,001 events.
+    events: Option<usize>,
     /// A file that is missing from the directory.
     without: Option<&'static str>,
 }
@@ -108,6 +110,7 @@ impl Recording {
         events.push(json!({
             "index": index, "time": time, "process": "nemesis", "type": "info", "f": "end", "value": null,
         }));
+        events.truncate(self.events.unwrap_or(usize::MAX));
         events
     }
 
@@ -304,4 +307,26 @@ fn a_when_that_never_fired_prevents_a_pass() {
     let (said, _) = Recording { fired: Some(false), ..with("pause") }.is(Unknown);
     assert!(said.contains("never fired in phase 2") && !said.contains("records only"), "{said}");
     Recording { fired: Some(true), without: Some("triggers.jsonl"), ..with("pause") }.is(Unknown);
+}
+
+#[test]
+fn an_unwritable_report_does_not_hide_the_outcome() {
+    for (forgets, status, exit) in [(true, Fail, Exit::Invalid), (false, Pass, Exit::HarnessFault)]
+    {
+        let (run, results) = (Recording { forgets, ..partitioned() }, tempfile::tempdir().unwrap());
+        let folder = RunFolder::for_run(results.path(), &run.plan()).unwrap();
+        run.write(&folder);
+        fs::create_dir(folder.file(JUNIT)).unwrap();
+        let conclusion = conclude_views(&folder, run.plan().views(), None).unwrap();
+        assert_eq!((conclusion.workloads.outcome().status, conclusion.exit()), (status, exit));
+    }
+}
+
+#[test]
+fn a_truncated_history_proves_a_stale_read_but_no_outage() {
+    Recording { forgets: true, events: Some(11_900), ..partitioned() }.is(Fail);
+    let (said, _) =
+        Recording { events: Some(4_000), expect: Some("outage<2s"), ..with("pause") }.is(Unknown);
+    assert!(said.contains("? outage<2s history.jsonl ends at"), "{said}");
+    Recording { events: Some(9_000), expect: Some("AP"), ..partitioned() }.is(Unknown);
 }

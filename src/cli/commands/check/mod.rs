@@ -84,7 +84,7 @@ pub(in crate::cli) fn command(flags: &CheckArgs) -> Exit {
 
 pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
     let html = arguments.html;
-    memory::exit_when_exhausted();
+    memory::exit_when_exhausted(Exit::BadArguments);
     let Some(checker) = arguments.model.or(arguments.program.map(|_| &program::LABEL)) else {
         return refuse(which_model(&arguments.history));
     };

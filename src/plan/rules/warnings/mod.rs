@@ -7,9 +7,13 @@ mod leader;
 mod requests;
 mod samples;
 
+use std::time::Duration;
+
 use crate::spec::RunSpec;
 use crate::spec::expect::{self, Limit, Quantity};
 use hits::{Hit, hits};
+
+const LONG_FAULT: Duration = Duration::from_secs(300);
 
 /// One line for each, which starts with `warning:` or `note:`.
 pub fn warnings(plan: &RunSpec) -> Vec<String> {
@@ -24,7 +28,22 @@ pub fn warnings(plan: &RunSpec) -> Vec<String> {
     lines.extend(consistency::reads_no_replica(plan).filter(|_| plan.workload.shell.is_none()));
     lines.extend(requests::warnings(plan).map(|it| format!("warning: {it}")));
     lines.extend(plan.isolation_warning().map(|it| format!("warning: {it}")));
+    lines.extend(stretched_faults(plan));
     lines
+}
+
+/// `--time` makes the faults longer, whereas a long run usually needs more of them.
+fn stretched_faults(plan: &RunSpec) -> Option<String> {
+    let time = plan.request.time.as_ref()?;
+    let longest =
+        plan.workload.phases.iter().filter(|it| it.is_fault()).map(|it| it.length()).max()?;
+    (longest > LONG_FAULT).then(|| {
+        format!(
+            "note: `--time {time}` stretches the faults to up to {} minutes each. For many short ones, repeat the \
+             schedule with `--soak {time}`, or write a phase such as `{{ random: [partition, kill], for: {time} }}`",
+            longest.as_secs() / 60
+        )
+    })
 }
 
 /// A limit in its run. Each warning continues a sentence that starts with the limit.

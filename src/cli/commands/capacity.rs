@@ -1,0 +1,118 @@
+//! Estimates the disk space and the memory that a run needs, and compares them with what the host has.
+
+use std::path::{self, Path};
+use std::time::Duration;
+
+use nix::sys::statvfs::statvfs;
+
+use crate::analysis::MEMORY_PER_HISTORY_BYTE;
+use crate::spec::RunSpec;
+use crate::support::memory::{Headroom, headroom};
+use crate::support::{bytes, duration, text};
+
+/// The operations per second that are assumed of a closed loop.
+const CLOSED_LOOP: u64 = 5_000;
+/// The bytes of an operation on disk and in memory: with single values, and with lists or transactions.
+const SCALAR: (u64, u64) = (300, 170);
+const COMPOUND: (u64, u64) = (450, 700);
+/// The estimate of a smaller run is shown only if the host is too small for it.
+const NOTABLE_OPERATIONS: u64 = 2_000_000;
+
+#[derive(Default)]
+struct Needs {
+    operations: u64,
+    disk: u64,
+    memory: u64,
+    length: Duration,
+    has_closed_loop: bool,
+}
+
+/// Lines that start with `note:` or `warning:`. `results` need not exist yet.
+pub(super) fn estimate(plan: &RunSpec, results: &Path) -> Vec<String> {
+    let results = path::absolute(results).unwrap_or_default();
+    let disk = results.ancestors().find_map(|directory| statvfs(directory).ok());
+    let free = disk.map_or(u64::MAX, |it| it.blocks_available().saturating_mul(it.fragment_size()));
+    Needs::of(plan).lines(free, headroom())
+}
+
+impl Needs {
+    fn of(plan: &RunSpec) -> Needs {
+        let phases = || plan.workload.phases.iter().enumerate().filter(|(_, it)| !it.is_settle());
+        let mut needs =
+            Needs { length: phases().map(|(_, it)| it.length()).sum(), ..Needs::default() };
+        for view in plan.views().iter().filter(|it| it.workload.clients > 0) {
+            let each = phases().map(|(index, phase)| {
+                let rate = view.workload.rate_in(index);
+                needs.has_closed_loop |= rate.is_none();
+                rate.map_or(CLOSED_LOOP as f64, |it| view.total_rate(it))
+                    * phase.length().as_secs_f64()
+            });
+            let operations = each.sum::<f64>().round() as u64;
+            let is_scalar = view.workload.data_type.properties().has_bounded_size
+                && view.workload.operations.keys().all(|f| f.as_str() != "txn");
+            let (disk, memory) = if is_scalar { SCALAR } else { COMPOUND };
+            let add = |total: &mut u64, size| {
+                *total = total.saturating_add(operations.saturating_mul(size))
+            };
+            add(&mut needs.operations, 1);
+            add(&mut needs.disk, disk);
+            add(&mut needs.memory, memory * MEMORY_PER_HISTORY_BYTE);
+        }
+        needs
+    }
+
+    fn lines(&self, free_disk: u64, memory: Headroom) -> Vec<String> {
+        let assumed = self
+            .has_closed_loop
+            .then(|| format!(" (if a closed loop makes {}/s)", text::thousands(CLOSED_LOOP)));
+        let mut lines = vec![format!(
+            "note: {} operations{} need about {} of disk space, and {} of memory for the analysis",
+            text::thousands(self.operations),
+            assumed.unwrap_or_default(),
+            bytes::rounded(self.disk),
+            bytes::rounded(self.memory),
+        )];
+        if self.memory > memory.bytes {
+            lines.push(format!(
+                "warning: the {} {} may not suffice, and the run then cannot pass. Use `--soak {}`, which analyses \
+                 it in rounds",
+                bytes::rounded(memory.bytes),
+                memory.source,
+                duration::format(Duration::from_secs(60 * (self.length.as_secs() / 60).max(1))),
+            ));
+        }
+        if self.disk > free_disk {
+            lines.push(format!(
+                "warning: only {} are free for the results, and the run ends when the disk is full. Choose \
+                 another directory with `--results`, or lower `--rate`",
+                bytes::rounded(free_disk)
+            ));
+        }
+        if lines.len() > 1 || self.operations >= NOTABLE_OPERATIONS { lines } else { Vec::new() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+    use crate::spec::PhaseSpec;
+
+    /// At 5,000 operations per second, with so many GiB.
+    fn lines(minutes: u64, disk: u64, memory: u64) -> Vec<String> {
+        let mut plan = synthetic::consistent().plan;
+        plan.workload.phases = vec![PhaseSpec::healthy(Duration::from_secs(60 * minutes))];
+        plan.workload.rate = Some(5_000.0 / plan.total_rate(1.0));
+        Needs::of(&plan).lines(disk << 30, Headroom { bytes: memory << 30, source: "of memory" })
+    }
+
+    #[test]
+    fn a_warning_names_what_the_host_lacks() {
+        assert_eq!(lines(1, 1, 1), [""; 0]);
+        assert!(
+            matches!(&lines(480, 99, 99)[..], [note] if note.contains("144,000,000 operations"))
+        );
+        assert!(matches!(&lines(480, 99, 16)[..], [_, it] if it.contains("`--soak 8h`")));
+        assert!(matches!(&lines(480, 16, 99)[..], [_, it] if it.contains("`--results`")));
+    }
+}
