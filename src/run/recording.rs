@@ -6,7 +6,7 @@
 
 pub(crate) mod start_hint;
 
-use std::io;
+use std::io::{self, Write};
 
 use indicatif::ProgressBar;
 use nix::sys::signal::{self as signals, SaFlags, SigAction, SigHandler, SigSet};
@@ -24,6 +24,9 @@ use crate::support::logging;
 use crate::support::progress::Progress;
 use crate::support::screen::say;
 use start_hint::with_hint;
+
+/// Bytes of disk space that are held back for the ending and the reports.
+const RESERVE: usize = 1 << 20;
 
 /// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
 /// before an interrupt or a crash. A harness error goes to `run.json` and to standard error.
@@ -94,12 +97,16 @@ async fn play(
         ending: None,
     };
     folder.write_record(&record)?;
+    // The file has no name, so it cannot be left behind. A run also works without it.
+    let reserve = tempfile::tempfile_in(folder.path())
+        .and_then(|mut file| file.write_all(&vec![0; RESERVE]).map(|()| file));
     let (stop, stopped) = watch::channel(false);
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
     let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
     let result = run::run_with(inside, plan, expanded, folder, progress, stopped, console).await;
+    drop(reserve);
     let result = result.map_err(|fault| {
         (expanded.secrets.mask_text(&with_hint(&fault, &plan.target)), fault.log())
     });

@@ -379,8 +379,9 @@ impl RunFolder {
 pub(crate) fn write_atomically(directory: &Path, name: &str, content: &[u8]) -> io::Result<()> {
     // Several processes may write the same file, such as the page of `demo`.
     let fresh = directory.join(format!(".{name}-{}", std::process::id()));
-    fs::write(&fresh, content)?;
-    fs::rename(&fresh, directory.join(name))
+    let written =
+        fs::write(&fresh, content).and_then(|()| fs::rename(&fresh, directory.join(name)));
+    written.inspect_err(|_| drop(fs::remove_file(&fresh)))
 }
 
 /// The directory with all runs of a workload against a target.

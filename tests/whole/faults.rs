@@ -120,7 +120,7 @@ fn results_that_cannot_be_written() {
     scene.assert_nothing_is_left();
 }
 
-/// A disk that is full: the history would have a hole, so there is no verdict.
+/// As on a full disk. What was recorded is judged, but cannot pass.
 #[test]
 fn a_history_that_cannot_be_written_to_its_end() {
     let scene = Scene::new();
