@@ -5,7 +5,7 @@ settings:
   n: [3, 5]
   snapshot-entries: [1000, 10 to 100000]
   segment-bytes: [65536, 1024 to 16777216]
-  bug:
+  bug: &bugs
     - none
     - commit-before-snapshot
     - compact-after-failed-snapshot
@@ -27,6 +27,10 @@ settings:
     - unreported-snapshot-failure
     - unsynced-rollover
     - unsynced-snapshot
+  bug-2: *bugs
+  bug-3: *bugs
+  bug-4: *bugs
+  bug-5: *bugs
 hunt:
   stress: { snapshot-entries: [20, 100], segment-bytes: [4096] }
 needs:
@@ -37,7 +41,8 @@ lists:
 start: >-
   mkdir {shared}/{node} 2>/dev/null && first=true || first=false;
   exec {target-dir}/../../target/raftkv -bootstrap=$first -id {index} -hosts {hosts}
-  -snapshot-entries {snapshot-entries} -segment-bytes {segment-bytes} -bug {bug}
+  -snapshot-entries {snapshot-entries} -segment-bytes {segment-bytes}
+  -bug {bug} -bug {bug-2} -bug {bug-3} -bug {bug-4} -bug {bug-5}
 private-tmp: true
 failover-allowance: 1s
 max-value-size: 64KiB

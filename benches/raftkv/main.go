@@ -37,7 +37,7 @@ func main() {
 	flag.Uint64Var(&c.id, "id", 0, "this node's position in -hosts, from 1")
 	flag.Uint64Var(&c.snapshotEntries, "snapshot-entries", 1000, "the log entries between snapshots")
 	flag.Int64Var(&c.segmentBytes, "segment-bytes", 65536, "the size of a WAL segment")
-	flag.Func("bug", "the bug to enable, or none", enableBug)
+	flag.Func("bug", "a bug to enable, or none (repeatable)", enableBug)
 	flag.Parse()
 	c.hosts = strings.FieldsFunc(*hosts, func(r rune) bool { return r == ',' })
 	if !c.isMember(c.id) {
