@@ -221,7 +221,8 @@ pub struct HuntOptions {
     pub(crate) expect: Vec<String>,
     #[command(flatten)]
     pub(crate) diverges: DivergesOption,
-    /// Search for the whole time instead of stopping at the first failure, and group duplicates
+    /// Search for the whole time instead of stopping at the first finding, and group the failures
+    /// by symptom and trigger
     #[arg(long)]
     pub keep_going: bool,
     /// Keep each failing schedule as it is

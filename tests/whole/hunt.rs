@@ -195,7 +195,44 @@ fn a_run_stops_at_its_first_violation_and_the_others_are_cancelled() {
     let printed = hunt(&format!("{} {options}", workload.display()), results.path(), 1);
     assert!(began.elapsed() < Duration::from_secs(120), "{printed}");
     assert_eq!(printed.matches("FAIL").count(), 1, "{printed}");
-    assert!(!printed.contains("stopped"), "{printed}");
+    assert!(!printed.contains("stopped") && printed.contains("--keep-going"), "{printed}");
+}
+
+const STALE_THEN_LOST: &str = "
+type: register
+operations: { read: 3, write: 1 }
+keys: 8
+clients: 3
+rate: 30/s
+timeout: 300ms
+phases:
+  - healthy: 1s
+  - { partition: { isolate: replica }, for: 2s }
+  - healthy: 2s
+  - { kill: all, for: 200ms }
+  - healthy: 3s
+check: [linearizable]
+";
+
+#[test]
+fn keep_going_finds_a_lost_write_behind_stale_reads_of_the_same_check() {
+    let results = tempfile::tempdir().unwrap();
+    let (results, workload) = (results.path(), results.path().join("w.yaml"));
+    fs::write(&workload, STALE_THEN_LOST).unwrap();
+    let target = results.join("t.yaml");
+    fs::write(&target, "extends: reference\nstart: find {data} -type f -delete; {inherited}")
+        .unwrap();
+    let mut hunt = splitbrain();
+    hunt.arg("hunt").arg(workload).arg("--target").arg(target).arg("--results").arg(results);
+    let options = "--set mode=majority-local-reads --seed 1 --for 1s --keep-going --no-shrink";
+    let printed = said(&hunt.args(options.split(' ')).output().unwrap());
+    let collected = splitbrain().args(["hunt", "--collect"]).arg(results).output().unwrap();
+    for text in [printed, said(&collected)] {
+        let first = text.lines().find(|line| line.starts_with("1   ")).expect(&text);
+        assert!(first.contains("lost write") && first.contains("kill"), "{text}");
+        assert!(text.contains("   stale read  ") && text.contains("\nhidden  "), "{text}");
+        assert_eq!(text.matches("FAIL").count(), 1, "{text}");
+    }
 }
 
 #[test]
@@ -237,7 +274,9 @@ fn keep_going_groups_duplicates() {
     let options = "pause --set bug=stale-cache --for 50s --keep-going --no-shrink";
     let printed = hunt(options, results.path(), 1);
     assert_eq!(printed.matches("FAIL").count(), 1, "{printed}");
-    assert!(printed.contains("failed in the same way"), "{printed}");
+    let record = fs::read_to_string(results.path().join("hunt/hunt.json")).unwrap();
+    assert!(record.contains("duplicates"), "{printed}");
+    assert_eq!(record.matches(r#""kind": "stale-read""#).count(), 1, "{printed}");
 }
 
 #[test]

@@ -58,7 +58,11 @@ impl<'a> Subject<'a> {
         Subject::new(record, finding, Symptom::Lost { write })
     }
 
-    fn new(record: &Record<'a>, finding: &'a Finding, symptom: Symptom<'a>) -> Option<Subject<'a>> {
+    pub fn new(
+        record: &Record<'a>,
+        finding: &'a Finding,
+        symptom: Symptom<'a>,
+    ) -> Option<Subject<'a>> {
         let run = record.run;
         let (witness, result) = (finding.validity.witness()?, run.result_named(&finding.check));
         let trail = Trail::of(record, witness, symptom);
@@ -106,7 +110,7 @@ impl<'a> Subject<'a> {
     }
 }
 
-fn symptom<'a>(
+pub(super) fn symptom<'a>(
     record: &Record<'a>,
     result: Option<&CheckResult>,
     witness: &'a Witness,

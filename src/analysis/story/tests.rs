@@ -2,6 +2,7 @@
 //! runs on the node of its number.
 
 mod causes;
+mod occurrences;
 
 use std::ops::Range;
 

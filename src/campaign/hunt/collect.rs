@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::coverage::Coverage;
+use super::identity::{Grouped, Identity};
 use super::record::{self, Asked, Part, Record, Shown};
 use crate::store::PLAN;
 
@@ -39,15 +40,24 @@ impl Together {
     /// The smallest case of each distinct failure, with the seeds of the others as its duplicates.
     pub fn distinct(&self) -> Vec<(Shown, PathBuf)> {
         let mut distinct: Vec<(Shown, PathBuf)> = Vec::new();
-        for (shown, file) in &self.found {
-            match distinct.iter_mut().find(|(known, _)| known.signature == shown.signature) {
-                Some((known, _)) => {
-                    known.duplicates.extend(shown.duplicates.iter().chain([&shown.seed]))
-                }
-                None => distinct.push((shown.clone(), file.clone())),
-            }
+        for finding in &self.found {
+            finding.clone().add_to(&mut distinct);
         }
         distinct
+    }
+}
+
+impl Grouped for (Shown, PathBuf) {
+    fn identity(&self) -> Option<&Identity> {
+        self.0.identity.as_ref()
+    }
+
+    fn signature(&self) -> String {
+        self.0.signature.clone()
+    }
+
+    fn seeds(&mut self) -> (u64, &mut Vec<u64>) {
+        (self.0.seed, &mut self.0.duplicates)
     }
 }
 
@@ -152,7 +162,7 @@ mod tests {
         });
         let found = |faults: usize| {
             json!({ "found": {
-                "faults": faults, "nodes": 3, "length": "1m", "clients": 1, "keys": 1, "seed": 7,
+                "faults": faults, "nodes": 3, "length": "1m", "clients": 1, "keys": 1, "seed": faults,
                 "witness": "",
             } })
         };

@@ -9,8 +9,9 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Proof;
 
 use super::faults::kind_name;
-use super::goal::{Goal, Source};
+use super::goal::{Goal, Pattern, Source};
 use super::reach::{Reach, add_counts, missed};
+use super::scheduler::Failures;
 use crate::analysis::{Excused, Recorded, Role};
 use crate::faults::{At, Edge, TriggerEvent};
 use crate::spec::Check;
@@ -41,6 +42,8 @@ pub struct Coverage {
     /// The estimated time on one cluster until every kind of fault, effect, state and schedule was tried.
     opening_left_ms: u64,
     pub(super) reach: Reach,
+    /// By effect.
+    failures: BTreeMap<String, Failures>,
     /// The runs whose rate was below the planned one.
     lowered_rate_runs: usize,
     /// The duration of all runs, and of their faults and recoveries.
@@ -170,6 +173,21 @@ impl Coverage {
         }
     }
 
+    pub(super) fn add_episode(&mut self, pattern: Pattern, has_finding: bool) {
+        for effect in BTreeSet::from_iter(pattern.effects()) {
+            self.failures
+                .entry(effect.name().into())
+                .or_default()
+                .add(Failures::of_episode(has_finding));
+        }
+    }
+
+    /// `power loss (5 of 6)` for each effect whose episodes usually had a finding.
+    pub(super) fn failing_effects(&self) -> Vec<String> {
+        let failing = self.failures.iter().filter(|(_, it)| it.are_usual());
+        failing.map(|(name, it)| format!("{name} ({} of {})", it.failed, it.episodes)).collect()
+    }
+
     pub fn set_time_left(&mut self, left: Duration) {
         self.opening_left_ms = left.as_millis() as u64;
     }
@@ -255,6 +273,9 @@ impl Coverage {
         self.reach.merge(other.reach);
         add_counts(&mut self.faults, other.faults);
         add_counts(&mut self.audit_episodes, other.audit_episodes);
+        for (effect, failures) in other.failures {
+            self.failures.entry(effect).or_default().add(failures);
+        }
         for (name, values) in other.settings {
             self.settings.entry(name).or_default().extend(values);
         }
@@ -366,7 +387,7 @@ fn range<T: Ord + ToString>(values: &BTreeSet<T>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::super::effects::Effect;
-    use super::super::goal::{self, Pattern, State};
+    use super::super::goal::{self, State};
     use super::*;
 
     #[test]

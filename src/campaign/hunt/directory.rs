@@ -4,7 +4,7 @@
 //! copies of the newest hunt's `hunt.json` and findings. They are not links, so that a finding can be
 //! moved or archived alone.
 //!
-//! Only the first run of a finding keeps its data directories.
+//! A run that only repeats a finding does not keep its data directories.
 
 use std::fs::{self, File};
 use std::io;
@@ -44,8 +44,14 @@ impl HuntDirectory {
         // The record is last, so that it never lists a missing file.
         let files: Vec<(String, &String)> = named.chain([(RECORD.into(), &record)]).collect();
         let write = |directory: &Path| {
-            let mut files = files.iter();
-            files.try_for_each(|(name, text)| write_atomically(directory, name, text.as_bytes()))
+            for (name, text) in &files {
+                write_atomically(directory, name, text.as_bytes())?;
+            }
+            // Findings can be merged or withdrawn.
+            let stale = (workloads.len()..).map(|at| directory.join(found_name(at)));
+            stale
+                .take_while(|it| directory == self.own && it.exists())
+                .try_for_each(fs::remove_file)
         };
 
         let lock = File::open(&self.shared)?;

@@ -182,6 +182,11 @@ impl<'a> Explorer<'a> {
                 continue;
             };
             self.scheduler.finish(ticket, seen.has_result);
+            if seen.has_result {
+                let has_finding = seen.causes.iter().any(|it| window.contains(it));
+                self.scheduler.learn(ticket, has_finding);
+                coverage.add_episode(pattern, has_finding);
+            }
             if seen.is_verified(&window) {
                 let has_state =
                     matches!(pattern, Pattern::In(state, _) if seen.confirms(state, &window));

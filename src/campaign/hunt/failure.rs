@@ -3,17 +3,21 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Name, Time};
 
+use super::identity::Symptom;
+use super::location::location;
+use crate::analysis::story::{Occurrence, SymptomKind, occurrences};
 use crate::analysis::{
-    CheckResult, Outcome, Reason, Role, ServerFailure, Source, Status, Summary, judge_run,
+    CheckResult, Outcome, Reason, Role, RunData, ServerFailure, Source, Status, Summary, judge_run,
 };
 use crate::campaign::control::CommandExit;
 use crate::spec::{PhaseSpec, RunSpec};
-use crate::store::node_logs::pattern;
+use crate::store::node_logs::{Logs, pattern};
 use crate::store::{FINDINGS, RunFolder, SUMMARY};
 
 /// A server that logs an error this soon before it crashes is taken to crash from that error.
@@ -38,6 +42,17 @@ pub struct Failure {
     pub during: Range<Duration>,
     /// How the user's command ended, if that is the failure.
     pub command: Option<CommandExit>,
+    /// `None` unless it comes from [`Failure::by_symptom`].
+    pub detail: Option<Detail>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Detail {
+    pub symptom: Symptom,
+    /// When its likeliest fault began. `None` if it has no time of its own, or preceded all faults.
+    pub cause: Option<Time>,
+    /// The directory of its run.
+    pub run: PathBuf,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -85,6 +100,7 @@ impl Evidence {
             during: command
                 .map_or(time(begins)..time(ends), |it| Duration::ZERO..time(Some(it.time))),
             command: command.cloned(),
+            detail: None,
         }
     }
 }
@@ -140,6 +156,64 @@ impl Failure {
         Ok(failed().map(failure).collect())
     }
 
+    /// The failures of a finished run, one for each symptom and fault.
+    pub fn by_symptom(run: &RunFolder) -> io::Result<Vec<Failure>> {
+        let mut all: Vec<Failure> = Vec::new();
+        for view in run.spec()?.views() {
+            let mut checks = Failure::of_workload(&stored_outcome(run, &view)?, run, &view)?;
+            checks.retain(|it| {
+                it.workload.is_some() || all.iter().all(|old| old.evidence != it.evidence)
+            });
+            if checks.is_empty() {
+                continue;
+            }
+            let (data, _) = judge_run(run, view).map_err(io::Error::other)?;
+            let result = |it: &Failure| it.role.and(data.result_named(&it.name));
+            let found = occurrences(&data, &Vec::from_iter(checks.iter().filter_map(result)));
+            for check in &checks {
+                let own = found.iter().filter(|it| it.check == check.name);
+                all.extend(own.map(|it| check.with_detail(Some(it), &data, run)));
+                if found.is_empty() || result(check).is_none_or(|it| !it.validity.is_invalid()) {
+                    all.push(check.with_detail(None, &data, run));
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// A limit has no occurrence.
+    fn with_detail(&self, found: Option<&Occurrence>, data: &RunData, run: &RunFolder) -> Failure {
+        let (mut failure, mut key) = (self.clone(), self.signature());
+        let mut name = found.map_or(&self.name, |it| &it.name).clone();
+        if let Some(workload) = &self.workload {
+            name = format!("{workload}: {name}");
+        }
+        if let Some(quoted) = data
+            .result_named(&self.name)
+            .and_then(|it| it.quoted.as_ref())
+            .filter(|_| self.is_of_server())
+        {
+            let at = location(&Logs::without_times(&run.nodes()), &quoted.log, quoted.quote.number);
+            let at = at.map(|it| format!(" at {it}")).unwrap_or_default();
+            // The timestamp would fill the table's cell.
+            let words =
+                quoted.quote.text.split(' ').skip_while(|it| it.starts_with(char::is_numeric));
+            name += &format!("{at}: {}", Vec::from_iter(words).join(" "));
+            key += &at;
+        } else if self.is_of_server() || self.command.is_some() {
+            name.clone_from(&self.evidence);
+        } else if let Some(Occurrence { sentence, cause, time, .. }) = found {
+            key.clone_from(&name);
+            (failure.evidence, failure.sentence) = (sentence.clone(), sentence.clone());
+            failure.during =
+                Duration::from_nanos(cause.unwrap_or(*time).0)..Duration::from_nanos(time.0);
+        }
+        let symptom = Symptom { kind: found.map_or(SymptomKind::Limit, |it| it.kind), name, key };
+        let detail =
+            Detail { symptom, cause: found.and_then(|it| it.cause), run: run.path().into() };
+        Failure { detail: Some(detail), ..failure }
+    }
+
     /// Equal for duplicates: the log line of a crash or an error without its numbers, or else the check,
     /// with the exit status of a command or a server.
     pub fn signature(&self) -> String {
@@ -168,7 +242,12 @@ impl Failure {
     /// Whether a smaller case that fails with `other` reproduces this failure. An error line alone does
     /// not reproduce a crash.
     pub fn is_repeated_by(&self, other: &Failure) -> bool {
-        self.name == other.name && self.is_like(other)
+        match (&self.detail, &other.detail) {
+            (Some(Detail { symptom: own, .. }), Some(Detail { symptom: its, .. })) => {
+                (own.kind, &own.key) == (its.kind, &its.key)
+            }
+            _ => self.name == other.name && self.is_like(other),
+        }
     }
 
     /// Whether `--fail-fast` stops a run at such a failure.
@@ -192,13 +271,13 @@ impl Failure {
     }
 
     /// The separate findings among the failures of one run. Violated checks usually share a cause, so
-    /// only the worst of each workload counts.
+    /// only the worst of each workload counts, unless they are classified by symptom.
     pub fn distinct(failures: Vec<Failure>) -> Vec<Failure> {
         let crash = failures.iter().find(|failure| failure.role == CRASH).cloned();
         let mut violated = BTreeSet::new();
         let is_separate = |it: &Failure| match it.is_of_server() || it.command.is_some() {
             true => crash.as_ref().is_none_or(|crash| !it.belongs_to(crash)),
-            false => violated.insert(it.workload.clone()),
+            false => it.detail.is_some() || violated.insert(it.workload.clone()),
         };
         failures.into_iter().filter(is_separate).collect()
     }

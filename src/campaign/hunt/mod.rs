@@ -8,15 +8,17 @@
 //! - `measurements`, `scale`, `crash_points`: the overhead, rate, failover time and file operations that runs have seen
 //! - `services`: the faults on and between supporting services
 //! - `failure`: why a run failed, and whether another fails in the same way
+//! - `identity`: which failures are one finding, by their symptom, `trigger` and `location`
 //! - `minimise`: from a failing case to the smallest one, in the steps of `shrink` and `nodes`
 //! - `coverage`, `reach`: what the runs exercised
 //! - `record`: `hunt.json`, the result of one part
-//! - `report`: the findings for the terminal, and `hunt.html`
+//! - `report`: the findings for the terminal, their `table`, and `hunt.html`
 //! - `directory`: the files of a hunt, and the copies of the newest
 //! - `collect`: combines the parts of a hunt
 //!
-//! A run ends at its first violation, unless it has a command on an existing cluster. A register that is not
-//! linearizable is first read at every replica, to distinguish a lost write from a stale read. A cluster that
+//! A run ends at its first violation, except with `--keep-going` or a command on an existing cluster.
+//! A register that is not linearizable
+//! is first read at every replica, to distinguish a lost write from a stale read. A cluster that
 //! has not recovered after half of the recovery deadline gets the other half under light load, and a recovery
 //! in that half is reported as an overload. A hunt can overrun `--for` by one episode, its recovery and the
 //! final reads.
@@ -33,7 +35,9 @@ mod explore;
 mod failure;
 mod faults;
 mod goal;
+mod identity;
 mod load;
+mod location;
 mod measurements;
 mod menu;
 mod minimise;
@@ -49,8 +53,10 @@ mod services;
 mod shrink;
 mod states;
 mod stress;
+mod table;
 #[cfg(test)]
 mod tests;
+mod trigger;
 
 pub use collect::{Collection, Together, collect};
 pub use coverage::{Coverage, VerifiedFault, verified_faults};
@@ -58,9 +64,11 @@ pub use directory::HuntDirectory;
 pub use explore::Explorer;
 pub use failure::{Failure, phase_times, stored_outcome};
 pub use faults::families;
+pub use identity::{Grouped, Identity};
 pub use measurements::{Measurements, episode_time};
 pub use minimise::{Rate, Stage, Trials, minimise};
 pub use observation::Observation;
 pub(crate) use record::RECORD;
 pub use record::{Asked, Ended, MOST_PARTS, Part, Record, Shown, Subject, found, has_result};
 pub use shrink::{Case, around};
+pub use trigger::Trigger;

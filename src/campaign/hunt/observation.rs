@@ -38,6 +38,8 @@ pub struct Observation {
     pub transfers: Vec<Time>,
     /// Whether a log line after the start-up or a file operation shows a snapshot or a compaction.
     pub has_compacted: bool,
+    /// The start of each fault that triggered a finding.
+    pub causes: Vec<Time>,
 }
 
 impl Observation {
@@ -76,6 +78,7 @@ impl Observation {
                 .collect(),
             elections: waits.filter_map(|it| Some(it.armed..it.fired.as_ref()?.time)).collect(),
             transfers: Vec::new(),
+            causes: Vec::new(),
             has_compacted: points.iter().any(|it| is_about_compaction(&it.file)),
         };
         let logs = Logs::open(&folder.nodes(), &folder.log_times());

@@ -13,6 +13,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::coverage::Coverage;
 use super::failure::Failure;
+use super::identity::Identity;
 use super::minimise::Rate;
 use super::shrink::Case;
 use crate::plan::command;
@@ -154,6 +155,12 @@ pub struct Shown {
     /// The other seeds that failed in the same way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub duplicates: Vec<u64>,
+    /// With `--keep-going`, it decides about duplicates in place of the signature.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub identity: Option<Identity>,
+    /// With `--keep-going`: the run of the witness, relative to the hunt's own directory.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub run: Option<PathBuf>,
 }
 
 impl Shown {
@@ -172,6 +179,12 @@ impl Shown {
             rate,
             fail_fast: false,
             duplicates: Vec::new(),
+            identity: None,
+            // `WORKLOAD-TARGET/TIME`.
+            run: failure
+                .detail
+                .as_ref()
+                .and_then(|it| Some(it.run.strip_prefix(it.run.ancestors().nth(2)?).ok()?.into())),
         }
     }
 }

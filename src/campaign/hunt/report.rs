@@ -9,8 +9,11 @@ use std::{fs, io};
 use askama::Template;
 use splitbrain_checkers::finding::Validity;
 
+use super::coverage::Coverage;
 use super::failure::Failure;
 use super::record::{Asked, Ended, Part, Record, Shown, found};
+use super::table;
+use crate::analysis::violations::ViolationKind;
 use crate::analysis::{RunData, Status, judge_run};
 use crate::plan::command;
 use crate::report::html::{STYLE, status_style};
@@ -85,6 +88,56 @@ pub fn findings<'a>(record: &'a Record, directory: &Path) -> Vec<Finding<'a>> {
     findings.map(|(at, shown)| Finding::new(&record.asked, shown, found(directory, at))).collect()
 }
 
+/// The findings for the terminal. Several of `--keep-going` are one table.
+pub fn summary(
+    asked: &Asked,
+    findings: &[Finding<'_>],
+    coverage: &Coverage,
+    screen: Screen,
+) -> String {
+    let (label, outlook) = outlook(asked, findings, coverage);
+    let outlook = text::ended(&terminal::paragraph(&text::left(label, 11), &outlook, 20, screen));
+    if !has_table(asked, findings) {
+        let summaries = findings.iter().map(|it| it.terminal(asked, screen));
+        return Vec::from_iter(summaries.chain([outlook])).join("\n");
+    }
+    let count = text::count(findings.len(), "finding", "findings");
+    let mut lines = header(Status::Fail, asked, &count, screen);
+    lines.push(String::new());
+    lines.extend(table::lines(&table::HEADINGS, screen.columns));
+    for (position, finding) in findings.iter().enumerate() {
+        lines.extend(table::lines(&table::row(position, finding.shown), screen.columns));
+        // On one line, for scripts.
+        lines.extend([format!("reproduce  {}", text::plain(&finding.command)), String::new()]);
+    }
+    text::ended(&lines) + &outlook
+}
+
+fn has_table(asked: &Asked, findings: &[Finding<'_>]) -> bool {
+    asked.keep_going && findings.len() > 1
+}
+
+/// A label, and what the findings may hide or how to look behind them.
+fn outlook(asked: &Asked, findings: &[Finding<'_>], coverage: &Coverage) -> (&'static str, String) {
+    let shown = Vec::from_iter(findings.iter().map(|it| it.shown));
+    let (label, mut text) = match asked.keep_going {
+        true => ("hidden", table::hidden(&shown, coverage)),
+        false => (
+            "next",
+            "The first finding can hide other bugs. To search for them, add `--keep-going`.".into(),
+        ),
+    };
+    let mut runs = findings.iter().filter_map(|it| it.run.as_ref());
+    let has_stale_reads = runs.any(|(data, _)| {
+        data.plan.workload.weak_verdict().is_none()
+            && data.diagnosis.violations.iter().any(|it| it.kind == ViolationKind::StaleRead)
+    });
+    if has_stale_reads {
+        text += " If the store allows stale reads, add `--expect neither`.";
+    }
+    (label, text)
+}
+
 /// Writes the page into the hunt's directory.
 pub fn write_page(
     record: &Record,
@@ -145,7 +198,7 @@ impl<'a> Finding<'a> {
     }
 
     /// The summary of the run, ending with the size of the case and the command that reproduces it.
-    pub fn terminal(&self, asked: &Asked, screen: Screen) -> String {
+    fn terminal(&self, asked: &Asked, screen: Screen) -> String {
         let mut end = terminal::paragraph("smallest   ", &self.case(), 4, screen);
         end.extend(self.duplicates().map(|it| format!("           {it}")));
         let report = self.run.as_ref().map(|(data, _)| text::plain(&data.scope.folder));
@@ -173,10 +226,12 @@ impl<'a> Finding<'a> {
 /// The last run that failed with the finding's evidence.
 fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
     let mut runs = finished_runs(directory).ok()?;
+    runs.retain(|run| shown.run.as_ref().is_none_or(|its| run.ends_with(its)));
+    let failures = if shown.run.is_some() { Failure::by_symptom } else { Failure::of_run };
     runs.sort_by(|a, b| b.file_name().cmp(&a.file_name()));
     let (failure, folder) = runs.iter().find_map(|run| {
         let folder = RunFolder::open(run).ok()?;
-        let mut failures = Failure::of_run(&folder).ok()?.into_iter();
+        let mut failures = failures(&folder).ok()?.into_iter();
         Some((failures.find(|failure| failure.has_evidence(&shown.witness))?, folder))
     })?;
     let plan = folder.spec().ok()?;
@@ -203,6 +258,17 @@ impl Page<'_> {
 
     fn digest(&self, data: &RunData, run: &Path) -> askama::Result<(String, String)> {
         page::digest(data, &self.link(&run.join(data.own_directory())))
+    }
+
+    /// Empty unless the terminal has the table too.
+    fn rows(&self) -> Vec<[String; 5]> {
+        let findings =
+            self.findings.iter().filter(|_| has_table(&self.record.asked, self.findings));
+        findings.enumerate().map(|(position, it)| table::row(position, it.shown)).collect()
+    }
+
+    fn outlook(&self) -> String {
+        outlook(&self.record.asked, self.findings, &self.record.coverage).1
     }
 
     /// That of a search which ended at its first finding says nothing about the target.

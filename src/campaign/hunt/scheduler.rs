@@ -2,18 +2,48 @@
 //!
 //! It plays in rounds, and the weight of a class decides in which of them the class is due. Of those that are
 //! due, the one with the least cost per weight comes next, with its least tried goal.
+//!
+//! Classes that trigger findings are postponed but never dropped, because one fault can trigger several bugs.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rand::Rng;
+use serde::{Deserialize, Serialize};
 
 use super::catalog::{BASIC, Class, EVERY_ROUND};
+use super::effects::Effect;
 use super::faults::Random;
 use super::goal::{Goal, Source};
 use super::scale::Scale;
 
 /// Costs are estimates. Varying them by this share gives each seed an order of its own.
 const JITTER: f64 = 0.15;
+
+/// A class skips this many turns for each of its episodes that triggered a finding.
+const SKIPPED_TURNS: u32 = 2;
+
+/// How many episodes with a result triggered a finding.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Failures {
+    pub failed: u32,
+    pub episodes: u32,
+}
+
+impl Failures {
+    pub fn of_episode(has_finding: bool) -> Failures {
+        Failures { failed: has_finding.into(), episodes: 1 }
+    }
+
+    pub fn add(&mut self, other: Failures) {
+        self.failed += other.failed;
+        self.episodes += other.episodes;
+    }
+
+    pub fn are_usual(self) -> bool {
+        self.failed > 1 && 2 * self.failed > self.episodes
+    }
+}
 
 /// Accepts the goals that the run can play.
 pub type Fits<'a> = &'a dyn Fn(&Goal) -> bool;
@@ -31,6 +61,10 @@ struct Entry {
     plays: Vec<u32>,
     /// Whether its last play had no result.
     is_retry: bool,
+    /// By goal.
+    failures: Vec<Failures>,
+    /// The turns that it skips because of findings.
+    skipped: u32,
 }
 
 impl Entry {
@@ -40,7 +74,7 @@ impl Entry {
 
     /// The round in which it is due, from 0.
     fn round(&self) -> u32 {
-        ((self.total() + 1) * EVERY_ROUND - 1) / self.class.weight
+        ((self.total() + self.skipped + 1) * EVERY_ROUND - 1) / self.class.weight
     }
 
     /// Untried goals come first, and the others in proportion to their weights.
@@ -58,8 +92,13 @@ pub struct Scheduler(Vec<Entry>);
 
 impl Scheduler {
     pub fn new(classes: Vec<Class>) -> Scheduler {
-        let entry =
-            |class: Class| Entry { plays: vec![0; class.goals.len()], class, is_retry: false };
+        let entry = |class: Class| Entry {
+            plays: vec![0; class.goals.len()],
+            failures: vec![Failures::default(); class.goals.len()],
+            class,
+            is_retry: false,
+            skipped: 0,
+        };
         Scheduler(classes.into_iter().map(entry).collect())
     }
 
@@ -113,13 +152,31 @@ impl Scheduler {
         }
     }
 
+    /// Call if the episode had a result. A class also skips a turn while one of its effects usually fails.
+    pub fn learn(&mut self, ticket: Ticket, has_finding: bool) {
+        self.0[ticket.class].failures[ticket.goal].add(Failures::of_episode(has_finding));
+        let mut effects = BTreeMap::<Effect, Failures>::new();
+        for (goal, failures) in self.0.iter().flat_map(|it| it.class.goals.iter().zip(&it.failures))
+        {
+            for effect in BTreeSet::from_iter(goal.pattern.effects()) {
+                effects.entry(effect).or_default().add(*failures);
+            }
+        }
+        let fails = |goal: &Goal| goal.pattern.effects().iter().any(|it| effects[it].are_usual());
+        for entry in &mut self.0 {
+            let own: u32 = entry.failures.iter().map(|it| it.failed).sum();
+            entry.skipped = SKIPPED_TURNS * own + u32::from(entry.class.goals.iter().all(fails));
+        }
+    }
+
     /// The estimated time until the end of the round in which the last [basic](BASIC) class is first played.
     pub fn time_for_basics(&self, fits: Fits<'_>, scale: &Scale) -> Duration {
         let entries = || self.0.iter().filter(|it| it.class.goals.iter().any(fits));
         let untried = entries().filter(|it| it.class.weight >= BASIC && it.total() == 0);
         let rounds = untried.map(|it| it.round() + 1).max().unwrap_or(0);
         let time = |it: &Entry| {
-            let plays = (rounds * it.class.weight / EVERY_ROUND).saturating_sub(it.total());
+            let plays =
+                (rounds * it.class.weight / EVERY_ROUND).saturating_sub(it.total() + it.skipped);
             it.class.goals[0].pattern.cost(scale) * plays
         };
         entries().map(time).sum()
@@ -160,6 +217,27 @@ mod tests {
         let classes = Vec::from_iter((0..18).map(|seed| take(&mut scheduler, seed).class));
         assert_eq!(classes[..4], [1, 0, 1, 0]);
         assert_eq!(Vec::from_iter(scheduler.0.iter().map(Entry::total)), [8, 8, 2]);
+    }
+
+    #[test]
+    fn a_class_that_triggers_findings_gets_a_third_of_its_turns() {
+        let mut scheduler = scheduler(&[(&[CHEAP], 4), (&[COSTLY], 4)]);
+        for seed in 0..40 {
+            let ticket = take(&mut scheduler, seed);
+            scheduler.learn(ticket, ticket.class == 0);
+        }
+        assert_eq!(Vec::from_iter(scheduler.0.iter().map(Entry::total)), [10, 30]);
+    }
+
+    #[test]
+    fn an_effect_is_postponed_only_while_it_usually_fails() {
+        let mut scheduler =
+            scheduler(&[(&[CHEAP], 4), (&[Pattern::Repeated(Delay)], 4), (&[COSTLY], 4)]);
+        let rounds = [true, true, false, false].map(|has_finding| {
+            scheduler.learn(Ticket { class: 0, goal: 0 }, has_finding);
+            [1, 2].map(|class| scheduler.0[class].round())
+        });
+        assert_eq!(rounds, [[0, 0], [1, 0], [1, 0], [0, 0]]);
     }
 
     #[test]

@@ -130,7 +130,10 @@ fn hunted(
         consent::ask(&mut plan, faults, options.yes)?;
         attach::preflight(&plan).map_err(refuse)?;
     }
-    let clusters = &Clusters::of(planner, input.plan(), explorer.is_some());
+    let mut clusters = Clusters::of(planner, input.plan(), explorer.is_some());
+    // Without clients, nothing is tested after the command has failed.
+    clusters.may_fail_fast &= !asked.keep_going || input.plan().workload.clients == 0;
+    let clusters = &clusters;
     let shared = part.folder(&arguments.results.join("hunt"));
     let unwritten = |error: io::Error| fault(unwritable(&shared, &error));
     let interrupt = &Interrupt::listen().map_err(fault)?;

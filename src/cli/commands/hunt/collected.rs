@@ -58,7 +58,7 @@ fn print_parts(hunt: &Together) {
         say(format!("splitbrain: part {part} {what}. To run it: {again}"));
     }
     if !hunt.found.is_empty() {
-        return print_collected(asked, &hunt.distinct());
+        return print_collected(asked, &hunt.distinct(), coverage);
     }
     let parts = count(asked.parts as usize, "part", "parts");
     let runs = count(*runs, "run", "runs");

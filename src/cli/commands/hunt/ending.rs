@@ -24,15 +24,9 @@ fn print_coverage(coverage: &Coverage) {
 }
 
 /// Findings from several directories, each with its workload file.
-pub(super) fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)]) {
+pub(super) fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)], coverage: &Coverage) {
     let findings = findings.iter().map(|(shown, file)| Finding::new(asked, shown, file.clone()));
-    print_findings(asked, &findings.collect::<Vec<_>>());
-}
-
-fn print_findings(asked: &Asked, findings: &[Finding<'_>]) {
-    let summaries: Vec<String> =
-        findings.iter().map(|it| it.terminal(asked, Screen::stdout())).collect();
-    print!("{}", summaries.join("\n"));
+    print!("{}", report::summary(asked, &Vec::from_iter(findings), coverage, Screen::stdout()));
 }
 
 /// Prints the result of the hunt in this directory, and writes its page. `headline` replaces the stored
@@ -44,7 +38,7 @@ pub(super) fn conclude(directory: &Path, headline: Option<&str>) -> io::Result<E
     if findings.is_empty() {
         print_outcome(status, &record.asked, headline.unwrap_or(&stored), &record.coverage);
     } else {
-        print_findings(&record.asked, &findings);
+        print!("{}", report::summary(&record.asked, &findings, &record.coverage, Screen::stdout()));
         let stopped = record.stopped.as_ref().map(|why| format!("The hunt stopped early: {why}"));
         for note in stopped.as_deref().into_iter().chain(headline) {
             print!("\n{}", text::ended(&wrap(note, Screen::stdout().columns)));

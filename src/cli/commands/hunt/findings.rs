@@ -1,21 +1,25 @@
 //! The distinct failures of a hunt: groups them, shrinks them, and stores each as a workload file.
 
+use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-use std::{fs, io};
+
+use splitbrain_checkers::history::Time;
 
 use super::clusters::Clusters;
+use crate::analysis::story::SymptomKind;
 use crate::analysis::{Recorded, Status, Summary};
 use crate::campaign::child_runs::{ChildRun, Outcome};
 use crate::campaign::control::{Controls, Stop};
 use crate::campaign::hunt::{
-    Case, Ended, Failure, HuntDirectory, Rate, Record, Shown, Stage, Trials, around, found,
-    minimise, phase_times,
+    Case, Ended, Failure, Grouped, HuntDirectory, Identity, Rate, Record, Shown, Stage, Trials,
+    Trigger, around, found, minimise, phase_times,
 };
 use crate::campaign::pool::{Event, Pool};
 use crate::spec::RunSpec;
 use crate::store::RunFolder;
+use crate::support::screen::say;
 use crate::support::text;
 
 /// The least time for shrinking one finding.
@@ -32,6 +36,8 @@ pub struct Finding {
     /// Of the phases in the first failing run.
     times: Vec<Range<Duration>>,
     duplicates: Vec<u64>,
+    /// With `--keep-going`.
+    identity: Option<Identity>,
 }
 
 impl Finding {
@@ -39,7 +45,30 @@ impl Finding {
         let marks = run.reading.history.nemesis.iter().filter(|it| it.f.as_str() == "healthy");
         let began: Vec<Duration> = marks.map(|mark| Duration::from_nanos(mark.time.0)).collect();
         let times = phase_times(&case.workload.phases, &began);
-        Finding { seed, failure, case, rate: Rate::ONCE, times, duplicates: Vec::new() }
+        let phases = &case.workload.phases;
+        let identity = failure.detail.as_ref().map(|detail| {
+            let trigger = match detail.cause {
+                _ if detail.symptom.kind == SymptomKind::Limit => Trigger::of(phases),
+                Some(time) => Trigger::of_episode(phases, &times, Duration::from_nanos(time.0)),
+                None => Trigger::default(),
+            };
+            Identity { symptom: detail.symptom.clone(), trigger, is_isolated: false }
+        });
+        Finding { seed, failure, case, rate: Rate::ONCE, times, duplicates: Vec::new(), identity }
+    }
+}
+
+impl Grouped for Finding {
+    fn identity(&self) -> Option<&Identity> {
+        self.identity.as_ref()
+    }
+
+    fn signature(&self) -> String {
+        self.failure.signature()
+    }
+
+    fn seeds(&mut self) -> (u64, &mut Vec<u64>) {
+        (self.seed, &mut self.duplicates)
     }
 }
 
@@ -67,14 +96,35 @@ impl<'a> Findings<'a> {
         self.all.iter().any(|known| known.failure.is_like(failure))
     }
 
-    /// Whether it is new.
-    pub fn add(&mut self, finding: Finding) -> bool {
-        let known = self.all.iter().position(|known| known.failure.is_like(&finding.failure));
-        match known {
-            Some(position) => self.all[position].duplicates.push(finding.seed),
-            None => self.all.push(finding),
+    /// Announces it if it is new. Returns whether it is now the example of a finding.
+    pub fn add(&mut self, finding: Finding, report: &str) -> bool {
+        let (known, seed) = (self.all.len(), finding.seed);
+        let evidence = text::plain(&finding.failure.evidence);
+        let is_example = finding.add_to(&mut self.all);
+        if self.all.len() > known {
+            say(format!("splitbrain: seed {seed} failed: {evidence}"));
+            say(format!("splitbrain: report: {report}"));
         }
-        known.is_none()
+        is_example
+    }
+
+    /// When the fault began that triggered a failure. `None` if its symptom is known to need no fault.
+    pub fn cause(&self, failure: &Failure) -> Option<Time> {
+        let detail = failure.detail.as_ref()?;
+        let mut known = self.all.iter().filter_map(Finding::identity);
+        let needs_none =
+            known.any(|it| it.symptom.key == detail.symptom.key && it.trigger.faults.is_empty());
+        detail.cause.filter(|_| !needs_none)
+    }
+
+    /// Takes the triggers from the final workloads, and merges the findings that turn out to be the same.
+    pub fn regroup(&mut self) {
+        for mut finding in std::mem::take(&mut self.all) {
+            if let Some(identity) = &mut finding.identity {
+                identity.narrow(Trigger::of(&finding.case.workload.phases));
+            }
+            finding.add_to(&mut self.all);
+        }
     }
 
     /// A stop at another violation would hide a failure that only the end of the run shows.
@@ -87,6 +137,7 @@ impl<'a> Findings<'a> {
         let shown = |it: &Finding| Shown {
             fail_fast: self.fails_fast(it),
             duplicates: it.duplicates.clone(),
+            identity: it.identity.clone(),
             ..Shown::new(&it.case, it.seed, &it.failure, it.rate)
         };
         let folder = self.directory.path();
@@ -141,7 +192,6 @@ impl<'a> Findings<'a> {
             if let Stop::CommandFails(_) = stop {
                 self.all.remove(position);
                 self.store(record.clone())?;
-                fs::remove_file(found(self.directory.path(), self.all.len()))?;
             }
             return Ok(Some(stop));
         }
@@ -183,7 +233,10 @@ impl Reruns<'_, '_> {
             let run = RunFolder::open(Path::new(&summary.scope.folder)).ok()?;
             // The data of the first failure is enough. An error means that none was kept.
             let _ = run.remove_data();
-            failures(summary, &run).ok()?.into_iter().find(|it| failure.is_repeated_by(it))
+            failures(summary, &run, self.record.asked.keep_going)
+                .ok()?
+                .into_iter()
+                .find(|it| failure.is_repeated_by(it))
         });
         let exit = same.as_ref().and_then(|failure| failure.command.as_ref());
         if let Some(exit) = exit.filter(|exit| exit.precedes_faults) {
@@ -261,7 +314,11 @@ impl Trials for Reruns<'_, '_> {
 }
 
 /// Empty unless the run failed.
-pub fn failures(summary: &Summary, run: &RunFolder) -> io::Result<Vec<Failure>> {
+pub fn failures(summary: &Summary, run: &RunFolder, by_symptom: bool) -> io::Result<Vec<Failure>> {
     let has_failed = summary.outcome.as_ref().is_some_and(|it| it.status == Status::Fail);
-    if has_failed { Failure::of_run(run) } else { Ok(Vec::new()) }
+    match has_failed {
+        true if by_symptom => Failure::by_symptom(run),
+        true => Failure::of_run(run),
+        false => Ok(Vec::new()),
+    }
 }

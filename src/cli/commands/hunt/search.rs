@@ -87,6 +87,7 @@ impl Search<'_> {
             stop = findings.shrink(self.asked.length, &record, &mut pool)?.or(stop);
         }
         drop(pool);
+        findings.regroup();
         let is_complete = stop.is_none() && has_result(tally.clean, tally.runs - tally.clean);
         let ended =
             if is_complete { Ended::Nothing { runs: tally.clean } } else { Ended::CutShort };
@@ -220,7 +221,7 @@ impl Search<'_> {
         if summary.incomplete.is_some() {
             case.keep_played(&run.reading.history.nemesis);
         }
-        let mut failures = Failure::distinct(failures(&summary, &folder)?);
+        let mut failures = Failure::distinct(failures(&summary, &folder, self.asked.keep_going)?);
         let has_failed = !failures.is_empty();
         let counted = self.count(&summary, &workloads, &folder, &points, has_failed)?;
         let is_clean = counted.is_some() && !has_failed;
@@ -242,21 +243,18 @@ impl Search<'_> {
         } else if searches_rate {
             self.measured.add_rate(run);
         }
+        let mut is_example = false;
+        for failure in &failures {
+            let finding = Finding::new(seed, failure.clone(), case.clone(), run);
+            is_example |= findings.add(finding, &summary.report);
+        }
         if let Some(explorer) = &mut self.explorer {
             explorer.observe(&workloads, &points, &case.stress, was_overloaded);
-            let seen = Observation::of(run, &folder, &points, counted.as_deref());
+            let mut seen = Observation::of(run, &folder, &points, counted.as_deref());
+            seen.causes.extend(failures.iter().filter_map(|it| findings.cause(it)));
             explorer.finish(seed, &seen, &mut self.measured, &mut self.coverage);
         }
-        let mut is_new = false;
-        for failure in failures {
-            let evidence = text::plain(&failure.evidence);
-            if findings.add(Finding::new(seed, failure, case.clone(), run)) {
-                is_new = true;
-                say(format!("splitbrain: seed {seed} failed: {evidence}"));
-                say(format!("splitbrain: report: {}", summary.report));
-            }
-        }
-        if status == Some(Status::Fail) && !is_new {
+        if status == Some(Status::Fail) && !is_example {
             // An error means that the run kept no data.
             let _ = folder.remove_data();
         }
