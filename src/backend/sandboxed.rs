@@ -134,8 +134,12 @@ impl Backend for Sandboxed<'_> {
     }
 
     async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {
-        let Sandboxed { folder, monitor, cluster, writes, timestamper, .. } = *self;
+        let Sandboxed { plan, folder, monitor, cluster, writes, timestamper, .. } = *self;
         monitor.close();
+        let has_outage = |view| matches!(folder.view(&view).recovery(), Ok(Some(_)));
+        if monitor.has_hung_restart() || plan.views().into_iter().any(has_outage) {
+            cluster.record_stacks().await;
+        }
         // Whatever is left goes with the sandbox.
         let _ = tokio::time::timeout(TEARDOWN, cluster.stop()).await;
         drop(timestamper);

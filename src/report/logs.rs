@@ -6,6 +6,7 @@ use splitbrain_checkers::history::Time;
 use crate::analysis::{LeaderSpan, Role, RowKind, RunData, ServerFailure, fold};
 use crate::store::exits::Cause;
 use crate::store::node_data::KeptData;
+use crate::store::node_logs::LogFile;
 use crate::support::text::{self, escape};
 
 /// Rows of the tables of leaders and exits, and names of omitted files.
@@ -43,9 +44,9 @@ pub fn excerpt(data: &RunData, finding: &Finding) -> String {
     )
 }
 
-/// Exits, severe log lines, leader changes and kept data; empty if there is none of them.
+/// Stacks, exits, severe log lines, leader changes and kept data; empty if there is none of them.
 pub fn section(data: &RunData) -> String {
-    [exits(data), severe(data), leaders(&data.diagnosis.leaders), kept(data)].concat()
+    [stacks(data), exits(data), severe(data), leaders(&data.diagnosis.leaders), kept(data)].concat()
 }
 
 /// Each line with its label.
@@ -63,9 +64,32 @@ pub fn terminal_lines(data: &RunData) -> Vec<(&'static str, String)> {
     let crash =
         data.violations().skip(1).find(|it| it.role() == Role::Server(ServerFailure::Crash));
     let crash = crash.and_then(|it| it.validity.witness()).map(|it| it.sentence.clone());
-    let lines =
-        [("crash", crash), ("exits", exits), ("logs", diagnosis.severe.in_short()), ("data", kept)];
+    let stacks = Vec::from_iter(diagnosis.stacks.iter().map(stacks_file));
+    let stacks = (!stacks.is_empty()).then(|| stacks.join(", "));
+    let lines = [
+        ("crash", crash),
+        ("exits", exits),
+        ("logs", diagnosis.severe.in_short()),
+        ("stacks", stacks),
+        ("data", kept),
+    ];
     lines.into_iter().filter_map(|(label, line)| Some((label, line?))).collect()
+}
+
+fn stacks_file(log: &LogFile) -> String {
+    format!("nodes/{}", log.stacks_path().display())
+}
+
+fn stacks(data: &RunData) -> String {
+    let links = Vec::from_iter(data.diagnosis.stacks.iter().map(|log| {
+        let address = data.shared_link(&text::url_path(stacks_file(log).as_bytes()));
+        format!("<a href=\"{address}\">{}</a>", escape(&log.label()))
+    }));
+    if links.is_empty() {
+        return String::new();
+    }
+    let note = "The state of each thread after the last probe, and a stack dump for Go and Java.";
+    part("Threads and stacks", format!("<p>{}</p>", links.join(", ")), note)
 }
 
 fn exits(data: &RunData) -> String {

@@ -43,6 +43,8 @@ pub struct Diagnosis {
     pub severe: SevereLines,
     pub excerpts: Vec<Excerpt>,
     pub kept: Option<KeptData>,
+    /// The processes whose threads and stacks were recorded.
+    pub(crate) stacks: Vec<LogFile>,
     pub command: Option<CommandRun>,
     pub messages: Option<Messages>,
     pub(crate) exchange: Option<Exchange>,
@@ -96,6 +98,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         let _ = logs.each_line(log, visit);
         collectors.iter_mut().for_each(|collector| collector.end_log(log));
     }
+    let has_stacks = |log: &&LogFile| folder.nodes().join(log.stacks_path()).is_file();
     let excerpt = |collector: Collector<'_>| collector.finish(&data.partitions, &leaders);
     Diagnosis {
         excerpts: collectors.into_iter().filter_map(excerpt).collect(),
@@ -104,6 +107,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         exits: exits.exits,
         last_probe,
         kept: folder.read_json(KEPT_DATA).ok(),
+        stacks: files.iter().filter(has_stacks).cloned().collect(),
         command,
         violations: Vec::new(),
         story: Story::default(),

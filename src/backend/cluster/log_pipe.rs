@@ -7,7 +7,7 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::fs::PermissionsExt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 use std::time::Duration;
 
@@ -30,6 +30,7 @@ pub struct LogPipe {
 
 struct Copier {
     reader: File,
+    log: Mutex<File>,
     /// Set from before a read until its bytes are in the log.
     is_copying: AtomicBool,
 }
@@ -59,18 +60,30 @@ impl LogPipe {
     }
 
     /// Starts to copy from a pipe or from the master of a terminal.
-    pub fn copy(&self, reader: OwnedFd, mut log: File, errors: &[String]) -> io::Result<()> {
-        let copier = Arc::new(Copier { reader: reader.into(), is_copying: AtomicBool::new(false) });
+    pub fn copy(&self, reader: OwnedFd, log: File, errors: &[String]) -> io::Result<()> {
+        let copier = Arc::new(Copier {
+            reader: reader.into(),
+            log: Mutex::new(log),
+            is_copying: AtomicBool::new(false),
+        });
         *self.copier.lock().unwrap_or_else(PoisonError::into_inner) = Arc::downgrade(&copier);
         let masker = LogMasker::new(&self.secrets, errors);
         thread::Builder::new().spawn(move || {
-            if let Err(error) = copier.copy(masker, &mut log) {
+            if let Err(error) = copier.copy(masker) {
                 tracing::warn!("cannot write a node's log: {error}");
                 // A closed pipe would kill the server.
                 let _ = io::copy(&mut &copier.reader, &mut io::sink());
             }
         })?;
         Ok(())
+    }
+
+    /// Sends the further output of the latest process to another file.
+    pub async fn divert(&self, output: File) {
+        self.drained().await;
+        if let Some(copier) = self.copier.lock().unwrap_or_else(PoisonError::into_inner).upgrade() {
+            *copier.log() = output;
+        }
     }
 
     /// Call when the process has exited. Returns when its output is in the log, even if a child of it keeps
@@ -86,23 +99,27 @@ impl LogPipe {
 }
 
 impl Copier {
-    fn copy(&self, mut masker: LogMasker, log: &mut File) -> io::Result<()> {
+    fn copy(&self, mut masker: LogMasker) -> io::Result<()> {
         let mut buffer = vec![0; 1 << 16];
         loop {
             self.is_copying.store(false, Ordering::SeqCst);
             while self.poll(PollTimeout::NONE) == Err(nix::Error::EINTR) {}
             self.is_copying.store(true, Ordering::SeqCst);
             match (&self.reader).read(&mut buffer) {
-                Ok(0) => return log.write_all(&masker.finish()),
-                Ok(length) => log.write_all(&masker.feed(&buffer[..length]))?,
+                Ok(0) => return self.log().write_all(&masker.finish()),
+                Ok(length) => self.log().write_all(&masker.feed(&buffer[..length]))?,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 // How a terminal reports its end.
                 Err(error) if error.raw_os_error() == Some(libc::EIO) => {
-                    return log.write_all(&masker.finish());
+                    return self.log().write_all(&masker.finish());
                 }
                 Err(error) => return Err(error),
             }
         }
+    }
+
+    fn log(&self) -> MutexGuard<'_, File> {
+        self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn has_work(&self) -> bool {

@@ -25,6 +25,7 @@ mod server;
 mod signals;
 mod silence;
 mod simple_command;
+mod stacks;
 mod storage;
 mod volumes;
 pub mod wiring;
@@ -160,6 +161,11 @@ impl RunningCluster {
 
     pub fn nodes(&self) -> &[Arc<RunningNode>] {
         &self.nodes
+    }
+
+    /// Records the threads and stacks of every node. Only [`stop`](Self::stop) may follow.
+    pub async fn record_stacks(&self) {
+        stacks::record(self.nodes.iter().flat_map(|node| node.processes())).await;
     }
 
     /// Ends every node and waits for it; keeps how each ended beside its log.

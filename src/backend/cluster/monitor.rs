@@ -17,7 +17,7 @@ pub(crate) use crate::analysis::exits::{Reaction, Restart, SHORTEST_UPTIME};
 use crate::faults::Options;
 use crate::store::RunFolder;
 use crate::store::exits::{Exit, Exits};
-use crate::store::processes::{Event, Fact, Fault, Observed, Responses};
+use crate::store::processes::{Event, ExitStatus, Fact, Fault, Observed, Responses};
 use crate::support::clock::Clock;
 
 /// One per run. The default writes no file.
@@ -36,6 +36,7 @@ struct State {
     uptimes: BTreeMap<Name, uptime::Uptime>,
     facts: usize,
     is_closed: bool,
+    has_hung_restart: bool,
     write_error: Option<io::Error>,
 }
 
@@ -69,6 +70,7 @@ impl Monitor {
 
     pub fn exited(&self, exit: Observed) -> Reaction {
         let mut state = self.state();
+        state.has_hung_restart |= matches!(exit.status, ExitStatus::NotReady { .. });
         let reaction = state.record(Event::Exited(exit.clone())).unwrap_or(Reaction::StayDown);
         tracing::info!(?reaction, "{} exited ({})", exit.node, exit.status.describe());
         policy::advise(state.ledger.node(&exit.node).policy, &exit, reaction);
@@ -110,6 +112,11 @@ impl Monitor {
 
     pub fn unconfirmed_restart(&self, node: &Name) -> Option<Restart> {
         self.state().ledger.unconfirmed_restart(node)
+    }
+
+    /// Whether a restarted node ran but never responded.
+    pub fn has_hung_restart(&self) -> bool {
+        self.state().has_hung_restart
     }
 
     pub fn last_heal(&self) -> Time {

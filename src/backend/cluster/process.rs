@@ -228,6 +228,16 @@ impl RunningProcess {
         self.watched.current_log()
     }
 
+    pub fn stacks_path(&self) -> PathBuf {
+        self.watched.launch.nodes.join(self.watched.launch.log.stacks_path())
+    }
+
+    /// Ends its log, and sends its further output to a file. Its next exit belongs to the teardown.
+    pub async fn retire(&self, output: File) {
+        self.watched.state().wanted = Wanted::Gone;
+        self.watched.launch.pipe.divert(output).await;
+    }
+
     /// Kills its process group at the end of the run.
     pub fn end(&self) {
         let mut state = self.watched.state();

@@ -75,6 +75,12 @@ impl LogFile {
         Path::new(self.node.as_str()).join(name)
     }
 
+    /// The threads and stacks of its process after a hang: `n1/stacks.txt`, `n1/agent.stacks.txt`.
+    pub fn stacks_path(&self) -> PathBuf {
+        let prefix = self.process.as_ref().map(|process| format!("{process}."));
+        Path::new(self.node.as_str()).join(prefix.unwrap_or_default() + "stacks.txt")
+    }
+
     /// `n1`, `n1 agent`.
     pub fn label(&self) -> String {
         match &self.process {

@@ -1,8 +1,10 @@
 //! A node or a cluster that never serves again is a finding. One that recovers late or fails over is not.
 
 use std::fs;
+use std::process::Command;
 
 use crate::scene::{Scene, Started, text};
+use crate::shared::tier;
 use crate::support::splitbrain;
 
 const PAUSE: &str = "{ pause: n2, for: 500ms }";
@@ -48,6 +50,7 @@ fn a_late_recovery_and_a_failover_pass() {
         let mut run = run(&scene, bug, &[PAUSE, "healthy: 500ms"]);
         assert_eq!(run.end(), 0, "{bug}: {}{}", run.stdout(), run.stderr());
         assert!(!run.run().join("recovery.json").exists() && !run.stdout().contains("recovers"));
+        assert!(!run.run().join("nodes/n2/stacks.txt").exists());
         fs::remove_file(run.run().join("probes.jsonl")).unwrap();
         assert_eq!(
             splitbrain().arg("report").arg(run.run()).output().unwrap().status.code(),
@@ -64,6 +67,7 @@ fn assert_is_found(bug: &str, phases: &[&str], outage: &str) {
     let (exit, folder, said) = (run.end(), run.run(), run.stdout());
     assert_eq!(exit, 1, "{said}{}", run.stderr());
     scene.assert_nothing_is_left();
+    assert!(text(&folder.join("nodes/n2/stacks.txt")).contains("python3"));
     let report = || splitbrain().arg("report").arg(&folder).output().unwrap();
     assert_eq!(String::from_utf8_lossy(&report().stdout), said);
     let file = folder.join("recovery.json");
@@ -146,4 +150,45 @@ fn a_stuck_driver_is_unknown() {
     assert_eq!(run.end(), 2, "{}{}", run.stdout(), run.stderr());
     assert!(text(&run.run().join("findings.json")).contains("A new client was served"));
     scene.assert_nothing_is_left();
+}
+
+/// The program in `source` runs next to each store. `build` compiles it, and `start` runs it in the scene.
+fn assert_stacks_are_dumped(source: [&str; 2], build: &[&str], start: &str, frame: &str) {
+    let scene = Scene::new();
+    scene.file(source[0], source[1]);
+    let built = Command::new(build[0]).args(&build[1..]).current_dir(scene.path()).status();
+    let Ok(status) = built else {
+        return tier::skip_optional(&format!("{} is missing", build[0]));
+    };
+    assert!(status.success());
+    let start = format!("cd {} && exec {start}", scene.path().display());
+    let fields = format!("{HTTP}errors: [{frame}]\nbeside: {{ agent: '{start}' }}\n");
+    let mut run = run_with(&scene, &fields, "hang", &[PAUSE, "healthy: 1s"]);
+    assert_eq!(run.end(), 1, "{}{}", run.stdout(), run.stderr());
+    let read = |file: &str| text(&run.run().join(file));
+    let stacks = read("nodes/n2/agent.stacks.txt");
+    assert!(stacks.contains(frame) && stacks.contains("S (sleeping)"), "{stacks}");
+    assert!(read("report.html").contains("href=\"nodes/n2/agent.stacks.txt\""));
+    assert!(!read("findings.json").contains(frame) && read("exits.json").is_empty());
+    scene.assert_nothing_is_left();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_stacks_of_go_are_dumped_without_a_crash_or_a_logged_error() {
+    let source = "package main\nimport \"time\"\nfunc main() { time.Sleep(time.Hour) }";
+    let build = ["go", "build", "-ldflags=-s -w", "agent.go"];
+    assert_stacks_are_dumped(["agent.go", source], &build, "./agent", "main.main");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_stacks_of_java_are_dumped() {
+    let source = "class Agent { public static void main(String[] a) throws Exception { Thread.sleep(999999); } }";
+    assert_stacks_are_dumped(
+        ["Agent.java", source],
+        &["javac", "Agent.java"],
+        "java Agent",
+        "Agent.main",
+    );
 }
