@@ -2,6 +2,7 @@
 //!
 //! Every run enters a sandbox of its own, which a process can do only once.
 
+use std::ffi::OsString;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Seek, Write};
@@ -99,13 +100,14 @@ pub fn play(
 
 impl ChildRun {
     /// The child process, with the plan on its standard input and both outputs piped.
-    pub fn command(&self) -> io::Result<Command> {
+    pub fn command(&self, flags: &[OsString]) -> io::Result<Command> {
         // A large plan would block a pipe.
         let mut plan = File::from(memfd_create("plan", MFdFlags::MFD_CLOEXEC)?);
         plan.write_all(plan_file::to_yaml(&self.plan).map_err(io::Error::other)?.as_bytes())?;
         plan.rewind()?;
         let mut command = command(&["child-run".into(), "--results".into()]);
-        command.arg(&self.results).args(self.plan.command.iter().flat_map(UserCommand::words));
+        command.arg(&self.results).args(flags);
+        command.args(self.plan.command.iter().flat_map(UserCommand::words));
         command.stdin(plan).stderr(Stdio::piped());
         Ok(command)
     }

@@ -1,6 +1,7 @@
 //! Commands that make many runs, each in a child process, and what they share.
 
 pub mod audit;
+pub mod batch;
 pub mod bundle;
 pub mod child_runs;
 pub mod control;
@@ -8,4 +9,5 @@ pub mod hunt;
 pub mod interrupt;
 pub mod matrix;
 pub mod pool;
+pub mod rate;
 pub mod schedulers;

@@ -25,6 +25,9 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Demo(arguments) => commands::demo::demo(&arguments),
         CommandArgs::Init(arguments) => commands::init::execute(&arguments),
         CommandArgs::Run(WithTarget { target, arguments }) => {
+            if let Some(times) = arguments.repeat.times {
+                return commands::repeat::execute(&target, &arguments, times);
+            }
             show_requests::set_enabled(arguments.requests.show_requests);
             commands::run::execute(&target, &arguments.run, &arguments.options, verbose)
         }

@@ -48,7 +48,7 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
         &["rate", "concurrency", "routing", "command-timeout", "after-recovery", "allow-shell"],
     ),
     ("Checks", &["expect", "assume", "diverges", "fail-fast", "for-hunt"]),
-    ("Parallel runs", &["at-once", "plan", "image", "parts", "part", "collect"]),
+    ("Parallel runs", &["times", "at-once", "plan", "image", "parts", "part", "collect"]),
     ("Output", &["results", "json", "show-requests", "cuts-per-year", "rules", "commands"]),
 ];
 

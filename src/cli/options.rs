@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
+use super::commands::repeat::RepeatOptions;
 use super::{
     DoctorArguments, HuntArguments, PlanArguments, RunArguments, TargetArgs, TargetSource,
     UpArguments,
@@ -26,6 +27,8 @@ pub(crate) struct RunArgs {
     pub options: RunOptions,
     #[command(flatten)]
     pub requests: RequestsOption,
+    #[command(flatten)]
+    pub repeat: RepeatOptions,
 }
 
 #[derive(Debug, Default, Args)]

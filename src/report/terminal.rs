@@ -146,7 +146,7 @@ pub(super) fn header(overview: &Overview, screen: Screen) -> Vec<String> {
 }
 
 /// The headline beside the status, indented by at least `indent`.
-pub(super) fn status_lines(
+pub(crate) fn status_lines(
     status: Status,
     indent: usize,
     headline: &str,

@@ -138,3 +138,13 @@ fn up_forwards_a_published_port_unless_it_is_taken() {
     let get = format!("curl -sSf --noproxy '*' 127.0.0.1:{free}/page");
     assert!(project.user.shell(&get).status().unwrap().success());
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_repeated_command_may_inject_the_allowed_faults() {
+    let script = "get; splitbrain inject 'link: { delay: 5ms }'; sleep 1; splitbrain revert; get";
+    let project = Project::new("healthy: 100ms", script);
+    let printed = project.run("run w.yaml -t t.yaml --times 2 --allow 'link: { delay: 5ms }'", 0);
+    assert!(printed.ends_with("2 of 2 runs passed"), "{printed}");
+    assert_eq!(faults(&project.latest("w")).len(), 1);
+}

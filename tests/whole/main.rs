@@ -63,6 +63,7 @@ mod processes;
 mod real;
 mod recipe;
 mod recovery;
+mod repeat;
 mod roles;
 mod scenarios;
 mod scene;

@@ -44,6 +44,8 @@ pub fn add(
     let data = all.into_worst();
     let nodes = data.plan.target.nodes.all_names();
     let logs = nodes.into_iter().map(|node| run.nodes().join(&*node).join("log"));
+    let logs =
+        logs.chain(data.diagnosis.stacks.iter().map(|it| run.nodes().join(it.stacks_path())));
     for path in logs.chain([run.path().join(crate::store::COMMAND_LOG)]).filter(|it| it.is_file()) {
         let text = evidence::text(&bundle.redactor, &read(&path)?);
         bundle.files.add(path.strip_prefix(run.path())?, text);
@@ -64,7 +66,8 @@ fn markdown(bundle: &Bundle, data: &RunData, verification: Verification) -> Stri
     let summary = terminal::with_end(data, Vec::new(), Screen { columns: 1000, ..Screen::PLAIN });
     let install = format!("splitbrain targets install {}", quoted(&bundle.target.named()));
     let mut commands = Vec::from_iter((!data.plan.target.needs.is_empty()).then_some(install));
-    commands.push(data.scope.command.clone());
+    let repeats = verification.rate.flags();
+    commands.push(command(&bundle.arguments(&Vec::from_iter(repeats.iter().map(String::as_str)))));
     commands.extend(bundle.has_control.then(|| command(&bundle.arguments(&["--control"]))));
     let workload = String::from_utf8_lossy(&bundle.files.by_path[Path::new(WORKLOAD)].content);
     let prerequisites = match bundle.prerequisites.is_empty() {

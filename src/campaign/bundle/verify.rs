@@ -11,19 +11,20 @@ use anyhow::{Context, Result, ensure};
 
 use super::Bundle;
 use super::redact::PLACEHOLDER;
-use crate::analysis::{Outcome, Status, Summary};
+use crate::analysis::Status;
+use crate::campaign::batch::{Batch, BatchRun};
 use crate::campaign::child_runs;
 use crate::campaign::hunt::Failure;
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::rate::Rate;
 use crate::store::RunFolder;
 use crate::support::screen::say;
 use crate::support::text;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Verification {
-    /// Of the workload, and of its control.
-    runs: usize,
-    reproduced: usize,
+    /// The control has as many runs.
+    pub(super) rate: Rate,
     /// `None` without a control.
     control_passes: Option<usize>,
 }
@@ -66,39 +67,38 @@ impl Verification {
         directory: &Path,
         interrupt: &Interrupt,
     ) -> Result<Verification> {
-        let mut result =
-            Verification { runs, reproduced: 0, control_passes: bundle.has_control.then_some(0) };
+        let mut result = Verification { rate: Rate::default(), control_passes: None };
+        if runs == 0 {
+            return Ok(result);
+        }
         let variables = &bundle.prerequisites.redacted_variables;
-        let run = |name: String, flags: &[&str]| -> Result<(Outcome, RunFolder)> {
-            let mut command = child_runs::command(&bundle.arguments(flags));
+        let play = |name: &str, flags: &[&str]| -> Result<Vec<BatchRun>> {
+            say(format!("splitbrain: running the {name}"));
+            let arguments =
+                bundle.arguments(&[&["--json", "--times", &runs.to_string()], flags].concat());
+            let mut command = child_runs::command(&arguments);
             command.envs(variables.iter().map(|name| (name, PLACEHOLDER)));
             let child =
                 interrupt.start(command.current_dir(directory)).context("interrupted")??;
-            let summary = serde_json::from_slice::<Summary>(&interrupt.wait(child)?).ok();
+            let batch = serde_json::from_slice::<Batch>(&interrupt.wait(child)?).ok();
             ensure!(!interrupt.came(), "interrupted");
-            let (outcome, folder) = summary.and_then(|it| Some((it.outcome?, it.scope.folder))).context(
+            batch.filter(|it| !it.has_error()).map(|it| it.runs).context(
                 "the bundle does not run. Add missing files with `--include`. If a server needs the \
                  original password, use `--keep-secrets`",
-            )?;
-            say(format!(
-                "splitbrain: {name} of {runs}: {}: {}",
-                outcome.status.as_str(),
-                text::plain(&outcome.headline)
-            ));
-            Ok((outcome, RunFolder::open(&directory.join(folder))?))
+            )
         };
-        for number in 1..=runs {
-            if let Some(passes) = &mut result.control_passes {
-                let (outcome, _) = run(format!("control {number}"), &["--json", "--control"])?;
-                *passes += usize::from(outcome.status == Status::Pass);
-            }
-            let (_, folder) = run(format!("run {number}"), &["--json"])?;
-            let failures = Failure::of_run(&folder)?;
-            if failures.iter().any(|it| is_repeated(failure, it)) {
-                result.reproduced += 1;
-            } else if let Some(other) = failures.first() {
+        if bundle.has_control {
+            let controls = play("control", &["--control"])?;
+            result.control_passes =
+                Some(controls.iter().filter(|it| it.outcome.status == Status::Pass).count());
+        }
+        for run in play("bundle", &[])?.into_iter().filter_map(|run| run.directory) {
+            let failures = Failure::of_run(&RunFolder::open(&directory.join(run))?)?;
+            let has_recurred = failures.iter().any(|it| is_repeated(failure, it));
+            result.rate.record(has_recurred);
+            if let Some(other) = failures.first().filter(|_| !has_recurred) {
                 say(format!(
-                    "splitbrain: that is another failure: {}\nIf a file is missing, add it with `--include`",
+                    "splitbrain: a run had another failure: {}\nIf a file is missing, add it with `--include`",
                     text::plain(&other.evidence)
                 ));
             }
@@ -108,20 +108,24 @@ impl Verification {
 
     /// Whether the failure never recurred, or a control run did not pass.
     pub fn is_doubtful(self) -> bool {
-        self.runs > 0
-            && (self.reproduced == 0 || self.control_passes.is_some_and(|it| it < self.runs))
+        let Rate { failed, runs } = self.rate;
+        runs > 0 && (failed == 0 || self.control_passes.is_some_and(|it| it < runs))
     }
 
     pub fn sentences(self) -> String {
-        if self.runs == 0 {
+        if self.rate.runs == 0 {
             return "The bundle has not been run.".into();
         }
-        let runs = text::count(self.runs, "run", "runs");
+        let runs = text::count(self.rate.runs, "run", "runs");
         let control = match self.control_passes {
             Some(passes) => format!("The control passed in {passes} of {runs}."),
             None => "There is no control.".into(),
         };
-        format!("The failure reproduced in {} of {runs}. {control}", self.reproduced)
+        format!(
+            "The failure reproduced in {} of {runs}. {control} {}.",
+            self.rate.failed,
+            self.rate.advice()
+        )
     }
 }
 

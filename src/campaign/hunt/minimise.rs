@@ -1,149 +1,190 @@
-//! Shrinks a case whose failure may be a race, and measures how often the result fails.
-
-use std::fmt;
-
-use serde::{Deserialize, Serialize};
+//! Turns a case whose failure may be a race into a small one that fails reliably, and measures its rate.
 
 use super::shrink::{Case, shrink};
+use crate::campaign::rate::Rate;
 
-/// A smaller case is rejected after this many runs without a failure.
-const TRIES: usize = 4;
-/// The rate of the result is measured in at least this many runs.
-const MEASURED: usize = 6;
-/// A case is useful if it fails at least once in this many runs.
-const USEFUL: usize = 4;
-
-/// How often a case failed in the same way.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Rate {
-    pub failed: usize,
-    pub runs: usize,
-}
-
-impl Rate {
-    /// Of the run that found a failure.
-    pub const ONCE: Rate = Rate { failed: 1, runs: 1 };
-
-    pub fn add(&mut self, other: Rate) {
-        self.failed += other.failed;
-        self.runs += other.runs;
-    }
-}
-
-impl fmt::Display for Rate {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Rate { runs: 0 | 1, .. } => f.write_str("It failed once and was not run again."),
-            Rate { failed, runs } => write!(f, "It failed in {failed} of {runs} runs."),
-        }
-    }
-}
+/// How often a case may play its episodes.
+const COPIES: [usize; 3] = [1, 3, 9];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
+    /// Tries a candidate, until a run does not fail.
     Shrink,
+    /// Measures a rate. The results do not affect the number of runs.
     Measure,
+}
+
+impl Stage {
+    /// The most runs of a case.
+    pub fn runs(self) -> usize {
+        match self {
+            Stage::Shrink => 3,
+            Stage::Measure => 8,
+        }
+    }
 }
 
 /// Runs cases.
 pub trait Trials {
-    /// Runs a case at least once and at `most` so often. `None` if this stage has no time left.
-    fn run(&mut self, case: &Case, stage: Stage, most: usize) -> Option<Rate>;
+    /// Runs a case with new seeds. `None` if this stage has no time left.
+    fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate>;
     /// The best case so far. The last call has the result.
     fn keep(&mut self, case: &Case, rate: Rate);
 }
 
-/// Keeps the smallest case that fails at a useful rate, or else `whole`. `first` are tried before the
-/// systematic steps. `sizes` are the numbers of nodes that the cluster can have, ascending.
+/// Keeps the smallest case that fails every time, or else the one that fails most often. `first` are tried
+/// before `whole`. `sizes` are the numbers of nodes that the cluster can have, ascending.
 pub fn minimise(whole: &Case, first: Vec<Case>, sizes: &[usize], trials: &mut dyn Trials) {
-    let mut accepted = vec![(whole.clone(), Rate::ONCE)];
-    let mut fails = |case: &Case| {
-        // If the best case always fails, a smaller one that sometimes passes is not worth more runs.
-        let is_reliable =
-            accepted.last().is_some_and(|(_, it)| it.runs > 1 && it.failed == it.runs);
-        let mut rate = Rate::default();
-        let tries = if is_reliable { TRIES / 2 } else { TRIES };
-        while rate.failed == 0 && rate.runs < tries {
-            rate.add(trials.run(case, Stage::Shrink, tries - rate.runs)?);
+    let (start, copies, rate) = most_reliable(whole, &first, trials);
+    let mut smallest = start.clone();
+    if is_accepted(rate) {
+        smallest = shrink(smallest, sizes, &mut |case| match case.repeated(copies) {
+            Some(case) => attempt(&case, trials).map(is_accepted),
+            None => Some(false),
+        });
+    }
+    // The runs that selected a case overstate its rate, so only new ones count.
+    let more = COPIES.into_iter().find(|it| *it > copies).unwrap_or(copies);
+    let strengthened = |case: &Case| case.repeated(more).or_else(|| case.repeated(copies));
+    let larger = strengthened(if smallest == *start { whole } else { start });
+    let mut cases = vec![smallest.repeated(copies), strengthened(&smallest), larger];
+    cases.dedup();
+    let mut best: Option<Rate> = None;
+    for case in cases.iter().flatten() {
+        let Some(rate) = trials.run(case, Stage::Measure) else { return };
+        if rate.is_measured() && best.is_none_or(|it| rate.lower_bound() > it.lower_bound()) {
+            trials.keep(case, *best.insert(rate));
         }
-        if rate.failed > 0 {
-            trials.keep(case, rate);
-            accepted.push((case.clone(), rate));
-        }
-        Some(rate.failed > 0)
-    };
-    let start = first.into_iter().find(|case| fails(case) == Some(true));
-    shrink(start.unwrap_or_else(|| whole.clone()), sizes, &mut fails);
-
-    // One failure was enough to accept a step, so the smallest case may have been lucky.
-    while let Some((case, mut rate)) = accepted.pop() {
-        while rate.runs < MEASURED
-            && let Some(more) = trials.run(&case, Stage::Measure, MEASURED - rate.runs)
-        {
-            rate.add(more);
-        }
-        if rate.failed * USEFUL >= rate.runs || accepted.is_empty() {
-            return trials.keep(&case, rate);
+        if rate.is_reliable() {
+            return;
         }
     }
+}
+
+/// The first case and number of copies that is accepted, or else the one with the most failures.
+fn most_reliable<'c>(
+    whole: &'c Case,
+    first: &'c [Case],
+    trials: &mut dyn Trials,
+) -> (&'c Case, usize, Rate) {
+    let mut best = (whole, 1, Rate::default());
+    for case in first.iter().chain([whole]) {
+        let mut has_failed = false;
+        for copies in COPIES {
+            let Some(repeated) = case.repeated(copies) else { break };
+            let Some(rate) = attempt(&repeated, trials) else { return best };
+            if rate.failed > best.2.failed {
+                best = (case, copies, rate);
+            }
+            if is_accepted(rate) {
+                return best;
+            }
+            has_failed |= rate.failed > 0;
+            if !has_failed && copies > 1 {
+                break;
+            }
+        }
+    }
+    best
+}
+
+/// An accepted case is stored at once, so that an interrupt does not lose it.
+fn attempt(case: &Case, trials: &mut dyn Trials) -> Option<Rate> {
+    let rate = trials.run(case, Stage::Shrink)?;
+    if is_accepted(rate) {
+        trials.keep(case, Rate::default());
+    }
+    Some(rate)
+}
+
+fn is_accepted(rate: Rate) -> bool {
+    rate.failed == Stage::Shrink.runs()
 }
 
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
 
+    use rand::{Rng, SeedableRng};
+    use rand_chacha::ChaCha8Rng;
+
     use super::*;
     use crate::analysis::synthetic;
     use crate::faults::{Choice, FaultSpec};
     use crate::spec::PhaseSpec;
 
-    /// A case fails in the runs that `fails` selects by its number of faults and its own run count.
-    struct Race {
-        fails: fn(usize, usize) -> bool,
-        runs: Vec<Case>,
-        budget: usize,
-        kept: Option<(usize, Rate)>,
+    struct Race<F> {
+        /// The chance that a run fails.
+        chance: F,
+        random: ChaCha8Rng,
+        kept: (Case, Rate),
     }
 
-    impl Trials for Race {
-        fn run(&mut self, case: &Case, _: Stage, _: usize) -> Option<Rate> {
-            let number = self.runs.iter().filter(|earlier| *earlier == case).count();
-            self.runs.push(case.clone());
-            let failed = usize::from((self.fails)(case.steps(), number));
-            (self.runs.len() <= self.budget).then_some(Rate { failed, runs: 1 })
+    impl<F: Fn(&Case, Stage) -> f64> Trials for Race<F> {
+        fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate> {
+            let mut rate = Rate::default();
+            while rate.runs < stage.runs() && (stage == Stage::Measure || rate.failed == rate.runs)
+            {
+                rate.record(self.random.random_bool((self.chance)(case, stage)));
+            }
+            Some(rate)
         }
 
         fn keep(&mut self, case: &Case, rate: Rate) {
-            self.kept = Some((case.steps(), rate));
+            self.kept = (case.clone(), rate);
         }
     }
 
-    fn minimised(budget: usize, fails: fn(usize, usize) -> bool) -> (usize, String) {
-        let mut workload = synthetic::consistent().plan.workload;
-        let pause = FaultSpec::on_nodes("pause", Choice::Primary);
-        workload.phases = vec![PhaseSpec::of_faults([pause], Duration::from_secs(1)); 3];
-        (workload.clients, workload.keys) = (1, 1);
-        let mut race = Race { fails, runs: Vec::new(), budget, kept: None };
-        minimise(&Case::new(workload, Vec::new()), Vec::new(), &[], &mut race);
-        race.kept.map(|(faults, rate)| (faults, rate.to_string())).unwrap()
+    /// A pause between two kills.
+    fn whole() -> Case {
+        let (mut workload, second) =
+            (synthetic::consistent().plan.workload, Duration::from_secs(1));
+        let episode = |name| {
+            let fault = FaultSpec::on_nodes(name, Choice::Primary);
+            [PhaseSpec::of_faults([fault], second), PhaseSpec::healthy(second)]
+        };
+        workload.phases = ["kill", "pause", "kill"].map(episode).concat();
+        (workload.clients, workload.keys) = (8, 8);
+        Case::new(workload, Vec::new())
+    }
+
+    fn minimised(whole: &Case, seed: u64, chance: impl Fn(&Case, Stage) -> f64) -> (Case, Rate) {
+        let random = ChaCha8Rng::seed_from_u64(seed);
+        let mut race = Race { chance, random, kept: (whole.clone(), Rate::ONCE) };
+        minimise(whole, Vec::new(), &[], &mut race);
+        race.kept
+    }
+
+    fn pauses(case: &Case) -> i32 {
+        case.workload.faults().filter(|it| it.fault == "pause").count() as i32
     }
 
     #[test]
-    fn a_race_is_shrunk_and_its_rate_is_measured() {
-        let every_third = |faults, run| faults > 0 && run % 3 == 2;
-        assert_eq!(minimised(99, every_third), (1, "It failed in 2 of 6 runs.".into()));
+    fn a_certain_failure_keeps_one_episode_and_the_whole_load() {
+        let (case, rate) = minimised(&whole(), 0, |case, _| pauses(case).min(1).into());
+        assert_eq!((case.steps(), case.workload.clients, case.workload.keys), (1, 8, 8));
+        assert_eq!(rate, Rate { failed: 8, runs: 8 });
+    }
+
+    #[test]
+    fn the_episode_of_a_race_is_repeated_until_it_fails_nearly_every_time() {
+        let (whole, chance) = (whole(), |case: &Case| 1.0 - 0.5_f64.powi(pauses(case)));
+        let results = (0..100).map(|seed| minimised(&whole, seed, |case, _| chance(case)).0);
+        let mean = results.map(|case| chance(&case)).sum::<f64>() / 100.0;
+        assert!(mean > 0.9, "{mean}");
     }
 
     #[test]
     fn a_case_that_was_only_lucky_gives_way_to_a_larger_one() {
-        let lucky = |faults, run| faults > 1 || faults == 1 && run == 0;
-        assert_eq!(minimised(99, lucky), (2, "It failed in 6 of 6 runs.".into()));
+        let lucky = |case: &Case, stage| f64::from(stage == Stage::Shrink || pauses(case) > 0);
+        let (case, rate) = minimised(&whole(), 0, lucky);
+        assert!(pauses(&case) > 0 && rate.is_reliable());
     }
 
     #[test]
-    fn a_failure_that_never_recurs_is_kept_whole() {
-        assert_eq!(minimised(99, |_, _| false), (3, "It failed in 1 of 6 runs.".into()));
-        assert_eq!(minimised(0, |_, _| true), (3, "It failed once and was not run again.".into()));
+    fn the_rate_has_neither_the_first_failure_nor_the_runs_of_shrinking() {
+        let never = Rate { failed: 0, runs: 8 };
+        assert_eq!(minimised(&whole(), 0, |_, _| 0.0), (whole(), never));
+        assert_eq!(minimised(&whole(), 0, |_, stage| (stage == Stage::Shrink).into()).1, never);
     }
 }

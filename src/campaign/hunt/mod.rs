@@ -58,6 +58,7 @@ mod table;
 mod tests;
 mod trigger;
 
+pub use super::rate::Rate;
 pub use collect::{Collection, Together, collect};
 pub use coverage::{Coverage, VerifiedFault, verified_faults};
 pub use directory::HuntDirectory;
@@ -66,7 +67,7 @@ pub use failure::{Failure, phase_times, stored_outcome};
 pub use faults::families;
 pub use identity::{Grouped, Identity};
 pub use measurements::{Measurements, episode_time};
-pub use minimise::{Rate, Stage, Trials, minimise};
+pub use minimise::{Stage, Trials, minimise};
 pub use observation::Observation;
 pub(crate) use record::RECORD;
 pub use record::{Asked, Ended, MOST_PARTS, Part, Record, Shown, Subject, found, has_result};

@@ -14,8 +14,8 @@ use splitbrain_checkers::verdict::Kind;
 use super::coverage::Coverage;
 use super::failure::Failure;
 use super::identity::Identity;
-use super::minimise::Rate;
 use super::shrink::Case;
+use crate::campaign::rate::Rate;
 use crate::plan::command;
 use crate::plan::search_space::DEFAULT;
 use crate::spec::command::{UserCommand, with_command};
@@ -298,7 +298,11 @@ impl Asked {
             (found.to_string_lossy().into(), self.overrides.without_field());
         let request =
             RunRequest { workload, overrides, seed: Some(shown.seed), ..RunRequest::default() };
-        let words = [request.words(), mode_flags(true, shown.fail_fast)].concat();
+        let mut words =
+            [request.words(), mode_flags(true, shown.fail_fast), shown.rate.flags()].concat();
+        if let Some(count) = shown.rate.repeats().and(self.at_once) {
+            words.extend(["--at-once".into(), count.to_string()]);
+        }
         with_command(command(&words), self.command.as_ref())
     }
 }

@@ -8,11 +8,12 @@ use splitbrain_checkers::history::{Event, Name};
 
 use super::nodes::with_nodes;
 use crate::faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
-use crate::spec::data::Data;
 use crate::spec::{Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 /// No phase becomes shorter.
 const SHORTEST: Duration = Duration::from_secs(1);
+/// The most planned time of all copies of the episodes.
+const LONGEST_REPETITION: Duration = Duration::from_secs(180);
 
 /// What is run: a workload, on a cluster of these nodes.
 #[derive(Debug, Clone, PartialEq)]
@@ -63,6 +64,30 @@ impl Case {
         }
     }
 
+    /// The case with so many copies of its episodes, or without faults so many times as long. `None` if that
+    /// would take too long, or a fault cannot be repeated.
+    pub fn repeated(&self, copies: usize) -> Option<Case> {
+        let mut case = self.clone();
+        if copies == 1 {
+            return Some(case);
+        }
+        let phases = &mut case.workload.phases;
+        let start = phases.iter().position(PhaseSpec::is_fault).unwrap_or(0);
+        let end = phases.iter().rposition(|phase| !phase.is_settle())?;
+        let mut episodes = phases[start..=end].to_vec();
+        episodes.extend(phases[end].is_fault().then_some(PhaseSpec::healthy(SHORTEST)));
+        let length = episodes.iter().map(PhaseSpec::length).sum::<Duration>() * copies as u32;
+        phases.splice(start..start, vec![episodes; copies - 1].concat());
+        (length <= LONGEST_REPETITION && self.workload.faults().all(is_repeatable)).then_some(case)
+    }
+
+    pub fn without_faults(&self) -> Case {
+        let mut case = self.clone();
+        case.workload.phases.retain(|phase| !phase.is_fault());
+        without(&mut case.workload, &[]);
+        case
+    }
+
     #[cfg(test)]
     pub fn new(workload: WorkloadSpec, nodes: Vec<Name>) -> Case {
         Case { workload, nodes, stress: Vec::new(), has_command: false }
@@ -73,6 +98,13 @@ impl Case {
     pub fn steps(&self) -> usize {
         self.workload.phases.iter().filter(|phase| phase.is_fault()).count()
     }
+}
+
+/// Damage to data adds up: on a second node, it could make a correct cluster fail. The effect of a custom
+/// command is unknown.
+fn is_repeatable(fault: &FaultSpec) -> bool {
+    let damages = ["wipe", "flip", "truncate"].iter().any(|it| fault.options.value(it).is_some());
+    !damages && !fault.is_upgrade() && fault.fault != "run"
 }
 
 /// Makes a case smaller as long as `still_shows` says of the smaller one that it shows the same; it
@@ -156,7 +188,7 @@ fn aim_at_the_primary(phase: &mut PhaseSpec) {
 }
 
 /// What to try next, the greatest steps first: half of the faults, one fault, one of several at once,
-/// no added data, default settings, fewer nodes, shorter phases, fewer clients, fewer keys.
+/// default settings, fewer nodes, shorter phases. The load stays, because a lighter one hits a race less often.
 fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     let workload = &case.workload;
     let faults: Vec<usize> =
@@ -165,7 +197,7 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
     let mut add = |change: &dyn Fn(&mut Case)| {
         let mut candidate = case.clone();
         change(&mut candidate);
-        if candidate != *case {
+        if candidate != *case && !candidates.contains(&candidate) {
             candidates.push(candidate);
         }
     };
@@ -182,17 +214,12 @@ fn smaller(case: &Case, sizes: &[usize]) -> Vec<Case> {
             add(&|case| without_some(&mut case.workload.phases[number], faults.clone()));
         }
     }
-    add(&|case| case.workload.change_each(|it| it.data = Data::default()));
     (0..case.stress.len()).for_each(|setting| add(&|case| drop(case.stress.remove(setting))));
     for size in sizes.iter().filter(|size| **size < case.nodes.len()) {
         add(&|case| *case = with_nodes(case, *size));
     }
     let may_shorten = |phase: &&mut PhaseSpec| phase.is_fault() || !case.has_command;
     add(&|case| case.workload.phases.iter_mut().filter(may_shorten).for_each(halve));
-    if workload.clients > 0 {
-        add(&|case| case.workload.change_each(|it| it.clients = (it.clients / 2).max(1)));
-        add(&|case| case.workload.change_each(|it| it.keys = (it.keys / 2).max(1)));
-    }
     candidates
 }
 
@@ -274,6 +301,22 @@ mod tests {
     }
 
     #[test]
+    fn episodes_are_repeated_with_a_rest_unless_they_are_long_or_damage_data() {
+        let (rest, settle) =
+            (|| PhaseSpec::healthy(SHORTEST), || PhaseSpec::Settle { limit: SHORTEST });
+        let mut case = Case::of(&synthetic::consistent().plan);
+        case.workload.phases = vec![rest(), cut("n1"), settle()];
+        let twice = [rest(), cut("n1"), rest(), cut("n1"), settle()];
+        assert_eq!(case.repeated(2).unwrap().workload.phases, twice);
+        let longer = case.without_faults().repeated(2).unwrap();
+        assert_eq!(longer.workload.phases, [rest(), rest(), settle()]);
+        assert_eq!(case.repeated(30), None);
+        let wipe = crate::plan::search_space::parse_fault("kill: one, wipe: true").unwrap();
+        case.workload.phases[1] = PhaseSpec::of_faults([wipe], SHORTEST);
+        assert_eq!((case.repeated(2), case.repeated(1)), (None, Some(case)));
+    }
+
+    #[test]
     fn two_faults_of_twelve_are_found_to_matter() {
         let mut workload = synthetic::consistent().plan.workload;
         let healthy = PhaseSpec::healthy(Duration::from_secs(3));
@@ -298,7 +341,6 @@ mod tests {
         assert_eq!(found.steps(), 2);
         assert_eq!(found.nodes.join(" "), "n1 n2 n3");
         assert_eq!(found.workload.phases[0], PhaseSpec::healthy(SHORTEST));
-        assert_eq!((found.workload.clients, found.workload.keys), (1, 1));
         assert!(asked < 70, "{asked} runs");
     }
 

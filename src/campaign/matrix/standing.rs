@@ -7,6 +7,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{Audited, Pacelc, Row, UncutRun};
 use crate::analysis::{Status, Summary};
+use crate::campaign::rate::Rate;
 use crate::spec::{Behaviour, WEAK_VERDICTS};
 
 /// How a row came out. Another verdict outranks what is unknown, as everywhere.
@@ -88,6 +89,11 @@ impl Row {
     /// The runs that came to a verdict, oldest first.
     pub fn decided(&self) -> impl DoubleEndedIterator<Item = &Summary> {
         self.runs.iter().filter(|run| self.is_decided(run))
+    }
+
+    /// How many of the runs with a verdict had a violation.
+    pub(crate) fn violation_rate(&self) -> Rate {
+        self.decided().map(|run| !is_consistent(self.behaviour(run))).collect()
     }
 
     /// The runs that came to none, oldest first.

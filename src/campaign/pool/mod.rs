@@ -9,6 +9,7 @@
 mod capacity;
 mod usage;
 
+use std::ffi::OsString;
 use std::io::{BufRead, BufReader, Read};
 use std::process::Child;
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -107,6 +108,7 @@ pub struct Pool<'a> {
     scanner: Scanner,
     sampled: (Instant, Option<Reading>),
     free_memory: u64,
+    flags: Vec<OsString>,
 }
 
 impl<'a> Pool<'a> {
@@ -125,12 +127,19 @@ impl<'a> Pool<'a> {
             cpus,
             scanner: Scanner::default(),
             free_memory: 0,
+            flags: Vec::new(),
         }
     }
 
     /// No second run starts until a cluster has started and its cost is known.
     pub fn measuring_first(mut self) -> Pool<'a> {
         self.capacity.most_unmeasured = 1;
+        self
+    }
+
+    /// Passes these flags to every `child-run`.
+    pub fn with_flags(mut self, flags: Vec<OsString>) -> Pool<'a> {
+        self.flags = flags;
         self
     }
 
@@ -160,7 +169,7 @@ impl<'a> Pool<'a> {
 
     /// As [`start`](Pool::start). The bar disappears with its last handle.
     pub fn start_on(&mut self, bar: ProgressBar, number: usize, run: &ChildRun) {
-        let child = match run.command() {
+        let child = match run.command(&self.flags) {
             Ok(mut command) => self.interrupt.start(&mut command),
             Err(error) => Some(Err(error)),
         };

@@ -7,6 +7,7 @@ use clap::Args;
 
 use super::loading::registry;
 use super::recorded::{self, Kind};
+use super::repeat::MOST_TIMES;
 use super::{fault, refuse, unwritable};
 use crate::analysis::{Status, Workloads};
 use crate::campaign::bundle::issue::{self, ISSUE};
@@ -31,7 +32,8 @@ pub(crate) struct BundleArgs {
     output: PathBuf,
     /// How often to run the bundle and its control. With 0, nothing runs
     #[arg(long, default_value_t = 3, value_name = "N")]
-    runs: usize,
+    #[arg(value_parser = clap::value_parser!(u16).range(..=MOST_TIMES))]
+    runs: u16,
     /// A setting or a version with which the workload passes (repeatable) [default: the workload's `control`]
     #[arg(long, value_name = "NAME=VALUE|@VERSION")]
     control: Vec<String>,
@@ -207,7 +209,7 @@ fn write(
     let copy = create_unique(&results.join("bundle"))
         .and_then(std::path::absolute)
         .map_err(|error| anyhow!(unwritable(results, &error)))?;
-    let verification = Verification::measure(&bundle, &failure, *runs, &copy)?;
+    let verification = Verification::measure(&bundle, &failure, (*runs).into(), &copy)?;
     issue::add(&mut bundle, &run, workloads, verification)?;
     bundle.files.write(output)?;
     println!(

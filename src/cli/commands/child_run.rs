@@ -3,8 +3,9 @@
 //! It reads `plan.yaml` from standard input, and writes its [`Outcome`] to standard output and its progress
 //! to standard error, both as JSON. The parent has planned the run and asked for consent.
 
+use std::ffi::OsString;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 
@@ -14,6 +15,7 @@ use crate::campaign::child_runs::{Outcome, RunError};
 use crate::cli::CommandOptions;
 use crate::plan::plan_file;
 use crate::report::conclude::NoVerdict;
+use crate::spec::command::UserCommand;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 
@@ -21,8 +23,25 @@ use crate::support::exit::Exit;
 pub(crate) struct ChildRunArgs {
     #[arg(long, allow_hyphen_values = true)]
     results: PathBuf,
+    #[arg(long, allow_hyphen_values = true)]
+    data_dir: Option<PathBuf>,
+    /// Let the command inject faults
+    #[arg(long)]
+    accept_faults: bool,
+    #[arg(long)]
+    allow: Vec<String>,
     #[command(flatten)]
     command: CommandOptions,
+}
+
+/// The flags for what a plan does not contain.
+pub(super) fn flags(data_dir: Option<&Path>, accepts_faults: bool) -> Vec<OsString> {
+    let mut flags: Vec<OsString> =
+        accepts_faults.then(|| "--accept-faults".into()).into_iter().collect();
+    if let Some(directory) = data_dir {
+        flags.extend([OsString::from("--data-dir"), directory.into()]);
+    }
+    flags
 }
 
 pub(crate) fn execute(arguments: &ChildRunArgs) -> Exit {
@@ -33,11 +52,13 @@ pub(crate) fn execute(arguments: &ChildRunArgs) -> Exit {
     Exit::Valid
 }
 
-fn outcome(ChildRunArgs { results, command }: &ChildRunArgs) -> Outcome {
+fn outcome(
+    ChildRunArgs { results, data_dir, accept_faults, allow, command }: &ChildRunArgs,
+) -> Outcome {
     let text = io::read_to_string(io::stdin()).map_err(RunError::new)?;
     let mut plan = plan_file::parse("standard input", &text).map_err(RunError::new)?;
     // A stored command is never executed.
-    plan.command = command.given();
+    plan.command = command.given().map(|it| UserCommand { allow: allow.clone(), ..it });
     if plan.target.is_attached() {
         // Earlier runs may have restarted containers.
         again::find_nodes_again(&mut plan).map_err(RunError::new)?;
@@ -45,11 +66,14 @@ fn outcome(ChildRunArgs { results, command }: &ChildRunArgs) -> Outcome {
         consent::check(&plan, &runtime).map_err(RunError::new)?;
         consent::fit_to_cluster(&mut plan, &runtime).map_err(RunError::new)?;
     }
-    let resources = run::prepare(&mut plan, None).map_err(RunError::new)?;
+    let console = if *accept_faults { super::command::console(&mut plan) } else { Ok(None) };
+    let console = console.map_err(|_| RunError::new("cannot prepare the faults of `--allow`"))?;
+    let resources =
+        run::prepare(&mut plan, console.as_ref(), data_dir.as_deref()).map_err(RunError::new)?;
     let folder = RunFolder::for_run(results, &plan)
         .map_err(|error| RunError::new(unwritable(results, &error)))?;
     let settings = RunSettings { progress_json: true, ..RunSettings::new(results, false, 0) };
-    let concluded = run::record(plan, resources, &folder, &settings, None);
+    let concluded = run::record(plan, resources, &folder, &settings, console);
     concluded.map(|conclusion| conclusion.summary).map_err(|(_, why)| {
         let no_verdict = NoVerdict::of(&folder, &why);
         // The parent gets the reason in any case.

@@ -17,8 +17,7 @@ use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
 use crate::install::{for_this_host, is_satisfied};
 use crate::plan::{
-    Able, Mistakes, Registry, SectionMistake, load_recipe_needs, load_target_spec,
-    load_with_command,
+    Able, Mistakes, Planner, Registry, SectionMistake, load_recipe_needs, load_target_spec,
 };
 use crate::sandbox::MemoryGroups;
 use crate::spec::built_in::TARGETS;
@@ -59,6 +58,15 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
 
 /// The validated plan. Errors have been printed to standard error.
 pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planned, Exit> {
+    planned_by(&Planner::new(registry(), command::given(options)), request, options)
+}
+
+/// As [`planned_with`], for several plans from the same files. The planner has the command of `options`.
+pub(super) fn planned_by(
+    planner: &Planner,
+    request: &RunRequest,
+    options: &RunOptions,
+) -> Result<Planned, Exit> {
     let request = &mut request.clone();
     options.overrides().apply(request);
     request.tolerance = Tolerance { assume: options.assume, ..options.diverges.tolerance() };
@@ -78,8 +86,7 @@ pub fn planned_with(request: &RunRequest, options: &RunOptions) -> Result<Planne
             "`{name}` is a target, not a workload. Try `register --target {name}`"
         )));
     }
-    let plan =
-        with_registry(|registry| load_with_command(request, registry, command::given(options)))?;
+    let plan = with_registry(|_| planner.plan(request))?;
     Ok(Planned { plan, cut_before: Vec::new() })
 }
 

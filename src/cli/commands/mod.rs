@@ -34,6 +34,7 @@ pub mod plan;
 pub(super) mod prune;
 mod recorded;
 pub mod reference_node;
+pub(super) mod repeat;
 pub mod report;
 pub mod run;
 pub mod schema;

@@ -53,7 +53,7 @@ impl<'a> RunSettings<'a> {
         }
     }
 
-    fn of(arguments: &'a RunArguments, verbose: u8) -> Self {
+    pub fn of(arguments: &'a RunArguments, verbose: u8) -> Self {
         let RunArguments { ref results, yes, json, progress_json, cuts_per_year, .. } = *arguments;
         RunSettings { results, data_dir: None, yes, json, progress_json, cuts_per_year, verbose }
     }
@@ -96,34 +96,12 @@ pub(crate) fn test(
 
 /// Records and judges a planned run. A `console` accepts faults from the user or from the command.
 pub(super) fn play(
-    Planned { mut plan, cut_before }: Planned,
+    Planned { plan, cut_before }: Planned,
     settings: &RunSettings,
     purpose: Purpose,
     console: Option<Console>,
 ) -> Result<Conclusion, Exit> {
-    let mut resources = prepare(&mut plan, console.as_ref()).map_err(refuse)?;
-    if let Some(parent) = settings.data_dir {
-        resources.data = Some(data_directory(parent, &plan).map_err(refuse)?);
-    }
-    let is_interactive = console.as_ref().is_some_and(Console::is_interactive);
-    super::outlook::say_changes(&plan.all_changes());
-    let outlook = || [outlook(&plan), super::capacity::estimate(&plan, settings.results)].concat();
-    for told in if is_interactive { target_warnings(&plan.target) } else { outlook() } {
-        screen::say(format!("splitbrain: {told}"));
-    }
-    let faults = match &console {
-        Some(_) if is_interactive => Faults::Interactive,
-        Some(_) => Faults::PlannedOrInjected,
-        None => Faults::Planned,
-    };
-    let mut prepared = Console::prepared(console.as_ref(), &plan);
-    consent::ask(&mut prepared, faults, settings.yes)?;
-    if plan.request.target.attaches() || plan.target.has_pods() {
-        attach::preflight(&prepared).map_err(refuse)?;
-    }
-    // The survey has completed the plan. The last phase of `prepared` may hold the faults of `--allow`.
-    prepared.workload.phases.truncate(plan.workload.phases.len());
-    let plan = prepared;
+    let (plan, resources) = approve(plan, console.as_ref(), settings)?;
     let folder = RunFolder::for_run(settings.results, &plan)
         .map_err(|error| refuse(unwritable(settings.results, &error)))?;
     if purpose != Purpose::Test {
@@ -151,6 +129,34 @@ pub(super) fn play(
     Ok(conclusion)
 }
 
+/// Checks the host, prints the warnings, and asks for consent on an existing cluster.
+pub(super) fn approve(
+    mut plan: RunSpec,
+    console: Option<&Console>,
+    settings: &RunSettings,
+) -> Result<(RunSpec, Resources), Exit> {
+    let resources = prepare(&mut plan, console, settings.data_dir).map_err(refuse)?;
+    let is_interactive = console.is_some_and(Console::is_interactive);
+    super::outlook::say_changes(&plan.all_changes());
+    let outlook = || [outlook(&plan), super::capacity::estimate(&plan, settings.results)].concat();
+    for told in if is_interactive { target_warnings(&plan.target) } else { outlook() } {
+        screen::say(format!("splitbrain: {told}"));
+    }
+    let faults = match console {
+        Some(_) if is_interactive => Faults::Interactive,
+        Some(_) => Faults::PlannedOrInjected,
+        None => Faults::Planned,
+    };
+    let mut prepared = Console::prepared(console, &plan);
+    consent::ask(&mut prepared, faults, settings.yes)?;
+    if plan.request.target.attaches() || plan.target.has_pods() {
+        attach::preflight(&prepared).map_err(refuse)?;
+    }
+    // The survey has completed the plan. The last phase of `prepared` may hold the faults of `--allow`.
+    prepared.workload.phases.truncate(plan.workload.phases.len());
+    Ok((prepared, resources))
+}
+
 /// What a run needs from outside its sandbox.
 pub(super) struct Resources {
     expanded: Expanded,
@@ -169,12 +175,17 @@ fn data_directory(parent: &Path, plan: &RunSpec) -> Result<DataDirectory, String
 }
 
 /// Pins the images, and checks that this host can run the plan.
-pub(super) fn prepare(plan: &mut RunSpec, console: Option<&Console>) -> Result<Resources, String> {
+pub(super) fn prepare(
+    plan: &mut RunSpec,
+    console: Option<&Console>,
+    data_dir: Option<&Path>,
+) -> Result<Resources, String> {
     images::prepare(&mut plan.target)?;
     let expanded = Expanded::of(&plan.target)?;
     programs_present(&plan.target, &plan.request.target)?;
     let memory = faults_possible(&Console::prepared(console, plan))?;
-    Ok(Resources { expanded, memory, data: None })
+    let data = data_dir.map(|parent| data_directory(parent, plan)).transpose()?;
+    Ok(Resources { expanded, memory, data })
 }
 
 /// Records and judges the run in `folder`. The error has the exit code and the reason for no verdict.

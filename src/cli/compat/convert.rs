@@ -89,7 +89,12 @@ fn basic(BasicCommand { command, options, hunt: hunt_options }: BasicCommand) ->
     match command {
         Command::Run(run) => CommandArgs::Run(WithTarget {
             target: target_args(&run.plan.target, &run.plan.set, &options.source),
-            arguments: RunArgs { run, options, requests: Default::default() },
+            arguments: RunArgs {
+                run,
+                options,
+                requests: Default::default(),
+                repeat: Default::default(),
+            },
         }),
         Command::Plan(plan) => CommandArgs::Plan(WithTarget {
             target: target_args(&plan.target, &plan.set, &options.source),

@@ -393,7 +393,7 @@
     - { words: client vus u thread worker c, means: --concurrency }
     - { words: rps qps throughput, means: --rate }
     - { words: test-count iteration repeat run, means: --times }
-    - { words: test-count iteration repeat, means: --fault, advice: use `splitbrain hunt` for many runs with different seeds }
+    - { words: test-count iteration repeat, means: --fault, advice: use `splitbrain run --times N` for many runs with different seeds }
     - { words: consistency-model checker check, means: --model }
     - { words: consistency-model checker check model, means: --fault, advice: use `check` in a workload file }
     - { words: threshold assert availability, means: --expect }

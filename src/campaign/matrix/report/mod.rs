@@ -232,6 +232,15 @@ fn remark(row: &Row) -> String {
     {
         remarks.push(last.trim().trim_end_matches('.').to_string());
     }
+    let rate = row.violation_rate();
+    if rate.repeats().is_some() && (!rate.is_reliable() || row.standing == Standing::Another) {
+        remarks.push(format!(
+            "a violation in {} of {} runs. {}",
+            rate.failed,
+            rate.runs,
+            rate.advice()
+        ));
+    }
     remarks.join("; ")
 }
 

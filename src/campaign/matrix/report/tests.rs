@@ -155,6 +155,14 @@ fn what_a_broker_kept_stands_among_the_verdicts() {
 }
 
 #[test]
+fn a_violation_that_only_some_runs_show_gets_its_number_of_repeats() {
+    let remark = |runs: &[Kind]| remark(&row(&[], &[Kind::CP, Kind::Neither], runs));
+    let mixed = remark(&[Kind::Neither, Kind::CP, Kind::Neither]);
+    assert!(mixed.contains("in 2 of 3 runs") && mixed.contains("`--times 32`"), "{mixed}");
+    assert_eq!(remark(&[Kind::CP; 3]) + &remark(&[Kind::Neither; 3]), "");
+}
+
+#[test]
 fn the_markdown_omits_unmeasured_rows_and_escapes_the_others() {
     let measured = row(&[("read", "<a>|b")], &[Kind::AP], &[Kind::AP]);
     let partly = system("partly", &[Kind::CP], vec![row(&[], &[Kind::CP], &[]), measured]);

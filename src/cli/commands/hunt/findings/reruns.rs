@@ -1,0 +1,184 @@
+//! The runs that shrink the findings and measure their rates.
+
+use std::io;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use super::{Finding, Findings, failures};
+use crate::analysis::Status;
+use crate::campaign::child_runs::{ChildRun, Outcome};
+use crate::campaign::control::Stop;
+use crate::campaign::hunt::{Case, Failure, Rate, Record, Stage, Trials, around, minimise};
+use crate::campaign::pool::{Event, Pool};
+use crate::spec::RunSpec;
+use crate::store::RunFolder;
+use crate::support::text;
+
+/// The least time for shrinking one finding.
+const LEAST_TIME: Duration = Duration::from_secs(60);
+/// The first measurement has this many runs even if the time is up.
+const LEAST_MEASURED: usize = 3;
+/// A command that does not fail reliably is run this often without faults, to detect a flaky test.
+const CONTROL_RUNS: usize = 4;
+
+impl<'a> Findings<'a> {
+    /// Shrinks all findings, which share the time. A finding whose command turns out to fail without
+    /// faults is withdrawn. Returns why it stopped early, if it did.
+    pub fn shrink(
+        &mut self,
+        time: Duration,
+        record: &Record,
+        pool: &mut Pool<'a>,
+    ) -> io::Result<Option<Stop>> {
+        let end = Instant::now() + time;
+        for position in 0..self.all.len() {
+            let (now, left) = (Instant::now(), (self.all.len() - position) as u32);
+            let time = (end.saturating_duration_since(now) / left).max(LEAST_TIME);
+            let Finding { case, times, failure, .. } = &self.all[position];
+            let (whole, first) = (case.clone(), around(case, times, &failure.during));
+            let sizes = self.clusters.sizes();
+            let mut reruns = Reruns {
+                findings: self,
+                pool: &mut *pool,
+                position,
+                record,
+                shrink_until: now + time * 2 / 3,
+                measure_until: now + time,
+                evidence: Vec::new(),
+                least_measured: LEAST_MEASURED,
+                runs: 0,
+                end: Ok(None),
+            };
+            minimise(&whole, first, &sizes, &mut reruns);
+            reruns.rule_out_flaky_command();
+            let Some(stop) = reruns.end? else { continue };
+            if let Stop::CommandFails(_) = stop {
+                self.all.remove(position);
+                self.store(record.clone())?;
+            }
+            return Ok(Some(stop));
+        }
+        Ok(None)
+    }
+}
+
+/// Runs the smaller cases of one finding.
+struct Reruns<'a, 'b> {
+    findings: &'a mut Findings<'b>,
+    pool: &'a mut Pool<'b>,
+    position: usize,
+    record: &'a Record,
+    shrink_until: Instant,
+    measure_until: Instant,
+    /// The counterexample of each case that failed.
+    evidence: Vec<(Case, Failure)>,
+    /// The least runs of the next measurement.
+    least_measured: usize,
+    /// Those that have started. Each has its own seed, as in `run --times`.
+    runs: u64,
+    /// Anything but `Ok(None)` ends the shrinking.
+    end: io::Result<Option<Stop>>,
+}
+
+impl Reruns<'_, '_> {
+    /// `None` if the target rejects the case.
+    fn child(&self, case: &Case) -> Option<ChildRun> {
+        let finding = &self.findings.all[self.position];
+        let seed = finding.seed.wrapping_add(self.runs);
+        let plan = self.findings.clusters.plan(case, "smaller", seed).ok()?;
+        let faults = text::count(case.workload.faults().count(), "fault", "faults");
+        Some(ChildRun {
+            name: format!("{faults}, run {}", self.runs),
+            plan: RunSpec { fail_fast: self.findings.fails_fast(finding), ..plan },
+            results: self.findings.directory.path().to_path_buf(),
+        })
+    }
+
+    /// Whether the run failed in the same way. `None` if it shows that the command needs no fault.
+    fn has_failed(&mut self, case: &Case, failure: &Failure, outcome: &Outcome) -> Option<bool> {
+        let same = outcome.as_ref().ok().and_then(|summary| {
+            let run = RunFolder::open(Path::new(&summary.scope.folder)).ok()?;
+            // The data of the first failure is enough. An error means that none was kept.
+            let _ = run.remove_data();
+            let all = failures(summary, &run, self.record.asked.keep_going).ok()?;
+            all.into_iter().find(|it| failure.is_repeated_by(it))
+        });
+        let exit = same.as_ref().and_then(|failure| failure.command.as_ref());
+        if let Some(exit) = exit.filter(|exit| exit.precedes_faults) {
+            self.end = Ok(Some(Stop::CommandFails(exit.clone())));
+            return None;
+        }
+        // This run began on a working cluster, so it counts even if the next one cannot.
+        let status = outcome.as_ref().ok().and_then(|it| Some(it.outcome.as_ref()?.status));
+        if status != Some(Status::Pass) && self.goes_on() {
+            self.end = Ok(self.pool.bars().suspend(|| self.findings.controls.recovered()).err());
+        }
+        let has_failed = same.is_some();
+        self.evidence.extend(same.map(|failure| (case.clone(), failure)));
+        Some(has_failed)
+    }
+
+    fn goes_on(&self) -> bool {
+        matches!(self.end, Ok(None))
+    }
+
+    /// Runs a case while `has_more` accepts the number of runs that have started, as many at a time as fit.
+    fn play(&mut self, case: &Case, stage: Stage, has_more: impl Fn(usize) -> bool) -> Rate {
+        let failure = self.findings.all[self.position].failure.clone();
+        let (mut rate, mut started, mut is_open) = (Rate::default(), 0, true);
+        while let Some(event) = self.pool.next(is_open && self.goes_on() && has_more(started)) {
+            match event {
+                Event::Room => {
+                    (started, self.runs) = (started + 1, self.runs + 1);
+                    match self.child(case) {
+                        Some(run) => self.pool.start(started, &run),
+                        None => rate.record(false),
+                    }
+                }
+                Event::Ended(_, finished) if !finished.was_stopped => {
+                    let has_failed = self.has_failed(case, &failure, &finished.outcome);
+                    has_failed.into_iter().for_each(|it| rate.record(it));
+                }
+                Event::Ended(..) | Event::Suspects(..) => {}
+            }
+            if stage == Stage::Shrink && rate.failed < rate.runs {
+                is_open = false;
+                self.pool.cancel();
+            }
+        }
+        rate
+    }
+
+    fn rule_out_flaky_command(&mut self) {
+        let Finding { failure, case, rate, .. } = &self.findings.all[self.position];
+        if failure.command.is_some() && !rate.is_reliable() {
+            self.play(&case.without_faults(), Stage::Measure, |started| started < CONTROL_RUNS);
+        }
+    }
+}
+
+impl Trials for Reruns<'_, '_> {
+    fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate> {
+        let (until, least) = match stage {
+            Stage::Shrink => (self.shrink_until, 0),
+            Stage::Measure => (self.measure_until, std::mem::take(&mut self.least_measured)),
+        };
+        let has_more =
+            |started| started < least || started < stage.runs() && Instant::now() < until;
+        let rate = self.play(case, stage, has_more);
+        let is_withdrawn = matches!(self.end, Ok(Some(Stop::CommandFails(_))));
+        (rate.runs > 0 && !is_withdrawn).then_some(rate)
+    }
+
+    fn keep(&mut self, case: &Case, rate: Rate) {
+        let finding = &mut self.findings.all[self.position];
+        self.evidence.insert(0, (finding.case.clone(), finding.failure.clone()));
+        if let Some((_, evidence)) = self.evidence.iter().rfind(|(failed, _)| failed == case) {
+            finding.failure.clone_from(evidence);
+        }
+        (finding.case, finding.rate) = (case.clone(), rate);
+        if let Err(error) = self.findings.store(self.record.clone()) {
+            self.end = Err(error);
+        }
+    }
+}

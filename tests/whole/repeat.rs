@@ -1,0 +1,64 @@
+//! `run --times`, and the replay that a hunt prints.
+
+use serde_json::{Value, json};
+
+use crate::scene::{Scene, text};
+use crate::support::splitbrain;
+
+const WORKLOAD: &str = "
+target: reference
+set: { mode: single }
+type: register
+keys: 2
+clients: 2
+rate: 50/s
+phases: [healthy: 2s]
+check: [linearizable]
+";
+
+/// Returns the standard output.
+#[track_caller]
+fn run(scene: &Scene, line: &str, exit: i32) -> String {
+    scene.file("w.yaml", WORKLOAD);
+    let output = splitbrain().args(line.split(' ')).current_dir(scene.path()).output().unwrap();
+    assert_eq!(output.status.code(), Some(exit), "{line}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn each_run_has_its_own_seed_and_the_failures_are_counted() {
+    let line = "run w.yaml --set bug=stale-cache --seed 7 --times 2 --at-once 2 --json";
+    let batch: Value = serde_json::from_str(&run(&Scene::new(), line, 1)).unwrap();
+    assert_eq!(batch["outcome"], json!({ "status": "fail", "headline": "2 of 2 runs failed" }));
+    assert_eq!([&batch["runs"][0]["seed"], &batch["runs"][1]["seed"]], [7, 8]);
+}
+
+#[test]
+fn invalid_flags_start_nothing() {
+    let scene = Scene::new();
+    for flags in ["--times 0", "--at-once 2", "--times 2 --show-requests", "--times 2 --set a=b"] {
+        run(&scene, &format!("run w.yaml {flags}"), 254);
+    }
+    assert!(!scene.results().exists());
+}
+
+#[test]
+fn a_cluster_that_does_not_start_ends_the_repeats() {
+    let scene = Scene::new();
+    scene.file("t.yaml", "extends: reference\nstart: exit 3");
+    let printed = run(&scene, "run w.yaml --target t.yaml --times 9 --at-once 1", 255);
+    assert!(printed.ends_with("0 of 9 runs passed, 3 unknown, 6 not completed\n"), "{printed}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn the_replay_of_a_hunt_keeps_its_load_and_fails_until_the_bug_is_fixed() {
+    let scene = Scene::new();
+    let printed = run(&scene, "hunt w.yaml --set bug=stale-cache --for 1s", 1);
+    let replay = printed.lines().find(|line| line.starts_with("reproduce")).expect(&printed);
+    let (_, replay) = replay.split_once("splitbrain ").unwrap();
+    let found = text(&scene.results().join("hunt/found.yaml"));
+    assert!(found.contains("clients: 2") && found.contains("keys: 2"), "{found}");
+    assert!(run(&scene, replay, 1).contains("runs failed"));
+    assert!(run(&scene, &format!("{replay} --set bug=none"), 0).contains("runs passed"));
+}
