@@ -54,7 +54,7 @@ fn a_cluster_that_does_not_start_ends_the_repeats() {
 #[ignore = "long: make test-all"]
 fn the_replay_of_a_hunt_keeps_its_load_and_fails_until_the_bug_is_fixed() {
     let scene = Scene::new();
-    let printed = run(&scene, "hunt w.yaml --set bug=stale-cache --for 1s", 1);
+    let printed = run(&scene, "hunt w.yaml -t reference --set bug=stale-cache --for 1s", 1);
     let replay = printed.lines().find(|line| line.starts_with("reproduce")).expect(&printed);
     let (_, replay) = replay.split_once("splitbrain ").unwrap();
     let found = text(&scene.results().join("hunt/found.yaml"));
