@@ -231,6 +231,8 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
     let limit = headroom.bytes.saturating_sub(BASE_MEMORY) / MEMORY_PER_HISTORY_BYTE;
     let (mut reading, is_whole) = check::read_start(&path, limit)
         .map_err(|error| anyhow::anyhow!("{}: {error}", path.display()))?;
+    // Spare capacity counts towards `ulimit -d`.
+    reading.history.operations.shrink_to_fit();
     for error in reading.history.operations.iter_mut().filter_map(|it| it.error.as_mut()) {
         *error = tagged(error).into();
     }

@@ -208,7 +208,7 @@ impl Record<'_> {
         let text = clauses.reduce(|all, it| format!("{all}; {it}"));
         let time = served.iter().map(|it| end(it)).max().or(sent.last().map(|it| it.invoke));
         let text = match (text, &self.run.diagnosis.command) {
-            (Some(text), _) => format!("since {} s, {text}", seconds::format(from, 1)),
+            (Some(text), _) => format!("since {}, {text}", seconds::instant(from, 1)),
             (None, Some(_)) => "the command was the only client".into(),
             (None, None) => "no client sent a request".into(),
         };

@@ -99,7 +99,7 @@ impl Downtimes {
             false => format!("{} served no {}", record.list(&outage.nodes), parts.join(" and no ")),
         };
         if outage.from + LAG < fault.commanded {
-            text += &format!(", since {} s", seconds::format(outage.from, 1));
+            text += &format!(", since {}", seconds::instant(outage.from, 1));
         }
         let has_failover = record.election_after(fault).is_some_and(|it| it.from <= fault.ended);
         if record.touches_leader(fault) && !fault.is_brief() && !has_failover {
