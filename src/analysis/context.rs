@@ -13,10 +13,11 @@ use super::checks::{CheckDef, Role, available};
 use super::evidence::Gaps;
 use super::replicas::{self, Events, Replicas};
 use super::{ClusterOutcome, CommandRun, Recorded, cap, recovery, window};
-use crate::store::RunFolder;
 use crate::store::exits::Exits;
 use crate::store::node_logs::Logs;
 use crate::store::recovery::Recovery;
+use crate::store::rounds::{OldKeyReads, RoundRecord};
+use crate::store::{OLD_KEYS, ROUND, RunFolder};
 
 /// How many steps the check of a key may take. Our workloads write unique values, which takes no
 /// search.
@@ -30,11 +31,16 @@ pub(crate) struct Processes {
     pub recovery: Result<Option<Recovery>, recovery::Incomplete>,
     pub command: Option<CommandRun>,
     pub cluster: Option<ClusterOutcome>,
+    /// `None` unless this is a round that has to read the keys of earlier ones.
+    pub old_keys: Option<std::io::Result<OldKeyReads>>,
 }
 
 impl Processes {
     pub(super) fn read(folder: &RunFolder, recorded: &Recorded) -> anyhow::Result<Processes> {
+        let round: RoundRecord = folder.read_json_or_default(ROUND).context(ROUND)?;
+        let has_old_keys = round.number > 1 && recorded.plan.why_no_old_keys().is_none();
         Ok(Processes {
+            old_keys: has_old_keys.then(|| folder.read_json(OLD_KEYS)),
             exits: match &recorded.process_facts[..] {
                 [] => folder.exits().context("exits.json")?,
                 facts => super::exits::judge(facts),

@@ -18,7 +18,7 @@ use crate::faults::FaultRecord;
 use crate::spec::{WorkloadSpec, fail_fast};
 use crate::store::Ending;
 use crate::support::{bytes, text};
-use crate::workload::final_reads::settle_start;
+use crate::workload::final_reads::{SETTLED_MARK, settle_start};
 use crate::workload::{first_reads, is_read_only_transaction};
 
 /// Fewer responses are no evidence.
@@ -75,6 +75,8 @@ pub struct Gaps {
     work: Option<String>,
     /// Whether `--fail-fast`, an interrupt or a lack of memory left out the rest of the schedule.
     was_stopped: bool,
+    /// Whether the final reads completed nevertheless, so that the checks hold for the shorter run.
+    pub is_settled: bool,
 }
 
 impl Gaps {
@@ -83,7 +85,14 @@ impl Gaps {
         let work = missing_work(checks, &plan.workload, &reading.history, faults);
         let was_stopped = recorded.memory_shortage.is_some()
             || matches!(recorded.record.ending, Some(Ending::Interrupted));
-        Gaps { incomplete: incomplete(recorded), work: work.map(|it| it.summary), was_stopped }
+        let is_settled = !reading.has_gaps()
+            && reading.history.nemesis.iter().any(|it| it.f.as_str() == SETTLED_MARK);
+        Gaps {
+            is_settled,
+            incomplete: incomplete(recorded),
+            work: work.map(|it| it.summary),
+            was_stopped,
+        }
     }
 
     /// The likeliest cause of the others.
@@ -94,8 +103,10 @@ impl Gaps {
     /// Makes a finding of this check unknown if a gap concerns it. All checks that rely on the clients read
     /// the same history, so work that one of them misses concerns them all.
     pub(super) fn weaken(&self, check: &CheckDef, mut finding: Finding) -> Finding {
-        let incomplete =
-            self.incomplete.as_deref().filter(|_| Evidence::CompleteRun.is_required(&[check]));
+        let incomplete = self.incomplete.as_deref().filter(|_| {
+            Evidence::CompleteRun.is_required(&[check])
+                && (!self.is_settled || check.role == super::Role::Command)
+        });
         // A check's own reason would only describe the missing final reads.
         if let (Validity::Unknown { reason }, Some(ending), true) =
             (&mut finding.validity, incomplete, self.was_stopped)

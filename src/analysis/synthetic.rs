@@ -123,6 +123,7 @@ pub(crate) fn in_context<T>(
     let directory = tempfile::tempdir().unwrap();
     let logs = crate::store::node_logs::tests::open(directory.path());
     let processes = Processes {
+        old_keys: None,
         cluster: None,
         exits: Default::default(),
         logs,

@@ -89,7 +89,7 @@ fn cost(recorded: &Recorded, judged: &Judged) -> Option<Cost> {
 }
 
 /// A path as somebody would type it who is where the command was given.
-fn from_here(path: &Path) -> &Path {
+pub(crate) fn from_here(path: &Path) -> &Path {
     let here = std::env::current_dir().unwrap_or_default();
     let relative = path.strip_prefix(here).unwrap_or(path);
     if relative.as_os_str().is_empty() { Path::new(".") } else { relative }

@@ -14,6 +14,10 @@ pub(crate) struct Workloads(pub Vec<(RunData, Summary)>);
 impl Workloads {
     /// Judges each of the [views](RunSpec::views) of the run in `folder` as a run of its own.
     pub fn judge(folder: &RunFolder, views: Vec<RunSpec>) -> anyhow::Result<Workloads> {
+        anyhow::ensure!(
+            views.iter().all(|it| it.decisions.soak.is_none()),
+            "the run has rounds. Select one as DIR/rounds/NUMBER"
+        );
         // If any rate was lowered, only the stored plan repeats the run.
         let lowered = views.iter().find(|view| view.lowered_rate().is_some());
         let command = lowered.map(|view| view.again(folder.path()));

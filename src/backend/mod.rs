@@ -64,6 +64,9 @@ pub(crate) trait Backend {
         None
     }
 
+    /// Reports the exits that the backend does not observe as they happen.
+    async fn end_round(&mut self, _clock: Clock) {}
+
     /// Stops or releases the cluster. `is_judged` is false after a harness error.
     async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault>;
 }
@@ -71,6 +74,7 @@ pub(crate) trait Backend {
 pub(crate) type Enter = Box<dyn FnOnce() -> Result<(), String> + Send>;
 
 /// What a session applies faults through.
+#[derive(Clone)]
 pub(crate) struct Handles {
     pub capabilities: Capabilities,
     pub nemesis: Arc<dyn Partitioner>,

@@ -79,6 +79,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::ReferenceAdmin(arguments) => commands::reference_node::admin(&arguments),
         CommandArgs::Maelstrom(arguments) => commands::reference_node::serve_maelstrom(arguments),
         CommandArgs::Disk { folder, behind } => commands::disk::serve(&folder, &behind),
+        CommandArgs::JudgeRound { run, number } => commands::judge_round::execute(&run, number),
         CommandArgs::Clock => commands::clock::clock(),
         CommandArgs::TakeMemory { bytes } => commands::memory::take(bytes),
         CommandArgs::Unmark { ports } => commands::heal::unmark(&ports),

@@ -41,7 +41,10 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
         "Kubernetes",
         &["kube", "context", "namespace", "container", "operator", "agent-image", "allow-delete"],
     ),
-    ("Schedule", &["fault", "time", "allow", "max-partition", "seed", "only", "exclude"]),
+    (
+        "Schedule",
+        &["fault", "time", "soak", "round", "allow", "max-partition", "seed", "only", "exclude"],
+    ),
     ("Search", &["for", "keep-going", "no-shrink"]),
     (
         "Clients",

@@ -150,6 +150,9 @@ pub(crate) enum CommandArgs {
     /// Run the plan on standard input for `audit`, `hunt`, `matrix` or `demo`
     #[command(hide = true)]
     ChildRun(ChildRunArgs),
+    /// Judge a round of a run with `--soak`
+    #[command(hide = true)]
+    JudgeRound { run: PathBuf, number: usize },
     /// Run one node of the reference cluster
     #[command(hide = true)]
     ReferenceNode(reference::Arguments),

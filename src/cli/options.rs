@@ -66,6 +66,12 @@ pub struct RunOptions {
     pub latency: Option<String>,
     #[command(flatten)]
     pub(crate) overrides: OverrideOptions,
+    /// Repeat the schedule on one cluster for this long, in rounds that are judged while the run continues
+    #[arg(long, value_name = "DURATION", value_parser = timeout, conflicts_with = "for_hunt")]
+    pub(crate) soak: Option<Duration>,
+    /// End each round in its first healthy phase after this time [default: 5m, or 250,000 operations]
+    #[arg(long, value_name = "DURATION", value_parser = timeout, requires = "soak")]
+    pub(crate) round: Option<Duration>,
     /// Excuse what this verdict implies (AP, mixed or neither), without requiring it
     #[arg(long, value_name = "VERDICT")]
     pub(crate) assume: Option<Assumed>,
@@ -155,8 +161,14 @@ pub struct CommandOptions {
 
 impl RunOptions {
     pub(crate) fn overrides(&self) -> OverrideOptions {
-        let workload =
-            Overrides { latency: self.latency.clone(), ..self.overrides.workload.clone() };
+        let [soak, round] =
+            [self.soak, self.round].map(|it| it.map(crate::support::duration::format));
+        let workload = Overrides {
+            soak,
+            round,
+            latency: self.latency.clone(),
+            ..self.overrides.workload.clone()
+        };
         OverrideOptions { node_count: self.node_count, workload }
     }
 }

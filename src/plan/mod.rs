@@ -26,6 +26,7 @@ mod load;
 mod output;
 mod registry;
 mod rules;
+pub(crate) mod soak;
 mod target;
 #[cfg(test)]
 mod tests;

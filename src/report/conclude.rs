@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::soak;
 use crate::analysis::requests::Retries;
 use crate::analysis::story::Story;
 use crate::analysis::{ClusterOutcome, Overlaps, RunData, Status, Summary, Workloads, changes};
@@ -25,6 +26,8 @@ pub struct Conclusion {
     pub summary: Summary,
     /// Why files are missing from the directory, if any are.
     pub unwritten: Option<anyhow::Error>,
+    /// Of a run with rounds. `workloads` are then those of its decisive round.
+    pub soak: Option<soak::Overview>,
 }
 
 /// Checks what the folder holds, and writes findings, verdict and reports into it. The plan is that of
@@ -42,6 +45,9 @@ pub fn conclude_views(
     node_data: Option<NodeData>,
 ) -> anyhow::Result<Conclusion> {
     memory::exit_when_exhausted(Exit::HarnessFault);
+    if views[0].decisions.soak.is_some() {
+        return soak::conclude(folder, views, node_data);
+    }
     let mut all = Workloads::judge(folder, views)?;
     let outcome = all.outcome();
     if let Some(node_data) = node_data.filter(|_| outcome.status == Status::Fail) {
@@ -51,7 +57,7 @@ pub fn conclude_views(
         }
     }
     let mut conclusion =
-        Conclusion { summary: all.summary(folder), workloads: all, unwritten: None };
+        Conclusion { summary: all.summary(folder), workloads: all, unwritten: None, soak: None };
     if let Err(error) = write_all(folder, &conclusion) {
         say(format!(
             "splitbrain: the reports could not be written to {}: {error:#}. Fix that or move the directory, \
@@ -113,6 +119,8 @@ struct SummaryFile<'a, R> {
     requests_truncated: bool,
     story: &'a Story,
     #[serde(skip_serializing_if = "Option::is_none")]
+    soak: Option<soak::Totals<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<&'a ClusterOutcome>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     workloads: BTreeMap<&'a str, SummaryFile<'a, R>>,
@@ -130,6 +138,7 @@ fn summary_file<'a>(data: &'a RunData, summary: &'a Summary) -> SummaryFile<'a, 
         story: &data.diagnosis.story,
         cluster: data.diagnosis.cluster.as_ref(),
         workloads: BTreeMap::new(),
+        soak: None,
     }
 }
 
@@ -141,6 +150,7 @@ impl Conclusion {
         });
         SummaryFile {
             workloads: workloads.collect(),
+            soak: self.soak.as_ref().map(soak::Overview::totals),
             changes: self.workloads.changes(),
             ..summary_file(self.workloads.worst(), &self.summary)
         }
@@ -148,7 +158,7 @@ impl Conclusion {
 
     /// Missing files are a harness error, unless a violation was found.
     pub fn exit(&self) -> Exit {
-        match self.workloads.worst().outcome.status {
+        match self.soak.as_ref().map_or(&self.workloads.worst().outcome, |it| &it.outcome).status {
             Status::Pass | Status::Unknown if self.unwritten.is_some() => Exit::HarnessFault,
             status => status.into(),
         }

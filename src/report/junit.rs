@@ -56,7 +56,10 @@ pub(crate) fn no_verdict(
     document([with_cases(suite, [TestCase::new("verdict", status)])])
 }
 
-fn with_cases(mut suite: TestSuite, cases: impl IntoIterator<Item = TestCase>) -> TestSuite {
+pub(super) fn with_cases(
+    mut suite: TestSuite,
+    cases: impl IntoIterator<Item = TestCase>,
+) -> TestSuite {
     let name = suite.name.clone();
     suite.add_test_cases(cases.into_iter().map(|mut case| {
         case.set_classname(name.clone());

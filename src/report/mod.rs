@@ -45,6 +45,7 @@ pub mod regions;
 pub(crate) mod replicas;
 mod requests;
 mod sample;
+pub(crate) mod soak;
 pub(crate) mod sparkline;
 mod spread;
 mod tables;

@@ -160,7 +160,7 @@ pub(crate) fn status_lines(
 }
 
 /// The title, and each step beside its time.
-fn story(story: &Story, screen: Screen) -> Vec<String> {
+pub(super) fn story(story: &Story, screen: Screen) -> Vec<String> {
     let times = story.times();
     let Some(width) = times.iter().map(String::len).max() else { return Vec::new() };
     let title = paragraph("", &story.title(), 2, screen).into_iter().map(|line| screen.bold(&line));

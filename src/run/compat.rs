@@ -28,5 +28,6 @@ pub async fn run(
 ) -> Result<Ending, HarnessFault> {
     let plan: RunSpec = plan.into();
     let expanded = Expanded::of(&plan.target).map_err(HarnessFault::Sandbox)?;
-    run_with(inside, &plan, &expanded, folder, progress, stop, None).await
+    let signals = super::Signals { interrupt: stop.clone(), terminate: stop };
+    run_with(inside, &plan, &expanded, folder, progress, signals, None).await
 }

@@ -57,6 +57,6 @@ impl Run<'_> {
             }
             sleep(PAUSE).await;
         }
-        self.folder.write_json(CLUSTER, &health).map_err(HarnessFault::unwritten)
+        self.root.write_json(CLUSTER, &health).map_err(HarnessFault::unwritten)
     }
 }

@@ -19,12 +19,14 @@ mod live;
 mod log_follower;
 pub(crate) mod masking;
 mod network;
+mod play;
 
 pub mod record;
 pub(crate) mod recording;
 mod recovery;
 mod reported_roles;
 mod request_log;
+mod rounds;
 #[cfg(test)]
 mod sabotage;
 mod schedule;
@@ -54,29 +56,21 @@ use crate::backend::cluster::references::Expanded;
 use crate::backend::sweeper::{ClusterState, Sweeper};
 use crate::backend::{Backend, Sandboxed};
 use crate::drivers;
-use crate::faults::TriggerEvent;
 pub use crate::run::compat::run;
-use crate::sandbox::{Inside, NodeEntry};
-use crate::spec::{PhaseSpec, RunSpec, WorkloadSpec};
+use crate::sandbox::Inside;
+use crate::spec::{RunSpec, WorkloadSpec};
 use crate::store::exits::Cause;
-use crate::store::node_logs::LogFile;
-use crate::store::processes::Event;
-use crate::store::{Ending, OVERLOADS, REQUESTS, RunFolder};
+use crate::store::{Ending, RunFolder};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::moves::AddressBook;
 use crate::support::progress::{Progress, Update};
 use crate::support::screen::say;
-use command::Launcher;
-use console::{Console, ControlSocket};
-use controller::Controller;
-use feed::Feed;
-use leaders::LeaderSampler;
+use console::Console;
 use live::fail_fast::FailFast;
-use log_follower::LogFollower;
+use play::{Played, Stage};
 use record::{Entry, Recorder};
-use session::Session;
-use timeline::Timeline;
+use rounds::{Round, Rounds};
 
 /// Executes a run, as [`run()`] describes. A `console` accepts faults from the user or from the command.
 pub(crate) async fn run_with(
@@ -85,7 +79,7 @@ pub(crate) async fn run_with(
     expanded: &Expanded,
     folder: &RunFolder,
     progress: &Progress,
-    stop: watch::Receiver<bool>,
+    signals: Signals,
     console: Option<&Console>,
 ) -> Result<Ending, HarnessFault> {
     versions::check_builds(&plan.target.versions)?;
@@ -109,12 +103,22 @@ pub(crate) async fn run_with(
     let target = names.apply(&plan.target).map_err(HarnessFault::Sandbox)?;
     let plan = &RunSpec { target, ..plan.clone() };
     let drivers = if plan.target.adopts_table { drivers_of(plan)? } else { drivers };
-    let monitor = Arc::new(Monitor::new(folder.clone()));
-    let (fail_fast, stop) = FailFast::new(or_crash(stop, Arc::clone(&monitor)));
+    let rounds =
+        Rounds::new(plan, folder, rounds::judge::in_child).map_err(HarnessFault::unwritten)?;
+    let monitor = Arc::new(Monitor::new(rounds.as_ref().map_or(folder, |it| &it.folder).clone()));
+    let (fail_fast, abort) = FailFast::new(or_crash(signals.terminate, Arc::clone(&monitor)));
+    let stop = or_else(abort.clone(), async move { stopped(&signals.interrupt).await });
+    // A campaign discards the runs that it interrupts.
+    let abort = if matches!(progress, Progress::Json) { stop.clone() } else { abort };
     let scratch =
         plan.workload.has_shell().then(|| TempDir::with_prefix_in(".shared-", folder.path()));
+    let scratch = scratch.transpose().map_err(HarnessFault::unwritten)?;
     let run = Run {
-        scratch: scratch.transpose().map_err(HarnessFault::unwritten)?,
+        scratch: scratch.as_ref(),
+        root: folder,
+        round: None,
+        abort,
+        salt: rand::random(),
         plan,
         with_roles: OnceLock::new(),
         started: Instant::now(),
@@ -129,22 +133,25 @@ pub(crate) async fn run_with(
         monitor,
         console,
     };
-    let ending = run.on_backend(inside).await;
-    let mask = |view| masking::mask_logs(&expanded.secrets, &folder.view(&view).driver_logs());
-    let masked = plan.views().into_iter().try_for_each(mask);
-    let ending = ending?;
-    masked.map_err(HarnessFault::unwritten)?;
+    let ending = run.on_backend(inside, rounds).await?;
     progress.finish();
     Ok(ending)
 }
 
 /// Turns true with `stop`, or at the first crash.
 fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiver<bool> {
+    or_else(stop, async move { monitor.crashed().await })
+}
+
+fn or_else(
+    stop: watch::Receiver<bool>,
+    event: impl Future<Output = ()> + Send + 'static,
+) -> watch::Receiver<bool> {
     let (sender, receiver) = watch::channel(*stop.borrow());
     tokio::spawn(async move {
         tokio::select! {
             () = stopped(&stop) => {}
-            () = monitor.crashed() => {}
+            () = event => {}
             () = sender.closed() => {}
         }
         sender.send_replace(true);
@@ -152,7 +159,15 @@ fn or_crash(stop: watch::Receiver<bool>, monitor: Arc<Monitor>) -> watch::Receiv
     receiver
 }
 
-/// What every part of a run needs.
+/// The requests to end a run early. Both heal the faults.
+pub(crate) struct Signals {
+    /// The final reads still happen.
+    pub interrupt: watch::Receiver<bool>,
+    pub terminate: watch::Receiver<bool>,
+}
+
+/// What every part of a run needs. In a round, `plan` and `folder` are the round's.
+#[derive(Clone)]
 struct Run<'a> {
     plan: &'a RunSpec,
     /// The plan after the nodes of a sandbox have reported their roles.
@@ -160,15 +175,22 @@ struct Run<'a> {
     started: Instant,
     expanded: &'a Expanded,
     folder: &'a RunFolder,
+    /// The directory of the whole run, where the nodes write their logs.
+    root: &'a RunFolder,
+    round: Option<&'a Round>,
     /// One for each of the plan's [views](RunSpec::views).
     drivers: Vec<Arc<dyn Driver>>,
     addresses: AddressBook,
     /// The `$SHARED` of shell commands.
-    scratch: Option<TempDir>,
+    scratch: Option<&'a TempDir>,
+    /// Distinguishes its keys from those of another run that began in the same second.
+    salt: u16,
     /// Deletes the keys; there if the cluster runs already and can forget them.
     sweeper: Option<Arc<Sweeper>>,
     progress: &'a Progress,
     stop: watch::Receiver<bool>,
+    /// Like `stop`, but not after an interrupt.
+    abort: watch::Receiver<bool>,
     fail_fast: FailFast,
     monitor: Arc<Monitor>,
     console: Option<&'a Console>,
@@ -190,7 +212,11 @@ async fn stopped(stop: &watch::Receiver<bool>) {
 
 impl Run<'_> {
     /// Whatever happens, the backend is closed before this returns.
-    async fn on_backend(&self, inside: Option<&Inside>) -> Result<Ending, HarnessFault> {
+    async fn on_backend(
+        &self,
+        inside: Option<&Inside>,
+        rounds: Option<Rounds>,
+    ) -> Result<Ending, HarnessFault> {
         let Run { plan, folder, .. } = *self;
         let (faults, mut faulted) = mpsc::unbounded_channel();
         let reporting = Reporting { monitor: Arc::clone(&self.monitor), faults: faults.clone() };
@@ -215,47 +241,41 @@ impl Run<'_> {
                 .await?,
             ),
         };
-        self.play_on(backend, faults, faulted).await
+        self.play_on(backend, rounds, faults, faulted).await
     }
 
     /// Plays the run on a backend that has started, and closes it.
     async fn play_on(
         &self,
-        mut backend: Box<dyn Backend + '_>,
+        backend: Box<dyn Backend + '_>,
+        mut rounds: Option<Rounds>,
         faults: mpsc::UnboundedSender<HarnessFault>,
         mut faulted: Faulted,
     ) -> Result<Ending, HarnessFault> {
-        let Run { plan, folder, .. } = *self;
-        let clock = Clock::start();
-        self.monitor.set_clock(clock);
-        let mut deadline = None;
-        let session = async {
-            let handles = backend.open(clock).await?;
-            let secrets = || {
-                let of_nodes = handles.secrets();
-                masking::of_clients(plan, of_nodes.as_ref().unwrap_or(&self.expanded.secrets))
-            };
-            show_requests::start(secrets);
-            let groups = self.clients(clock, faults, &*backend).await?;
-            let secrets = secrets();
-            groups
-                .iter()
-                .for_each(|it| it.shared.recorder.prepare(it.folder.file(REQUESTS), &secrets));
-            self.console.map_or(Ok(()), |console| console.forward(plan, &*backend))?;
-            let session = Session::new(
-                self.current_plan(),
-                folder,
-                handles,
-                Arc::clone(&self.monitor),
-                groups,
-                backend.heart(clock),
-            );
-            versions::check_started(self, &session).await?;
-            versions::record_reported(self, &session).await.map_err(HarnessFault::unwritten)?;
-            deadline = plan.target.is_attached().then(|| session.recovery_deadline());
-            Ok((session, backend.command_entry()?))
+        let mut stage = Stage { backend, clock: Clock::start(), faults, deadline: None };
+        self.monitor.set_clock(stage.clock);
+        let open = async {
+            tokio::select! {
+                biased;
+                () = stopped(&self.stop) => Ok(None),
+                handles = stage.backend.open(stage.clock) => handles.map(Some),
+            }
         };
-        let played = self.play(session, clock, &mut faulted).await;
+        let played = match (self.supervised(open, &mut faulted).await, &mut rounds) {
+            (Ok(Ok(Some(handles))), None) => self.play(&mut stage, handles, &mut faulted).await,
+            (Ok(Ok(Some(handles))), Some(rounds)) => {
+                rounds.play(self, &mut stage, handles, &mut faulted).await
+            }
+            (unopened, _) => unopened.map(|it| it.map(|_| Ending::Interrupted)),
+        };
+        let Some(rounds) = rounds else { return self.close(stage, played).await };
+        let ended = rounds.view(self).close(stage, played).await;
+        rounds.finish(self, ended).await
+    }
+
+    /// Stops or releases the cluster.
+    async fn close(&self, stage: Stage<'_>, played: Played) -> Result<Ending, HarnessFault> {
+        let (plan, Stage { backend, clock, deadline, .. }) = (self.plan, stage);
         let closed = backend.close(clock, played.is_ok()).await;
         let mut flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
         if plan.target.is_attached() && plan.target.driver.is_some() {
@@ -292,157 +312,18 @@ impl Run<'_> {
         }
     }
 
-    /// Prepares and plays the timeline. A crash can explain the inner error, such as a leader that
-    /// cannot be found, but not the outer one, such as a failure of the FUSE disk.
-    async fn play(
-        &self,
-        prepare: impl Future<Output = Result<(Session, Option<NodeEntry>), HarnessFault>>,
-        clock: Clock,
-        faulted: &mut Faulted,
-    ) -> Result<Result<Ending, HarnessFault>, HarnessFault> {
-        let play = async {
-            let (session, command_entry) = tokio::select! {
-                biased;
-                () = stopped(&self.stop) => return Ok(Ending::Interrupted),
-                session = prepare => session?,
-            };
-            for (view, group) in self.current_plan().views().iter().zip(&session.groups) {
-                // The trial may record writes, which the live check must see.
-                self.fail_fast.start(view, group).map_err(no_thread)?;
-                tokio::select! {
-                    biased;
-                    () = stopped(&self.stop) => return Ok(Ending::Interrupted),
-                    tried = shell::trial::run(group, self.progress) => tried?,
-                }
-            }
-            let probers = session.probers();
-            probers.iter().try_for_each(|it| it.open_journal()).map_err(HarnessFault::unwritten)?;
-            // A session of `up` keeps its rate.
-            let mut controller = match self.is_interactive() {
-                true => Controller::with_fixed_rate(self.current_plan(), &session),
-                false => Controller::new(self.current_plan(), &session),
-            };
-            tokio::select! {
-                biased;
-                () = stopped(&self.stop) => return Ok(Ending::Interrupted),
-                warmed = controller.warm_up() => warmed?,
-            }
-            let network = network::apply(&session).await?;
-            let has_faults = self.plan.workload.phases.iter().any(PhaseSpec::is_fault);
-            for prober in probers {
-                prober.probe_baseline(has_faults || self.console.is_some()).await;
-            }
-            let feed = session.shared.recorder.feed();
-            let _follower = self.follow_logs(feed, clock)?;
-            let of_command = self.console.filter(|console| !console.is_interactive());
-            let socket = of_command.map(|_| ControlSocket::on_command_host(command_entry.as_ref()));
-            let socket = socket.transpose()?;
-            let launcher = Launcher::new(self, &session, command_entry, socket.as_ref());
-            let mut timeline =
-                Timeline::new(self.current_plan(), &session, controller, self.progress, &self.stop);
-            timeline.deduct_startup(self.started.elapsed());
-            timeline.start_command(launcher.as_ref()).await?;
-            // Discards the calls of the startup, which no trigger can reach.
-            session.take_crash_points().await?;
-            let faults = async {
-                let schedule = timeline.play();
-                match (self.console, socket.as_ref().zip(launcher.as_ref())) {
-                    (None, _) => schedule.await,
-                    (Some(console), None) => console.play(self, &session).await,
-                    (Some(console), Some((socket, launcher))) => {
-                        let requests = console.serve_command(
-                            socket,
-                            self.current_plan(),
-                            &session,
-                            &launcher.milestones,
-                        );
-                        Ok(futures::future::try_join(schedule, requests).await?.0)
-                    }
-                }
-            };
-            let played = tokio::select! {
-                biased;
-                error = self.sample_leaders(&session, launcher.as_ref()) => Err(error),
-                played = Box::pin(faults) => played,
-            };
-            if played.is_err() && self.monitor.first_crash().is_some() {
-                timeline.end().await?;
-            }
-            let recorded = session.record_crash_points().await;
-            let recorded = recorded.and(network::record(&session, network).await);
-            let overloads = self.folder.write_json(OVERLOADS, &session.heart.overloads());
-            let recorded = recorded.and(overloads.map_err(HarnessFault::unwritten));
-            if played.is_ok() && !*self.stop.borrow() {
-                versions::check_upgraded(self, &session).await?;
-            }
-            played.and_then(|ending| recorded.map(|()| ending))
-        };
-        let reported = tokio::select! {
-            biased;
-            Some(fault) = faulted.recv() => fault,
-            // An error that came with the very last operation still counts.
-            played = play => match faulted.try_recv() {
-                Ok(fault) => fault,
-                Err(_) => return Ok(played),
-            },
-        };
-        match reported {
-            HarnessFault::DriverPanic { .. }
-            | HarnessFault::DriverBroken { .. }
-            | HarnessFault::NodeDied { .. } => Ok(Err(reported)),
-            _ => {
-                self.monitor.record(Event::HarnessFailed);
-                self.monitor.close();
-                Err(reported)
-            }
-        }
-    }
-
     /// The plan with the roles that are known by now, and the random choices that fit them.
     fn current_plan(&self) -> &RunSpec {
         self.with_roles.get().unwrap_or(self.plan)
     }
 
+    /// Whether an earlier round has prepared the cluster.
+    fn continues(&self) -> bool {
+        self.round.is_some_and(|it| !it.is_first())
+    }
+
     fn is_interactive(&self) -> bool {
         self.console.is_some_and(Console::is_interactive)
-    }
-
-    /// Samples the leader until it is dropped.
-    async fn sample_leaders(
-        &self,
-        session: &Session,
-        launcher: Option<&Launcher<'_>>,
-    ) -> HarnessFault {
-        // The sampler's connections would pass for those of the command.
-        if let Some(launcher) = launcher.filter(|_| self.plan.workload.triggers().next().is_none())
-        {
-            launcher.until_traffic_is_known().await;
-        }
-        let (feed, clock) = (Arc::clone(session.shared.recorder.feed()), session.shared.clock);
-        match LeaderSampler::start(self.plan, self.folder, feed, clock, &self.addresses) {
-            Ok(_sampler) => std::future::pending().await,
-            Err(error) => no_thread(error),
-        }
-    }
-
-    /// Follows the logs if a trigger waits for a line.
-    fn follow_logs(
-        &self,
-        feed: &Arc<Feed>,
-        clock: Clock,
-    ) -> Result<Option<LogFollower>, HarnessFault> {
-        if !self
-            .plan
-            .workload
-            .triggers()
-            .any(|trigger| matches!(trigger.event, TriggerEvent::Log { .. }))
-        {
-            return Ok(None);
-        }
-        let logs = LogFile::all(&self.plan.target);
-        LogFollower::start(&self.folder.nodes(), &logs, Arc::clone(feed), clock)
-            .map(Some)
-            .map_err(|error| HarnessFault::Sandbox(format!("cannot follow the logs: {error}")))
     }
 
     /// How the run ended, given that a crash is a finding and not a harness error.
@@ -496,6 +377,6 @@ impl Run<'_> {
 
     /// The name of the run's directory.
     fn name(&self) -> String {
-        self.folder.path().file_name().unwrap_or_default().to_string_lossy().into_owned()
+        self.root.path().file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 }

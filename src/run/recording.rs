@@ -92,7 +92,7 @@ async fn play(
     let mut record = RunRecord {
         splitbrain: env!("CARGO_PKG_VERSION").into(),
         target_version: super::versions::label(plan).await,
-        started: chrono::Local::now().format("%Y-%m-%dT%H:%M:%S%:z").to_string(),
+        started: RunRecord::now(),
         machine: Machine::here(),
         ending: None,
     };
@@ -100,7 +100,8 @@ async fn play(
     // The file has no name, so it cannot be left behind. A run also works without it.
     let reserve = tempfile::tempfile_in(folder.path())
         .and_then(|mut file| file.write_all(&vec![0; RESERVE]).map(|()| file));
-    let (stop, stopped) = watch::channel(false);
+    let stop = [false; 2].map(watch::Sender::new);
+    let stopped = run::Signals { interrupt: stop[0].subscribe(), terminate: stop[1].subscribe() };
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];
     let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
@@ -124,13 +125,13 @@ async fn play(
 /// rules out then.
 async fn listen(
     [mut interrupt, mut terminate]: [Signal; 2],
-    stop: watch::Sender<bool>,
+    [stop, terminated]: [watch::Sender<bool>; 2],
     attached: Option<String>,
 ) {
     loop {
         tokio::select! {
             _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
+            _ = terminate.recv() => drop(terminated.send_replace(true)),
         }
         if stop.send_replace(true) {
             if let Some(target) = attached {

@@ -69,7 +69,7 @@ impl Run<'_> {
         backend: &dyn Backend,
     ) -> Result<Vec<ClientGroup>, HarnessFault> {
         let unique = match self.plan.target.is_attached() {
-            true => unique_prefix(&self.name(), rand::random()),
+            true => unique_prefix(&self.name(), self.salt),
             false => String::new(),
         };
         let (barrier, mut started) = (Barrier::default(), Vec::new());
@@ -80,8 +80,10 @@ impl Run<'_> {
         }
         let observed = Vec::from_iter(started.iter().map(|(group, _)| Arc::clone(&group.shared)));
         self.monitor.observe_clients(move || last_responses(&observed));
-        backend.finish_bootstrap().await?;
-        self.monitor.record(Event::ClusterReady);
+        if !self.continues() {
+            backend.finish_bootstrap().await?;
+            self.monitor.record(Event::ClusterReady);
+        }
         for (group, startup) in &started {
             startup.prepare_data(&group.shared).await?;
         }
@@ -107,6 +109,7 @@ impl<'a> Startup<'a> {
         let (driver, prefix) = (Arc::clone(&run.drivers[index]), format!("{unique}{own}"));
         let commands = Commands::new(run, &plan, driver.client_port(), &prefix)
             .map_err(|error| HarnessFault::Sandbox(format!("cannot run `shell`: {error}")))?;
+        let prefix = run.round.map_or(prefix.clone(), |it| format!("{prefix}r{}-", it.number()));
         // The driver does not know where commands store a key.
         let sweeper = run.sweeper.clone().filter(|_| commands.is_none());
         let announce = sweeper.map(|it| -> Announce { Arc::new(move |key| it.hear(index, key)) });
@@ -223,7 +226,7 @@ impl<'a> Startup<'a> {
         if let Ok(Err(error)) = tokio::time::timeout(FIRST_ANSWER, prepared).await {
             return Err(HarnessFault::Sandbox(error));
         }
-        self.preload(&shared.cluster).await
+        if self.run.continues() { Ok(()) } else { self.preload(&shared.cluster).await }
     }
 
     /// Starts the paused clients that the nodes' roles call for.
@@ -382,7 +385,7 @@ impl<'a> Startup<'a> {
                 let target = self.plan.request.target.arguments();
                 format!("Check the cluster: splitbrain doctor {target}")
             }
-            false => format!("See the logs in {}", self.folder.nodes().display()),
+            false => format!("See the logs in {}", self.run.root.nodes().display()),
         };
         HarnessFault::Sandbox(format!(
             "a client at {} got no response within {within:?}: {reason}\n{cause}{fix}{look}",
@@ -419,7 +422,7 @@ impl<'a> Startup<'a> {
             HarnessFault::Sandbox(format!(
                 "no node accepted a write and returned it within {FIRST_ANSWER:?}: {reason}\nSee \
                  the logs in {}",
-                self.folder.nodes().display()
+                self.run.root.nodes().display()
             ))
         })
     }

@@ -5,6 +5,7 @@ mod command;
 mod ending;
 mod episodes;
 mod rate;
+mod settle;
 mod status;
 mod workload;
 
@@ -21,11 +22,10 @@ use splitbrain_targets::maelstrom::trace::Trace;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::clients::{ClientGroup, NodeClients, Tally};
+use super::clients::{NodeClients, Tally};
 use super::command::{Launcher, RunningCommand};
 use super::controller::Controller;
-use super::final_reads::final_reads;
-
+use super::rounds::Round;
 use super::schedule::Schedule;
 use super::session::{ReadySign, Session, is_missing_leader};
 use super::{recovery, stopped};
@@ -34,7 +34,6 @@ use crate::spec::{PhaseSpec, RunSpec, TargetSpec};
 use crate::store::{Ending, FACTS_VERSION, PLAN};
 use crate::support::error::HarnessFault;
 use crate::support::progress::{INTERVAL, Progress, Update};
-use crate::workload::final_reads::comparison::Compared;
 use episodes::Shortcut;
 use status::Status;
 use workload::WorkloadState;
@@ -57,6 +56,9 @@ pub struct Timeline<'a> {
     workloads: Rc<[WorkloadState<'a>]>,
     progress: &'a Progress,
     stop: &'a watch::Receiver<bool>,
+    /// Ends even the final reads.
+    pub(super) abort: &'a watch::Receiver<bool>,
+    pub(super) round: Option<&'a Round>,
     began: Instant,
     /// How much longer a healthy phase after a fault may wait for the cluster to recover.
     recovery: Duration,
@@ -136,6 +138,8 @@ impl<'a> Timeline<'a> {
             session,
             workloads: views.map(|(view, group)| WorkloadState::new(view, group)).collect(),
             progress,
+            abort: stop,
+            round: None,
             stop,
             began: Instant::now(),
             recovery: match plan.workload.await_recovery || plan.tests_after_recovery() {
@@ -220,7 +224,7 @@ impl<'a> Timeline<'a> {
         if !self.ends_with_fault() && (first_cut.is_some() || self.session.has_had_requests()) {
             self.rate_load(&self.session.probers(), self.session.monitor.last_heal()).await?;
         }
-        if self.phases.last().is_some_and(PhaseSpec::is_settle) && !*self.stop.borrow() {
+        if self.phases.last().is_some_and(PhaseSpec::is_settle) && !*self.abort.borrow() {
             // The comparison waits for a disagreement with fewer reads than the final ones.
             let settle = async |it| self.settle(it, self.compare_replicas(it).await).await;
             try_join_all(self.workloads.iter().map(settle)).await?;
@@ -332,27 +336,6 @@ impl<'a> Timeline<'a> {
             self.controller.partition_healed();
         }
         Ok(())
-    }
-
-    /// Ends early when `stop` turns true: what was read until then refutes no agreement.
-    async fn settle(
-        &self,
-        workload: &WorkloadState<'_>,
-        compared: Option<Compared>,
-    ) -> Result<(), HarnessFault> {
-        let limit = compared.map(|it| it.left).or(workload.plan.settle_limit()).unwrap_or_default();
-        let ClientGroup { clients, shared, folder, .. } = workload.group;
-        workload.group.pause().await;
-        shared.mark("settle", Value::Nil)?;
-        self.report("settling");
-        if shared.workload.clients == 0 {
-            return Ok(());
-        }
-        let history = folder.history();
-        tokio::select! {
-            read = final_reads(clients, shared, &history, limit) => read,
-            () = stopped(self.stop) => Ok(()),
-        }
     }
 
     /// Waits for the least time, and then while `awaited` names something. Ends early when `stop` turns true.

@@ -59,6 +59,12 @@ pub(crate) struct Decisions {
     /// stores the phases that it played in place of the limit, so that a replay has the same.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_limit: Option<Duration>,
+    /// The run has rounds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub soak: Option<super::Soak>,
+    /// The plan is one of those rounds, which no command line describes.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub is_round: bool,
 }
 
 /// A limitation of the target for which the workload was changed.

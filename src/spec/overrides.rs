@@ -42,6 +42,13 @@ pub(crate) struct Overrides {
     #[command(flatten)]
     #[serde(skip_serializing_if = "FailoverFlags::is_empty")]
     pub cluster: FailoverFlags,
+    // Only `run` and `plan` have these two flags.
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub soak: Option<String>,
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round: Option<String>,
 }
 
 // The flags for two fields of a target file. `report` and `doctor` take them too.
@@ -78,6 +85,8 @@ pub(crate) enum Override {
     Config,
     Failover,
     Applications,
+    Soak,
+    Round,
 }
 
 impl Override {
@@ -91,13 +100,20 @@ impl Override {
             Override::Config => "--config",
             Override::Failover => "--failover",
             Override::Applications => "--applications",
+            Override::Soak => "--soak",
+            Override::Round => "--round",
         }
     }
 
     pub fn needs_clients(self) -> bool {
         !matches!(
             self,
-            Override::Latency | Override::Config | Override::Failover | Override::Applications
+            Override::Latency
+                | Override::Config
+                | Override::Failover
+                | Override::Applications
+                | Override::Soak
+                | Override::Round
         )
     }
 }
@@ -115,14 +131,25 @@ impl Overrides {
 
     /// The flags that are given, with their values.
     pub fn given(&self) -> impl Iterator<Item = (Override, &str)> {
-        let Overrides { latency, rate, concurrency, routing, max_partition, config, cluster } =
-            self;
+        let Overrides {
+            latency,
+            rate,
+            concurrency,
+            routing,
+            max_partition,
+            config,
+            cluster,
+            soak,
+            round,
+        } = self;
         let all = [
             (Override::Latency, latency),
             (Override::Rate, rate),
             (Override::Concurrency, concurrency),
             (Override::Routing, routing),
             (Override::MaxPartition, max_partition),
+            (Override::Soak, soak),
+            (Override::Round, round),
         ];
         let single = all.into_iter().filter_map(|(flag, value)| Some((flag, value.as_deref()?)));
         single

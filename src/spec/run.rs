@@ -78,6 +78,7 @@ impl RunSpec {
         let is_built_in = built_in::text(&self.request.workload).is_some();
         if is_built_in
             && !self.for_hunt
+            && !self.decisions.is_round
             && self.workload.config.is_empty()
             && self.target.folder.is_none()
             && self.views().iter().all(|view| view.lowered_rate().is_none())

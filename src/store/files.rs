@@ -22,12 +22,21 @@ run_files! {
     pub(crate) const SETUP_LOG = "setup.log";
     pub(crate) const PREPARE_LOG = "prepare.log";
     /// When the logs of the nodes grew.
-    pub(super) const LOG_TIMES = "log-times.jsonl";
+    pub(crate) const LOG_TIMES = "log-times.jsonl";
 
     pub(crate) const HISTORY = "history.jsonl";
+    pub(crate) const COMPRESSED_HISTORY = "history.jsonl.gz";
+    /// The position of a round in its run.
+    pub(crate) const ROUND = "round.json";
+    /// What a round's keys must hold in later rounds.
+    pub(crate) const LEDGER = "ledger.jsonl";
+    /// A round's reads of earlier rounds' keys.
+    pub(crate) const OLD_KEYS = "old-keys.json";
+    /// The result of each round.
+    pub(crate) const ROUND_RESULTS = "rounds.jsonl";
     /// The requests, responses and retries of the history's operations.
     pub(crate) const REQUESTS = "requests.jsonl";
-    pub(super) const LINKS = "links.jsonl";
+    pub(crate) const LINKS = "links.jsonl";
     pub(super) const PARTITIONS = "partitions.jsonl";
     pub(super) const FAULTS = "faults.jsonl";
     /// Whether and when each `when` and `until` fired.
@@ -41,7 +50,7 @@ run_files! {
     pub(super) const LEADERS = "leaders.jsonl";
     pub(super) const SHARD_LEADERS = "shard-leaders.jsonl";
     /// The containers, hosts and processes that several nodes reached during a partition.
-    pub(super) const BYPASSES = "bypasses.jsonl";
+    pub(crate) const BYPASSES = "bypasses.jsonl";
     /// The members, roles and replication of an existing cluster after the run.
     pub(crate) const CLUSTER = "cluster.json";
 /// The message counts, if the driver has any.

@@ -17,6 +17,7 @@ pub(crate) mod probes;
 pub(crate) mod processes;
 pub(crate) mod recovery;
 pub(crate) mod requests;
+pub(crate) mod rounds;
 mod views;
 
 use std::fs;
@@ -96,6 +97,13 @@ pub struct RunRecord {
     pub ending: Option<Ending>,
 }
 
+impl RunRecord {
+    /// The present, in the format of `started`.
+    pub(crate) fn now() -> String {
+        chrono::Local::now().format("%Y-%m-%dT%H:%M:%S%:z").to_string()
+    }
+}
+
 /// Where the run took place.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Machine {
@@ -131,12 +139,16 @@ impl RunFolder {
     pub(crate) fn for_run(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         let family = family(results, &plan.workload.name, &plan.target.name);
         let folder = RunFolder::at(create_unique(&family)?);
+        folder.initialise(plan).map(|()| folder)
+    }
+
+    fn initialise(&self, plan: &RunSpec) -> io::Result<()> {
         let yaml = plan_file::to_yaml(plan).map_err(io::Error::other)?;
-        folder.write(PLAN, yaml.as_bytes())?;
-        for view in plan.views() {
-            fs::create_dir_all(folder.view(&view).directory_of(HISTORY))?;
+        self.write(PLAN, yaml.as_bytes())?;
+        for view in plan.views().into_iter().filter(|it| it.decisions.soak.is_none()) {
+            fs::create_dir_all(self.view(&view).directory_of(HISTORY))?;
         }
-        Ok(folder)
+        Ok(())
     }
 
     /// Creates the directory of a new audit. It has no plan.
@@ -194,13 +206,16 @@ impl RunFolder {
     }
 
     pub fn history(&self) -> PathBuf {
-        self.file(HISTORY)
+        let (plain, compressed) = (self.file(HISTORY), self.file(COMPRESSED_HISTORY));
+        if !plain.exists() && compressed.exists() { compressed } else { plain }
     }
 
     /// Whether anything was recorded, of every workload.
     pub fn has_history(&self) -> bool {
         let has_own = |it: &RunFolder| fs::metadata(it.history()).is_ok_and(|data| data.len() > 0);
         has_own(self)
+            || self.last_round() > 1
+            || self.last_round() == 1 && self.round(1).has_history()
             || self.spec().is_ok_and(|plan| plan.views().iter().all(|it| has_own(&self.view(it))))
     }
 
@@ -330,7 +345,7 @@ impl RunFolder {
     }
 
     /// A value a line; one that a hard kill cut off is left out. None if there is no such file.
-    fn lines<T: DeserializeOwned>(&self, name: &str) -> io::Result<Vec<T>> {
+    pub(crate) fn lines<T: DeserializeOwned>(&self, name: &str) -> io::Result<Vec<T>> {
         match fs::read(self.file(name)) {
             Ok(bytes) => {
                 let text = String::from_utf8_lossy(&bytes);

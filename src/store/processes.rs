@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Pulse;
 
+use super::exits::Reason;
 use crate::faults::Options;
 use crate::spec::{NodeRole, RestartPolicy};
 
@@ -26,13 +27,32 @@ pub struct Fact {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Event {
-    Policy { node: Name, policy: Policy },
-    Running { node: Name, is_running: bool },
+    Policy {
+        node: Name,
+        policy: Policy,
+    },
+    Running {
+        node: Name,
+        is_running: bool,
+    },
     ClusterReady,
-    Injecting { fault: Fault, cluster: Vec<Name> },
+    /// The state in which earlier rounds have left the node. `excuses` are those that never end.
+    Inherited {
+        node: Name,
+        has_finished: bool,
+        damage: Option<Reason>,
+        excuses: Vec<Reason>,
+    },
+    Injecting {
+        fault: Fault,
+        cluster: Vec<Name>,
+    },
     Healing(usize),
     Healed(usize),
-    Joining { node: Name, is_joining: bool },
+    Joining {
+        node: Name,
+        is_joining: bool,
+    },
     Exited(Observed),
     RestartedByUser(Name),
     HarnessFailed,

@@ -3,13 +3,16 @@
 use std::path::PathBuf;
 
 use super::{
-    BADGE, COST, DRIVER_LOGS, FINDINGS, HISTORY, JUNIT, PROBES, RECOVERY, REPORT, REQUESTS,
-    RunFolder, SUMMARY, VERDICT,
+    BADGE, COMPRESSED_HISTORY, COST, DRIVER_LOGS, FINDINGS, HISTORY, JUNIT, LEDGER, OLD_KEYS,
+    PROBES, RECOVERY, REPORT, REQUESTS, RunFolder, SUMMARY, VERDICT,
 };
 use crate::spec::RunSpec;
 
 pub(crate) const WORKLOADS: &str = "workloads";
-const OWN_FILES: [&str; 12] = [
+const OWN_FILES: [&str; 15] = [
+    COMPRESSED_HISTORY,
+    LEDGER,
+    OLD_KEYS,
     HISTORY,
     REQUESTS,
     PROBES,

@@ -27,6 +27,11 @@ impl Clock {
         self.origin + Duration::from_nanos(time.0)
     }
 
+    /// The clock whose zero is this time.
+    pub(crate) fn starting_at(&self, time: Time) -> Clock {
+        Clock { origin: self.instant(time) }
+    }
+
     /// The origin on `CLOCK_MONOTONIC`, for another process of this host.
     pub(crate) fn origin(&self) -> Duration {
         let (instant, monotonic) = reading();

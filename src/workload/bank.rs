@@ -23,6 +23,7 @@ pub static BANK: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: true,
     },
     audit: Some(sums::bank),
 };

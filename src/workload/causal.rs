@@ -52,6 +52,7 @@ impl WorkloadType for Causal {
             is_held: false,
             has_user_constraints: false,
             needs_settle: false,
+            spans_run: false,
         }
     }
 

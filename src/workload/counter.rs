@@ -28,6 +28,7 @@ const PROPERTIES: Properties = Properties {
     is_held: false,
     has_user_constraints: false,
     needs_settle: false,
+    spans_run: false,
 };
 
 static COUNTER_INFO: DataType = DataType {

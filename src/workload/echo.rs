@@ -43,6 +43,7 @@ impl WorkloadType for Echo {
             is_held: false,
             has_user_constraints: false,
             needs_settle: false,
+            spans_run: false,
         }
     }
 

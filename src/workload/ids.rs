@@ -21,6 +21,7 @@ pub static IDS: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: true,
     },
     audit: Some(grants::ids),
 };

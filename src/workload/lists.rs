@@ -22,6 +22,7 @@ pub static LIST_APPEND: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: Some(appends::list),
 };

@@ -30,6 +30,7 @@ pub static LOCK: Table = Table {
         is_held: true,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: None,
 };

@@ -58,6 +58,7 @@ impl WorkloadType for Log {
             is_held: false,
             has_user_constraints: false,
             needs_settle: false,
+            spans_run: false,
         }
     }
 

@@ -15,6 +15,7 @@ mod echo;
 pub(crate) mod final_reads;
 mod ids;
 mod keys;
+pub(crate) mod ledger;
 mod lists;
 mod lock;
 pub(crate) mod lockstep;

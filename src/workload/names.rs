@@ -23,6 +23,7 @@ pub static NAMES: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: Some(grants::names),
 };

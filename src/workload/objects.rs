@@ -1,7 +1,8 @@
 //! The objects of a run, which all clients share.
 
+use std::collections::BTreeSet;
 use std::panic::{RefUnwindSafe, UnwindSafe};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use rand::RngCore;
@@ -50,6 +51,8 @@ pub struct Objects {
     targeting: Option<Mutex<Targeting>>,
     /// The keys on which the live check has found a violation.
     violated: Mutex<Vec<Name>>,
+    /// The keys of the writes since [`Objects::track_writes`].
+    tracked: OnceLock<Mutex<BTreeSet<Name>>>,
 }
 
 impl Objects {
@@ -74,6 +77,7 @@ impl Objects {
             canaries: None,
             targeting: None,
             violated: Mutex::default(),
+            tracked: OnceLock::new(),
         }
     }
 
@@ -235,6 +239,14 @@ impl Objects {
 
     /// Announces a value that extends the request's key, such as a claimed name. A driver may store it as a key.
     fn announced(&self, request: Request) -> Request {
+        if let Some(tracked) =
+            self.tracked.get().filter(|_| Class::of(&request.f) == Some(Class::Write))
+        {
+            tracked
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .extend(super::written_keys(&request).cloned());
+        }
         if let Value::Text(name) = &request.value
             && !request.key.is_empty()
             && name.starts_with(&*request.key)
@@ -261,6 +273,18 @@ impl Objects {
     /// Every key that any operation has named so far.
     pub fn keys(&self) -> Vec<Name> {
         self.lock().all().to_vec()
+    }
+
+    /// From now on, remembers the keys for which it generates writes.
+    pub(crate) fn track_writes(&self) {
+        self.tracked.get_or_init(Mutex::default);
+    }
+
+    pub(crate) fn tracked_writes(&self) -> BTreeSet<Name> {
+        self.tracked
+            .get()
+            .map(|it| it.lock().unwrap_or_else(PoisonError::into_inner).clone())
+            .unwrap_or_default()
     }
 
     fn lock(&self) -> MutexGuard<'_, Keys> {

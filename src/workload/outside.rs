@@ -50,5 +50,6 @@ pub(crate) fn properties_of(info: &DataType) -> Properties {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: true,
     }
 }

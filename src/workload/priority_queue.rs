@@ -28,6 +28,7 @@ pub static PRIORITY_QUEUE: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: Some(queues::audit),
 };

@@ -24,6 +24,8 @@ pub struct Properties {
     pub has_user_constraints: bool,
     /// The type's own check cannot pass without a `settle` phase.
     pub needs_settle: bool,
+    /// Its check relates the operations of the whole run, so `--soak` cannot use rounds.
+    pub spans_run: bool,
 }
 
 /// Optional behaviour that a type asks for.

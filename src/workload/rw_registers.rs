@@ -19,6 +19,7 @@ pub static RW_REGISTER: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: Some(registers::audit),
 };

@@ -30,6 +30,7 @@ pub(super) const PROPERTIES: Properties = Properties {
     is_held: false,
     has_user_constraints: false,
     needs_settle: false,
+    spans_run: false,
 };
 
 /// An `add` of the element 0, which tests that adds are idempotent. Repeating an ordinary element could

@@ -25,6 +25,7 @@ pub static STOCK: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: Some(grants::stock),
 };

@@ -46,7 +46,7 @@ fn assert_healed(run: &Started) {
     // On a busy machine clients slow down, and say so. An early interrupt leaves no keys to watch.
     let marks: Vec<&str> =
         marks.filter(|mark| !["pace", "watch-replicas"].contains(mark)).collect();
-    assert_eq!(marks, ["healthy", "partition", "heal", "healed", "end"]);
+    assert_eq!(marks, ["healthy", "partition", "heal", "healed", "settle", "settled", "end"]);
     assert_eq!(events.last().unwrap()["f"], "end");
     let partitions = text(&run.run().join("partitions.jsonl"));
     let partition: Value = serde_json::from_str(&partitions).unwrap();
@@ -68,10 +68,8 @@ fn assert_reports(run: &Path) {
     let findings = findings.as_array().unwrap();
     assert_eq!(findings.len(), 3, "linearizable, convergent and error-free");
     for finding in findings {
-        assert_eq!(finding["result"], "unknown", "{finding:#}");
+        assert_eq!(finding["result"], "valid", "{finding:#}");
     }
-    let reason = findings[0]["reason"].as_str().unwrap();
-    assert!(reason.contains("the run was interrupted"), "{reason}");
 }
 
 /// A node that hangs keeps requests in flight for as long as they may take, so the first

@@ -75,6 +75,7 @@ mod shell;
 #[cfg(feature = "cassandra")]
 mod shop;
 #[cfg(feature = "postgres")]
+mod soak;
 mod sql;
 mod support;
 mod target_flags;

@@ -64,7 +64,7 @@ impl<'r> Run<'r> {
             history: context.history(),
             windows: &context.windows,
             faults: &context.recorded.faults,
-            is_complete: context.gaps.incomplete.is_none(),
+            is_complete: context.gaps.incomplete.is_none() || context.gaps.is_settled,
         }
     }
 }

@@ -42,6 +42,7 @@ pub(super) mod linearizable;
 mod models;
 mod recovers;
 mod result;
+mod retained;
 #[cfg(test)]
 mod tests;
 
@@ -56,11 +57,12 @@ pub(crate) use result::Anomaly;
 pub use result::CheckResult;
 
 /// Every check except the [`MODELS`], in the order of the reports.
-pub(crate) static CHECKS: [&CheckDef; 9] = [
+pub(crate) static CHECKS: [&CheckDef; 10] = [
     &linearizable::LINEARIZABLE,
     &convergent::CONVERGENT,
     &convergent::EVENTUAL,
     &durable::DURABLE,
+    &retained::RETAINED,
     &available::AVAILABLE,
     &crash_free::CRASH_FREE,
     &recovers::RECOVERS,
@@ -93,6 +95,8 @@ pub(crate) enum Role {
     Model(ModelKind),
     /// Acknowledged writes survive. No expected verdict excuses a loss after nodes were killed.
     Durability,
+    /// The keys of earlier rounds keep their final values. Nothing excuses a violation.
+    Retention,
     /// The replicas agree. A sharded store has none to compare.
     Convergence,
     /// The nodes respond. A violation is informational: a CP system is meant to have one.

@@ -64,7 +64,7 @@ pub struct Quoted {
 
 /// Reads every log once. Files that cannot be read are left out.
 pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes) -> Diagnosis {
-    let Processes { exits, logs, recovery, command, cluster } = processes;
+    let Processes { exits, logs, recovery, command, cluster, .. } = processes;
     // Nodes that are stopped one by one complain about each other.
     let last_probe = recovery.ok().flatten().map(|it| it.ended);
     let last_events = exits.exits.iter().map(|exit| exit.time).chain(last_probe);

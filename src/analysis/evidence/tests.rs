@@ -141,7 +141,8 @@ fn after_a_stop_an_undecided_check_names_only_that_cause() {
     let mut finding = synthetic::consistent().findings.remove(0).finding;
     finding.validity = Validity::Unknown { reason: "no final reads".into() };
     let summary = |was_stopped| {
-        let gaps = Gaps { incomplete: Some("stopped".into()), was_stopped, work: None };
+        let gaps =
+            Gaps { is_settled: false, incomplete: Some("stopped".into()), was_stopped, work: None };
         gaps.weaken(checks::find("convergent").unwrap(), finding.clone()).summary
     };
     assert_eq!([false, true].map(summary), ["stopped (no final reads)", "stopped"]);

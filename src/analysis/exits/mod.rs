@@ -82,6 +82,18 @@ impl Ledger {
                 self.node(node).is_started_by_run.get_or_insert(*is_running);
             }
             Event::ClusterReady => self.is_ready = true,
+            Event::Inherited { node, has_finished, damage, excuses } => {
+                let excuse = |reason: &Reason| Excuse {
+                    node: node.clone(),
+                    reason: *reason,
+                    from: Time(0),
+                    to: None,
+                };
+                self.record.excuses.extend(excuses.iter().map(excuse));
+                let node = self.node(node);
+                (node.has_finished, node.damage, node.is_started_by_run) =
+                    (*has_finished, *damage, Some(false));
+            }
             Event::Injecting { fault, cluster } => self.injecting(fault, cluster),
             Event::Healing(number) => self.healing(self.faults.get(*number)?.clone()),
             Event::Healed(number) => self.healed(self.faults.get(*number)?.clone()),
@@ -105,6 +117,21 @@ impl Ledger {
             Event::End(_) => {}
         }
         None
+    }
+
+    /// The first facts of the next round. All faults must have healed.
+    pub fn carried_over(&self) -> Vec<Event> {
+        let mut events = vec![Event::ClusterReady];
+        for (node, &Node { policy, has_finished, damage, .. }) in &self.nodes {
+            let mut excuses = Vec::from_iter(self.record.reasons(node, Time::MAX));
+            excuses.dedup();
+            events.push(Event::Policy {
+                node: node.clone(),
+                policy: Policy { may_be_job: false, ..policy },
+            });
+            events.push(Event::Inherited { node: node.clone(), has_finished, damage, excuses });
+        }
+        events
     }
 
     pub fn node(&mut self, name: &Name) -> &mut Node {

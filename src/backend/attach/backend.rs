@@ -93,6 +93,11 @@ impl Backend for Attached<'_> {
         Box::new(move || if beside { namespace::enter_site(&site) } else { Ok(()) })
     }
 
+    async fn end_round(&mut self, clock: Clock) {
+        let before = std::mem::replace(&mut self.before, self.cluster.sightings().await);
+        self.cluster.record_exits(&before, &self.monitor, clock).await;
+    }
+
     async fn close(self: Box<Self>, clock: Clock, is_judged: bool) -> Result<(), HarnessFault> {
         if is_judged {
             if let Some(managed) = &self.cluster.managed {

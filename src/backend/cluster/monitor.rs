@@ -7,6 +7,7 @@ mod uptime;
 
 use std::collections::BTreeMap;
 use std::io;
+use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use splitbrain_checkers::history::{Name, Time};
@@ -17,6 +18,7 @@ pub(crate) use crate::analysis::exits::{Reaction, Restart, SHORTEST_UPTIME};
 use crate::faults::Options;
 use crate::store::RunFolder;
 use crate::store::exits::{Exit, Exits};
+use crate::store::node_logs::LogFile;
 use crate::store::processes::{Event, ExitStatus, Fact, Fault, Observed, Responses};
 use crate::support::clock::Clock;
 
@@ -35,6 +37,8 @@ struct State {
     ledger: Ledger,
     uptimes: BTreeMap<Name, uptime::Uptime>,
     facts: usize,
+    /// Where the current round's part of each log begins.
+    log_starts: BTreeMap<PathBuf, u64>,
     is_closed: bool,
     has_hung_restart: bool,
     write_error: Option<io::Error>,
@@ -68,9 +72,12 @@ impl Monitor {
         number
     }
 
-    pub fn exited(&self, exit: Observed) -> Reaction {
+    pub fn exited(&self, mut exit: Observed) -> Reaction {
         let mut state = self.state();
         state.has_hung_restart |= matches!(exit.status, ExitStatus::NotReady { .. });
+        let log = LogFile { process: exit.process.clone(), ..LogFile::of(&exit.node, Vec::new()) };
+        let start = state.log_starts.get(&log.path()).copied().unwrap_or(0);
+        exit.log = exit.log.start.saturating_sub(start)..exit.log.end.saturating_sub(start);
         let reaction = state.record(Event::Exited(exit.clone())).unwrap_or(Reaction::StayDown);
         tracing::info!(?reaction, "{} exited ({})", exit.node, exit.status.describe());
         policy::advise(state.ledger.node(&exit.node).policy, &exit, reaction);
@@ -84,19 +91,35 @@ impl Monitor {
 
     /// The run is over. Later exits follow from the teardown.
     pub fn close(&self) {
-        let state = &mut *self.state();
-        state.record(Event::End(state.facts));
-        state.is_closed = true;
+        self.state().close();
     }
 
     /// Closes the record and writes `exits.json`. Fails also if a fact could not be written.
     pub fn flush(&self) -> io::Result<()> {
-        self.close();
-        let State { folder, ledger, write_error, .. } = &mut *self.state();
-        if let Some(folder) = folder.as_ref().filter(|_| ledger.record != Exits::default()) {
-            folder.write_exits(&ledger.record)?;
+        self.state().flush()
+    }
+
+    /// Closes the record and continues in that of the next round, without a gap.
+    pub fn begin_round(
+        &self,
+        folder: &RunFolder,
+        clock: Clock,
+        log_starts: BTreeMap<PathBuf, u64>,
+    ) -> io::Result<()> {
+        let state = &mut *self.state();
+        state.flush()?;
+        let State { ledger, uptimes, .. } = std::mem::take(state);
+        *state = State {
+            folder: Some(folder.clone()),
+            clock: Some(clock),
+            uptimes,
+            log_starts,
+            ..State::default()
+        };
+        for event in ledger.carried_over() {
+            state.record(event);
         }
-        write_error.take().map_or(Ok(()), Err)
+        Ok(())
     }
 
     /// Returns at the [first crash](Self::first_crash).
@@ -139,6 +162,20 @@ impl Monitor {
 }
 
 impl State {
+    fn close(&mut self) {
+        self.record(Event::End(self.facts));
+        self.is_closed = true;
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.close();
+        let State { folder, ledger, write_error, .. } = self;
+        if let Some(folder) = folder.as_ref().filter(|_| ledger.record != Exits::default()) {
+            folder.write_exits(&ledger.record)?;
+        }
+        write_error.take().map_or(Ok(()), Err)
+    }
+
     fn now(&self) -> Time {
         self.clock.map(|clock| clock.now()).unwrap_or_default()
     }

@@ -438,7 +438,7 @@ fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
             Some(reads) if reads.stale > 0 => Anomaly::StaleReads,
             _ => Anomaly::NotLinearizable,
         },
-        Some(Role::Durability) => Anomaly::LostWrites,
+        Some(Role::Durability | Role::Retention) => Anomaly::LostWrites,
         Some(Role::Command) => Anomaly::CommandFailed,
         Some(Role::Convergence)
             if data.result_named(&reason.name).is_some_and(|it| it.anomaly.is_some()) =>

@@ -9,6 +9,7 @@ use super::loading::registry;
 use super::recorded::{self, Kind};
 use super::repeat::MOST_TIMES;
 use super::{fault, refuse, unwritable};
+use crate::analysis::soak::Rounds;
 use crate::analysis::{Status, Workloads};
 use crate::campaign::bundle::issue::{self, ISSUE};
 use crate::campaign::bundle::{Bundle, Control, Options, Verification, suspects};
@@ -16,6 +17,7 @@ use crate::campaign::hunt::{Failure, Record, report};
 use crate::plan::{Planner, load_target_spec, load_with_command};
 use crate::spec::versions::Build;
 use crate::spec::{RunRequest, RunSpec, TargetRef};
+use crate::store::ROUND_RESULTS;
 use crate::store::{RunFolder, create_unique};
 use crate::support::exit::Exit;
 use crate::support::text;
@@ -136,6 +138,12 @@ fn run_directory(given: &Path, results: &Path) -> Result<PathBuf> {
         Kind::of(&directory) != Some(Kind::Audit),
         "{shown} is an audit. Pass the directory of a failed run in it"
     );
+    if let Some(run) = RunFolder::open(&directory).ok().filter(|it| it.last_round() > 0) {
+        let rounds = Rounds(run.lines(ROUND_RESULTS)?);
+        let failed = rounds.decisive().filter(|it| it.outcome.status == Status::Fail);
+        let failed = failed.with_context(|| format!("no round of {shown} failed"))?;
+        return Ok(run.round(failed.record.number).path().into());
+    }
     let Ok(Some(record)) = Record::read(&directory) else { return Ok(directory) };
     let findings = report::findings(&record, &directory);
     let run = findings.first().and_then(|finding| finding.run_directory());

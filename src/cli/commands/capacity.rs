@@ -15,6 +15,8 @@ const CLOSED_LOOP: u64 = 5_000;
 /// The bytes of an operation on disk and in memory: with single values, and with lists or transactions.
 const SCALAR: (u64, u64) = (300, 170);
 const COMPOUND: (u64, u64) = (450, 700);
+/// By how much rounds shrink the results.
+const COMPRESSION: u64 = 4;
 /// The estimate of a smaller run is shown only if the host is too small for it.
 const NOTABLE_OPERATIONS: u64 = 2_000_000;
 
@@ -25,6 +27,8 @@ struct Needs {
     memory: u64,
     length: Duration,
     has_closed_loop: bool,
+    /// The advice for too little memory.
+    instead: String,
 }
 
 /// Lines that start with `note:` or `warning:`. `results` need not exist yet.
@@ -58,6 +62,26 @@ impl Needs {
             add(&mut needs.disk, disk);
             add(&mut needs.memory, memory * MEMORY_PER_HISTORY_BYTE);
         }
+        if let Some(soak) = plan.decisions.soak {
+            let scaled = |total: u64, time: Duration| {
+                (total as f64 * time.div_duration_f64(needs.length)) as u64
+            };
+            needs.operations = scaled(needs.operations, soak.length);
+            needs.disk = scaled(needs.disk, soak.length) / COMPRESSION;
+            needs.memory = scaled(needs.memory, soak.first_round(plan).min(needs.length));
+        }
+        needs.instead =
+            match (plan.decisions.soak, plan.views().iter().find_map(RunSpec::why_no_rounds)) {
+                (Some(_), _) => "Use a shorter `--round`".into(),
+                (None, Some(_)) => "Use a shorter time or a lower `--rate`".into(),
+                (None, None) => {
+                    let minutes = Duration::from_secs(60 * (needs.length.as_secs() / 60).max(1));
+                    format!(
+                        "Use `--soak {}`, which analyses it in rounds",
+                        duration::format(minutes)
+                    )
+                }
+            };
         needs
     }
 
@@ -74,11 +98,10 @@ impl Needs {
         )];
         if self.memory > memory.bytes {
             lines.push(format!(
-                "warning: the {} {} may not suffice, and the run then cannot pass. Use `--soak {}`, which analyses \
-                 it in rounds",
+                "warning: the {} {} may not suffice, and the run then cannot pass. {}",
                 bytes::rounded(memory.bytes),
                 memory.source,
-                duration::format(Duration::from_secs(60 * (self.length.as_secs() / 60).max(1))),
+                self.instead,
             ));
         }
         if self.disk > free_disk {

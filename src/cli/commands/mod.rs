@@ -22,6 +22,7 @@ pub mod heal;
 pub mod hunt;
 mod images;
 pub(super) mod init;
+pub(crate) mod judge_round;
 pub(super) mod link_agent;
 pub mod list;
 pub(crate) mod loading;

@@ -274,6 +274,10 @@ fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, Stri
     if exit_code == i32::from(recording::ENDED_AT_ONCE) {
         return Some((Exit::Unknown, format!("aborted; the partial recording is in {path}")));
     }
+    // The earlier rounds stand, whatever happened to the last.
+    if folder.last_round() > 1 {
+        return None;
+    }
     if folder.path().join(SQL_ERRORS).exists() {
         return Some((Exit::BadArguments, "the workload was rejected before any fault".into()));
     }
@@ -327,7 +331,12 @@ pub fn print_summary(data: &RunData, cuts_per_year: Option<u32>) {
 
 /// As [`print_summary`], for any number of workloads.
 pub(super) fn print_conclusion(conclusion: &Conclusion, cuts_per_year: Option<u32>) {
-    print!("{}", workloads::terminal(&conclusion.workloads, Screen::stdout()));
+    match &conclusion.soak {
+        Some(overview) => {
+            print!("{}", overview.terminal(conclusion.workloads.worst(), Screen::stdout()))
+        }
+        None => print!("{}", workloads::terminal(&conclusion.workloads, Screen::stdout())),
+    }
     print_sentences(yearly_downtimes(conclusion.workloads.data(), cuts_per_year));
 }
 

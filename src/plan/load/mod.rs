@@ -132,7 +132,8 @@ pub(crate) fn load_for(
     registry: &Registry,
     purpose: Purpose,
 ) -> Result<RunSpec, Mistakes> {
-    load_each(request, registry, &purpose, &planner::Cache::default()).map(|all| join::join(&all))
+    load_each(request, registry, &purpose, &planner::Cache::default())
+        .and_then(|all| super::soak::apply(join::join(&all)))
 }
 
 /// Plans each workload of the file as if it were the only one.

@@ -89,7 +89,7 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
 }
 
 /// The cluster against which a stored plan is validated.
-fn cluster(plan: &RunSpec) -> Cluster {
+pub(in crate::plan) fn cluster(plan: &RunSpec) -> Cluster {
     let target = &plan.target;
     Cluster {
         description: target.name.clone(),

@@ -51,6 +51,8 @@ use data::DataFields;
 use own_target::{CONTROL, OwnTargets};
 use script::shell::{SHELL, WORKDIR};
 
+pub(super) use repeat::MOST_PHASES;
+
 /// No transaction has more steps.
 const MOST_STEPS: usize = 1000;
 /// No operation has a larger weight.
@@ -247,6 +249,11 @@ pub fn own_seed(reader: &Reader, root: &Node) -> Option<u64> {
 
 /// Reads a workload, with what the seed draws of its schedule; mistakes are with the reader.
 pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
+    read_for(reader, root, name, seed, Duration::ZERO)
+}
+
+/// As [`read`]. A schedule with `random` repeats, with new draws, until it lasts for `soak`.
+pub fn read_for(reader: &Reader, root: &Node, name: &str, seed: u64, soak: Duration) -> Draft {
     let mut draft = Draft::new(name, seed);
     let root = &canonical(root);
     let head = root.bytes.start..root.bytes.start;
@@ -291,6 +298,7 @@ pub fn read(reader: &Reader, root: &Node, name: &str, seed: u64) -> Draft {
     }
     if let Some(entry) = fields.require("phases") {
         phases::read(reader, entry, &mut draft);
+        repeat::for_soak(soak, &mut draft, |draft| phases::read(reader, entry, draft));
         script::add_final_checks(&mut draft);
     }
     if draft.adapts() {

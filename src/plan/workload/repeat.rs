@@ -1,12 +1,15 @@
 //! `repeat: N` on a phase or on a group of phases. The plan has the repetitions written out.
 
+use std::time::Duration;
+
 use super::Draft;
 use crate::document::Entry;
 use crate::plan::yaml::fields::Reader;
+use crate::spec::PhaseSpec;
 
 const MOST_REPETITIONS: u64 = 1000;
 /// Bounds nested groups, whose counts multiply.
-const MOST_PHASES: usize = 10_000;
+pub const MOST_PHASES: usize = 10_000;
 
 /// Calls `read` as often as `repeat` says, or once without it. Each call appends phases to the draft.
 pub fn each(
@@ -34,4 +37,21 @@ pub fn each(
         }
     }
     count.filter(|count| *count > 0).map(drop)
+}
+
+/// Calls `read` for further passes of a schedule with random faults, as far as they fit into a plan.
+pub fn for_soak(soak: Duration, draft: &mut Draft, read: impl Fn(&mut Draft)) {
+    let phases = &draft.workload.phases;
+    if draft.unclear.phases || !phases.iter().any(PhaseSpec::is_random) {
+        return;
+    }
+    let (size, passes) = (phases.len(), soak.div_duration_f64(super::running_time(phases)).ceil());
+    for _ in 1..passes as usize {
+        // The next pass may draw more faults than the first.
+        if draft.workload.phases.len() + 2 * size > MOST_PHASES {
+            break;
+        }
+        draft.workload.phases.pop_if(|it| it.is_settle());
+        read(draft);
+    }
 }

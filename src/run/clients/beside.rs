@@ -189,6 +189,9 @@ impl Beside {
                 Command::Probe(probes, reply) => {
                     let _ = reply.send(join_all(probes.into_iter().map(|it| self.probe(it))).await);
                 }
+                Command::Contents(keys, reply) => {
+                    let _ = reply.send(self.contents(keys).await);
+                }
                 Command::Ask(requests, reply) => {
                     let _ = reply.send(self.ask_each(requests).await);
                 }
@@ -290,7 +293,7 @@ impl Beside {
 
     /// An idle process, or a new one, or, where there are as many as there may be, the next
     /// that becomes idle.
-    async fn take(&self) -> LogicalProcess {
+    pub async fn take(&self) -> LogicalProcess {
         while self.in_flight.get() >= self.limit || self.is_pausing() {
             self.ended.notified().await;
         }

@@ -13,12 +13,14 @@
 //! - `background`: the data type's background processes
 //! - `routing`: sessions that move between nodes
 //! - `suspension`: the fault `pause-clients`
+//! - `contents`: the reads of earlier rounds' keys
 //! - `service`: probes for recovery after the workload
 
 mod background;
 mod beside;
 mod collisions;
 mod compat;
+mod contents;
 mod context;
 mod duties;
 mod group;
@@ -39,7 +41,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use splitbrain_checkers::history::{Name, Operation};
+use splitbrain_checkers::history::{Name, Operation, Value};
 use splitbrain_targets::driver::{Node, Request};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -103,6 +105,8 @@ enum Command {
     KeepsKeysApart(oneshot::Sender<Result<(), String>>),
     /// Send these at once, unrecorded.
     Probe(Vec<Probe>, oneshot::Sender<Vec<Result<(), String>>>),
+    /// Read these objects, unrecorded.
+    Contents(Vec<Name>, oneshot::Sender<Vec<Result<Value, String>>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
     /// Await this in the clients' network namespace.
@@ -213,6 +217,11 @@ impl NodeClients {
         let count = probes.len();
         let responses = self.call(|reply| Command::Probe(probes, reply)).await;
         responses.unwrap_or_else(|error| vec![Err(error); count])
+    }
+
+    /// Reads each object without recording it. The result is empty if the clients are gone.
+    pub(super) async fn contents(&self, keys: Vec<Name>) -> Vec<Result<Value, String>> {
+        self.call(|reply| Command::Contents(keys, reply)).await.unwrap_or_default()
     }
 
     /// Awaits `work` on the clients' thread, so that the processes that it starts are in their network.

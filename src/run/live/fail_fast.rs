@@ -31,6 +31,7 @@ const BACKOFF: u32 = 20;
 
 pub type Stopper = Box<dyn Fn(String) + Send>;
 
+#[derive(Clone)]
 pub struct FailFast(watch::Sender<bool>);
 
 impl FailFast {

@@ -1,5 +1,6 @@
 //! The simulated backend. It plays a whole run against a store in this process, on Tokio's paused clock.
 
+use std::future::ready;
 use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
@@ -11,6 +12,7 @@ use tokio::task::LocalSet;
 use tokio::time::Instant;
 
 use super::process::Processes;
+use crate::analysis::{Outcome, Status};
 use crate::backend::cluster::Reporting;
 use crate::backend::cluster::monitor::Monitor;
 use crate::backend::cluster::references::Expanded;
@@ -18,10 +20,13 @@ use crate::backend::{Backend, Enter, Handles};
 use crate::faults::Capabilities;
 use crate::faults::partition::Partitioner;
 use crate::plan::{self, Able, Registry};
+use crate::report::conclude::conclude;
+use crate::report::soak::add_round;
 use crate::run::leaders::sample_simulated;
 use crate::run::live::fail_fast::FailFast;
+use crate::run::rounds::Rounds;
 use crate::run::{Run, or_crash};
-use crate::spec::{NodeSpec, RunRequest, RunSpec};
+use crate::spec::{NodeSpec, RunRequest, RunSpec, Soak};
 use crate::store::{Machine, RunFolder, RunRecord};
 use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
@@ -63,6 +68,17 @@ pub struct Recording {
     pub results: TempDir,
 }
 
+impl Recording {
+    pub fn outcome(&self) -> Outcome {
+        conclude(&self.folder, self.folder.spec().unwrap()).unwrap().summary.outcome.unwrap()
+    }
+}
+
+tokio::task_local! {
+    /// Gives rounds to the runs of any scenario.
+    pub static SOAK: Soak;
+}
+
 /// Plays the plan.
 ///
 /// # Errors
@@ -84,6 +100,9 @@ pub async fn play_sampled(
     firewall: Arc<dyn Partitioner>,
     samples_leaders: bool,
 ) -> Result<Recording, HarnessFault> {
+    let mut plan = plan.clone();
+    plan.change_decisions(|it| it.soak = SOAK.try_get().ok());
+    let plan = &plan;
     let results = tempfile::tempdir().unwrap();
     let folder = RunFolder::for_run(results.path(), plan).unwrap();
     let mut record = RunRecord {
@@ -94,12 +113,20 @@ pub async fn play_sampled(
         ending: None,
     };
     folder.write_record(&record).unwrap();
-    let monitor = Arc::new(Monitor::new(folder.clone()));
+    let rounds = Rounds::new(plan, &folder, |run, number| {
+        Box::pin(ready(add_round(&run, number).unwrap().status == Status::Fail))
+    })
+    .unwrap();
+    let monitor = Arc::new(Monitor::new(rounds.as_ref().map_or(&folder, |it| &it.folder).clone()));
     let (faults, faulted) = mpsc::unbounded_channel();
     processes.boot(&folder, Reporting { monitor: monitor.clone(), faults: faults.clone() });
     let (fail_fast, stop) = FailFast::new(or_crash(watch::channel(false).1, monitor.clone()));
     let run = Run {
         scratch: None,
+        root: &folder,
+        round: None,
+        abort: stop.clone(),
+        salt: 0,
         plan,
         with_roles: OnceLock::new(),
         started: Instant::now(),
@@ -115,7 +142,7 @@ pub async fn play_sampled(
         console: None,
     };
     let backend = Box::new(Simulated { processes: processes.clone(), firewall });
-    let played = Box::pin(run.play_on(backend, faults, faulted));
+    let played = Box::pin(run.play_on(backend, rounds, faults, faulted));
     let tasks = LocalSet::new();
     tokio::select! {
         biased;

@@ -11,11 +11,26 @@ use super::eventual::ApCase;
 use super::gossip::{Culprit, Flaw, Gossip, Object};
 use super::stories::play_with_leader;
 use super::*;
-use crate::analysis::judge_run;
 use crate::spec::PhaseSpec;
 use crate::workload::SIZE_LIMIT;
 use crate::workload::canaries::{EXHAUSTED_MARK, WATCH_MARK};
 
+pub const GOSSIP_FLAWS: [(Object, Option<Flaw>); 14] = [
+    (Object::Register, None),
+    (Object::Deletable, None),
+    (Object::Set, None),
+    (Object::Counter, None),
+    (Object::Register, Some(Flaw::DropsHints)),
+    (Object::Set, Some(Flaw::DropsHints)),
+    (Object::Register, Some(Flaw::RepairsAfterNextFault)),
+    (Object::Register, Some(Flaw::SkipsExistingKeys)),
+    (Object::Register, Some(Flaw::DiscardsIsolatedWrites)),
+    (Object::Deletable, Some(Flaw::PurgesTombstones)),
+    (Object::Deletable, Some(Flaw::RestoresDeleted)),
+    (Object::Register, Some(Flaw::ForgetsOnRestart)),
+    (Object::Register, Some(Flaw::StopsReplicating)),
+    (Object::Counter, Some(Flaw::CountsHintsTwice)),
+];
 const HARMLESS: usize = 200;
 const ISOLATE: &str = "partition: { isolate: n3 }";
 
@@ -29,14 +44,14 @@ fn phases(harmless: usize, culprit: &str) -> String {
 }
 
 #[track_caller]
-fn assert_status(Recording { folder, .. }: &Recording, is_flawed: bool, case: impl Debug) {
-    let outcome = judge_run(folder, folder.spec().unwrap()).unwrap().0.outcome;
+fn assert_status(run: &Recording, is_flawed: bool, case: impl Debug) {
+    let outcome = run.outcome();
     let status = if is_flawed { Status::Fail } else { Status::Pass };
     assert_eq!(outcome.status, status, "{case:?}: {outcome:?}");
 }
 
 /// The workload keeps its keys, so its later writes repair all but the canaries.
-async fn assert_gossip(harmless: usize, object: Object, flaw: Option<Flaw>) {
+pub async fn assert_gossip(harmless: usize, object: Object, flaw: Option<Flaw>) {
     let culprit = Some(Culprit { fault: harmless, node: 2 });
     let case = ApCase::of(Gossip { object, flaw, culprit, ..Gossip::default() }, true);
     let fault = if flaw == Some(Flaw::ForgetsOnRestart) { "kill: n3" } else { ISOLATE };
@@ -55,22 +70,7 @@ async fn a_late_fault_has_canaries() {
 #[tokio::test(start_paused = true)]
 #[ignore = "long: make test-all"]
 async fn every_flaw_of_an_ap_store_is_found_late() {
-    for (object, flaw) in [
-        (Object::Register, None),
-        (Object::Deletable, None),
-        (Object::Set, None),
-        (Object::Counter, None),
-        (Object::Register, Some(Flaw::DropsHints)),
-        (Object::Set, Some(Flaw::DropsHints)),
-        (Object::Register, Some(Flaw::RepairsAfterNextFault)),
-        (Object::Register, Some(Flaw::SkipsExistingKeys)),
-        (Object::Register, Some(Flaw::DiscardsIsolatedWrites)),
-        (Object::Deletable, Some(Flaw::PurgesTombstones)),
-        (Object::Deletable, Some(Flaw::RestoresDeleted)),
-        (Object::Register, Some(Flaw::ForgetsOnRestart)),
-        (Object::Register, Some(Flaw::StopsReplicating)),
-        (Object::Counter, Some(Flaw::CountsHintsTwice)),
-    ] {
+    for (object, flaw) in GOSSIP_FLAWS {
         assert_gossip(HARMLESS, object, flaw).await;
     }
 }

@@ -17,6 +17,7 @@ mod new_type;
 mod probes;
 mod process;
 mod responses;
+mod rounds;
 mod seeds;
 mod shards;
 mod store;
@@ -53,6 +54,7 @@ enum Sabotage {
     Nothing,
     LosesEverything,
     LosesTail,
+    LosesFirstRound,
     LosesOneWrite,
     AppliesTwice,
     ServesStaleData,

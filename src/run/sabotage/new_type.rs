@@ -29,6 +29,7 @@ static MAXIMUM: Table = Table {
         is_held: false,
         has_user_constraints: false,
         needs_settle: false,
+        spans_run: false,
     },
     audit: Some(audit),
 };

@@ -164,6 +164,7 @@ impl Store {
         (*frozen, *has_healed) = (rows.clone(), true);
         match self.sabotage {
             Sabotage::LosesEverything => rows.values.clear(),
+            Sabotage::LosesFirstRound => rows.values.retain(|key, _| !key.starts_with("r1-")),
             Sabotage::LosesTail => updates.iter().rev().take(TAIL).for_each(|it| rows.undo(it)),
             Sabotage::LosesOneWrite => rows.undo(last_write(updates)),
             _ => {}
@@ -171,7 +172,7 @@ impl Store {
     }
 
     fn refuses(&self, state: &State, request: &Request) -> bool {
-        let is_of_workload = |key: &Name| key.starts_with('k');
+        let is_of_workload = |key: &Name| key.split('-').any(|it| it.starts_with('k'));
         service_of(request) == Some(Service::Writes)
             && match self.sabotage {
                 Sabotage::RejectsWrites => true,
@@ -248,7 +249,8 @@ pub fn is_secondary(f: &Function) -> bool {
 /// The newest update that added data and is still the last one of its keys. The keys `k1` and `k2` never
 /// retire, and no test can see the loss of a write that is overwritten before anyone reads it.
 fn last_write(updates: &[Update]) -> &Update {
-    let is_lasting = |key: &Name| matches!(key.split('-').next(), Some("k1" | "k2"));
+    let is_lasting =
+        |key: &Name| matches!(key.split('-').find(|it| it.starts_with('k')), Some("k1" | "k2"));
     let is_candidate = |position: &usize| {
         let Update { f, before } = &updates[*position];
         let mut later = updates[position + 1..].iter().flat_map(|later| later.before.keys());

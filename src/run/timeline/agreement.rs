@@ -79,7 +79,9 @@ impl Timeline<'_> {
             self.awaits_replicas = self.prolong_until(responses, limit, awaited).await?;
         }
         let agreement = join_all(pending.iter().map(Pending::agreement));
-        self.prolong_until(agreement, most, || Some("waiting for the replicas to agree")).await?;
+        self.awaits_replicas |= self
+            .prolong_until(agreement, most, || Some("waiting for the replicas to agree"))
+            .await?;
         let canaries = pending.iter().filter_map(|it| it.workload.group.shared.objects.canaries());
         canaries.for_each(|mut it| it.compared());
         Ok(())

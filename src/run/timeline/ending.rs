@@ -97,9 +97,15 @@ impl Timeline<'_> {
             let mut back = self.probe(probers.clone()).await?;
             if !back.is_empty() && needs_load {
                 let since = session.shared.clock.now();
-                back.iter()
-                    .flat_map(|it| &it.group.clients)
-                    .for_each(NodeClients::resume_unrecorded);
+                for Prober { group, .. } in &back {
+                    // Later rounds read the workload's keys.
+                    let spares_keys = self.round.is_some() && !group.target.warm_up.is_zero();
+                    group.clients.iter().for_each(if spares_keys {
+                        NodeClients::warm_up
+                    } else {
+                        NodeClients::resume_unrecorded
+                    });
+                }
                 self.prolong(LEAST_LOAD).await?;
                 self.rate_load(&back, since).await?;
                 session.pause_clients().await;

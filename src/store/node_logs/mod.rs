@@ -23,7 +23,7 @@ pub use masking::LogMasker;
 use masking::{MATCHED, NOT_MATCHED};
 pub use panic_line::Quote;
 pub use severity::{Severity, pattern, write_pattern};
-pub use times::Timestamper;
+pub use times::{LogSize, Timestamper};
 
 /// Characters of a line that are shown.
 const LONGEST_LINE: usize = 400;

@@ -27,10 +27,10 @@ const WAIT_MILLISECONDS: u8 = 50;
 
 /// A line of the file: the log had this size at this time.
 #[derive(Serialize, Deserialize)]
-struct Entry {
-    log: PathBuf,
-    size: u64,
-    time: Time,
+pub struct LogSize {
+    pub log: PathBuf,
+    pub size: u64,
+    pub time: Time,
 }
 
 /// Records until it is dropped.
@@ -88,7 +88,10 @@ impl Sizes {
         for (path, log, known) in &mut self.logs {
             let size = log.metadata()?.len();
             if known.replace(size) != Some(size) {
-                serde_json::to_writer(&mut lines, &Entry { log: path.clone(), size, time: now() })?;
+                serde_json::to_writer(
+                    &mut lines,
+                    &LogSize { log: path.clone(), size, time: now() },
+                )?;
                 lines.push(b'\n');
             }
         }
@@ -125,7 +128,7 @@ fn wait(mut changes: &File) {
 pub fn read(file: &Path) -> BTreeMap<PathBuf, Vec<(u64, Time)>> {
     let mut times: BTreeMap<PathBuf, Vec<(u64, Time)>> = BTreeMap::new();
     let text = fs::read_to_string(file).unwrap_or_default();
-    for entry in text.lines().filter_map(|line| serde_json::from_str::<Entry>(line).ok()) {
+    for entry in text.lines().filter_map(|line| serde_json::from_str::<LogSize>(line).ok()) {
         let sizes = times.entry(entry.log).or_default();
         // In runs of earlier releases, `echo > /dev/stdout` could truncate the log.
         if sizes.last().is_some_and(|(size, _)| *size > entry.size) {

@@ -198,11 +198,11 @@ fn succeeded<'t>(
 }
 
 /// The last instant at which an operation can take effect.
-fn finish(operation: &Operation) -> Time {
+pub(super) fn finish(operation: &Operation) -> Time {
     operation.complete.filter(|_| operation.outcome == Outcome::Ok).unwrap_or(Time::MAX)
 }
 
-fn members(list: &Value) -> &[Value] {
+pub(crate) fn members(list: &Value) -> &[Value] {
     match list {
         Value::List(members) => members,
         _ => &[],

@@ -9,7 +9,7 @@ use super::{Audit, Miss, Span, Trail, finish, members, succeeded};
 use crate::workload::steps;
 
 /// The value that an operation leaves in the key.
-fn written<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Value> {
+pub(crate) fn written<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Value> {
     operation.written().or_else(|| {
         let steps = steps::parse(&operation.input);
         steps.filter(|step| step.key == key && !step.is_read).last().map(|step| step.value)

@@ -23,6 +23,8 @@ use replicas::Replicas;
 
 /// The nemesis event after which replica reads only show whether the clients' final reads repaired anything.
 pub const READ_REPAIR_MARK: &str = "read-repair";
+/// The nemesis event with which an interrupted run records that its final reads are complete.
+pub const SETTLED_MARK: &str = "settled";
 
 /// The clients of one node.
 #[async_trait]

@@ -34,6 +34,7 @@ pub(super) const PROPERTIES: Properties = Properties {
     is_held: false,
     has_user_constraints: true,
     needs_settle: true,
+    spans_run: true,
 };
 
 pub(super) const SETTLE: &str = "final check of every invariant";

@@ -78,6 +78,7 @@ impl WorkloadType for Watch {
             is_held: false,
             has_user_constraints: false,
             needs_settle: true,
+            spans_run: false,
         }
     }
 

@@ -11,9 +11,10 @@ use chrono::DateTime;
 use crate::campaign::hunt::{self, Record, found};
 use crate::cli::commands::recorded::{self, Kind, LATEST};
 use crate::sandbox::Running;
+use crate::store::rounds::ROUNDS;
 use crate::store::{
-    AUDIT, DATA, DRIVER_LOGS, HISTORY, JUNIT, KEPT_DATA, LOG, NODES, RECORD, RUN_FILES, RunFolder,
-    WORKLOADS,
+    AUDIT, COMPRESSED_HISTORY, DATA, DRIVER_LOGS, HISTORY, JUNIT, KEPT_DATA, LOG, NODES, RECORD,
+    RUN_FILES, RunFolder, WORKLOADS,
 };
 
 /// Recipes and servers name the files in these directories, and `workload.yaml` is a likely name for
@@ -95,9 +96,17 @@ impl Files {
 
     fn add_run(&mut self, run: &Path) -> io::Result<()> {
         self.has_active_run |= Running::path(run).exists();
+        let rounds = subdirectories(&run.join(ROUNDS))?;
+        for round in &rounds {
+            if round.file_name().and_then(|it| it.to_str()?.parse::<usize>().ok()).is_some() {
+                self.add_run(round)?;
+            }
+        }
+        self.directories.extend((!rounds.is_empty()).then(|| run.join(ROUNDS)));
         let (period, workloads) = (Period::of(run), run.join(WORKLOADS));
         let mut directories = subdirectories(&workloads)?;
-        directories.retain(|it| it.join(HISTORY).is_file());
+        directories
+            .retain(|it| [HISTORY, COMPRESSED_HISTORY].iter().any(|name| it.join(name).is_file()));
         if !directories.is_empty() {
             directories.push(workloads);
         }

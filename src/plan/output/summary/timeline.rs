@@ -15,6 +15,8 @@ use crate::workload::{AUTO_OVERWRITES, AUTO_WRITES_PER_KEY, SIZE_LIMIT};
 const PHASE_INDENT: usize = 22;
 /// The column of firewall rules, which are never wrapped.
 const RULES_INDENT: usize = 8;
+/// The phases that are shown of a run with `--soak`.
+const SOAK_PHASES: usize = 12;
 
 /// From about this many keys, the first pass of the final reads takes seconds.
 const MANY_KEYS: u64 = 5_000;
@@ -42,7 +44,15 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec, rules: &dyn Fn(&PhaseSpec) 
     }
     let mut start = Duration::ZERO;
     page.put(&format!("{:>8}  {:>9}  phase", "start", "length"));
-    for phase in &workload.phases {
+    let shown = if plan.request.overrides.soak.is_some() { SOAK_PHASES } else { usize::MAX };
+    for (number, phase) in workload.phases.iter().enumerate() {
+        if number >= shown && !phase.is_settle() {
+            if number == shown {
+                page.put(&format!("{:>8}", "..."));
+            }
+            start += phase.length();
+            continue;
+        }
         let length = match phase {
             PhaseSpec::Settle { limit } => format!("<= {}", time(*limit)),
             _ if may_end_early(phase) => format!("<= {}", time(phase.length())),
@@ -100,6 +110,13 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec, rules: &dyn Fn(&PhaseSpec) 
         total += &format!(", plus at most {} to settle", time(start - running));
     }
     page.put(&format!("{:>8}  {total}", "total"));
+    if let Some(soak) = plan.decisions.soak {
+        let (length, round) = (time(soak.length), time(soak.first_round(plan).min(running)));
+        let words = format!(
+            "repeats for {length}, in rounds of about {round} that each have fresh keys and are judged during the next"
+        );
+        page.wrapped(&format!("{:>8}  ", "soak"), 10, &words);
+    }
     if workload.await_recovery {
         page.put(&format!("{:>8}  plus any wait for recovery after a fault", ""));
     }

@@ -1,0 +1,298 @@
+//! The outcome of a run with rounds, from the result of each round.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::time::{Duration, SystemTime};
+
+use serde::{Deserialize, Serialize};
+use splitbrain_checkers::history::{Function, Operation, Outcome as Response, Time};
+
+use super::fault_stats::FaultStats;
+use super::{Outcome, RandomFaults, Reason, Role, RunData, Source, Status, Workloads};
+use crate::spec::RunSpec;
+use crate::store::Ending;
+use crate::store::rounds::{OldKeyCounts, RoundRecord};
+use crate::support::text::{self, seconds};
+
+/// A line of `rounds.jsonl`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct RoundResult {
+    #[serde(flatten)]
+    pub record: RoundRecord,
+    /// Unverified random faults are left to the whole run.
+    pub outcome: Outcome,
+    pub operations: usize,
+    /// The median and the p99 of the successful operations in healthy phases.
+    pub latency: Option<[Duration; 2]>,
+    /// On the clock of the whole run.
+    pub faults: Vec<FaultStats>,
+    pub old_keys: OldKeyCounts,
+    /// The checks and expectations that it had.
+    pub checks: Vec<RoundCheck>,
+    pub warnings: Vec<String>,
+    /// Identifies the recording and the program that it was judged from. `None` if `report` had options.
+    pub source: Option<(SystemTime, String)>,
+}
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct RoundCheck {
+    pub name: String,
+    pub status: Status,
+    pub is_excused: bool,
+}
+
+impl RoundResult {
+    pub fn of(record: RoundRecord, workloads: &Workloads) -> RoundResult {
+        let mut outcome = workloads.outcome();
+        if workloads
+            .data()
+            .all(|it| it.outcome.status == Status::Pass || it.lacks_only_random_faults())
+        {
+            (outcome.status, outcome.reasons) = (Status::Pass, Vec::new());
+        }
+        let mut faults = workloads.worst().fault_stats.clone();
+        for data in workloads.data() {
+            for (all, own) in faults.iter_mut().zip(&data.fault_stats) {
+                (all.downtime, all.recovery) =
+                    (all.downtime.max(own.downtime), all.recovery.max(own.recovery));
+                all.unverified = all.unverified.take().or(own.unverified.clone());
+            }
+        }
+        faults.iter_mut().for_each(|it| it.start = it.start + record.start.since(Time(0)));
+        let mut latencies = Vec::from_iter(workloads.data().flat_map(healthy_latencies));
+        latencies.sort_unstable();
+        let operations = workloads.data().flat_map(|it| &it.history.operations);
+        RoundResult {
+            record: RoundRecord { probed_keys: BTreeSet::new(), ..record },
+            outcome,
+            operations: operations.filter(|it| it.f != Function::ReplicaRead).count(),
+            latency: (!latencies.is_empty())
+                .then(|| [50, 99].map(|it| latencies[latencies.len() * it / 100])),
+            faults,
+            checks: workloads.data().flat_map(checks).collect(),
+            ..RoundResult::default()
+        }
+    }
+
+    pub fn end(&self) -> Time {
+        self.record.start + self.record.length
+    }
+
+    /// Whether it passed, or lacks only the rest of its schedule.
+    fn held(&self) -> bool {
+        !self.checks.is_empty()
+            && self.outcome.reasons.iter().all(|it| it.source == Source::Incomplete)
+            || self.outcome.status == Status::Pass
+    }
+}
+
+fn healthy_latencies(data: &RunData) -> impl Iterator<Item = Duration> {
+    let operations = &data.history.operations;
+    let from = |time| operations.partition_point(|it| it.invoke < time);
+    let healthy = data
+        .phases
+        .iter()
+        .filter(|it| it.is_healthy())
+        .flat_map(move |it| &operations[from(it.from)..from(it.to)]);
+    let is_served = |it: &&Operation| it.outcome == Response::Ok && it.class().is_some();
+    healthy.filter(is_served).filter_map(|it| Some(it.complete?.since(it.invoke)))
+}
+
+fn checks(data: &RunData) -> Vec<RoundCheck> {
+    let row = |name: &str, status, is_excused| RoundCheck {
+        name: data.plan.attributed(name),
+        status,
+        is_excused,
+    };
+    let findings = data.findings.iter().filter(|it| it.role() != Role::Availability).map(|it| {
+        let status = match &it.validity {
+            valid if valid.is_valid() => Status::Pass,
+            invalid if invalid.is_invalid() => Status::Fail,
+            _ => Status::Unknown,
+        };
+        row(&it.check, status, data.outcome.excuse(&it.check).is_some())
+    });
+    let expected = expectations(&data.plan).into_iter().map(|(source, name)| {
+        row(&name, data.outcome.reason(source, &name).map_or(Status::Pass, |it| it.status), false)
+    });
+    findings.chain(expected).collect()
+}
+
+/// The source and the name that their reasons would have.
+fn expectations(view: &RunSpec) -> Vec<(Source, String)> {
+    let limits = crate::spec::expect::limits(&view.workload.expect)
+        .map(|it| (Source::Limit, it.to_string()));
+    let expects_verdict = crate::spec::expect::verdicts(&view.workload.expect).next().is_some();
+    limits.chain(expects_verdict.then(|| (Source::Verdict, "verdict".into()))).collect()
+}
+
+/// The rounds that have been judged, in order. Never empty.
+pub(crate) struct Rounds(pub Vec<RoundResult>);
+
+impl Rounds {
+    pub fn faults(&self) -> Vec<FaultStats> {
+        self.0.iter().flat_map(|it| &it.faults).cloned().collect()
+    }
+
+    pub fn count(&self, status: Status) -> usize {
+        self.0.iter().filter(|it| it.outcome.status == status).count()
+    }
+
+    pub fn length(&self) -> Time {
+        self.0.iter().map(RoundResult::end).max().unwrap_or_default()
+    }
+
+    /// The first round with the worst status, or the last if all passed. `None` if none had a history.
+    pub fn decisive(&self) -> Option<&RoundResult> {
+        let mut judged =
+            self.0.iter().filter(|it| !it.checks.is_empty() || it.outcome.status == Status::Pass);
+        let worst = judged.clone().min_by_key(|it| Reverse(it.outcome.status));
+        worst.filter(|it| it.outcome.status != Status::Pass).or(judged.next_back())
+    }
+
+    /// `ending` is that of the whole run.
+    pub fn outcome(&self, views: &[RunSpec], ending: Option<&Ending>) -> Outcome {
+        let unknown = |source, name: &str, message| Reason {
+            source,
+            name: name.into(),
+            status: Status::Unknown,
+            message,
+        };
+        let incomplete = match ending {
+            Some(Ending::Complete) => None,
+            Some(Ending::Interrupted) => Some("the run was interrupted".into()),
+            Some(Ending::Fault { message, .. }) => {
+                Some(format!("the run ended early: {}", message.lines().next().unwrap_or_default()))
+            }
+            None => Some("the run is in progress, or was killed".into()),
+        };
+        let mut reasons = Vec::from_iter(
+            incomplete.clone().map(|why| unknown(Source::Incomplete, "complete", why)),
+        );
+        for RoundResult { record, outcome, .. } in &self.0 {
+            let own = outcome.reasons.first().filter(|it| Some(&it.message) != incomplete.as_ref());
+            let message = format!(
+                "round {} at {}: {}",
+                record.number,
+                seconds::clock(record.start, 0),
+                outcome.headline
+            );
+            reasons.extend(own.map(|it| Reason { message, ..it.clone() }));
+        }
+        let excessive = RandomFaults::of(&self.faults()).excessive;
+        reasons.extend(excessive.into_iter().map(|why| unknown(Source::Fault, "faults", why)));
+        let decided =
+            BTreeSet::from_iter(self.0.iter().flat_map(|it| &it.checks).map(|it| &it.name));
+        for view in views {
+            let open = expectations(view)
+                .into_iter()
+                .filter(|it| !decided.contains(&view.attributed(&it.1)));
+            reasons.extend(open.map(|(source, name)| {
+                unknown(
+                    source,
+                    &name,
+                    view.attributed(&format!("no round had the faults that `{name}` requires")),
+                )
+            }));
+        }
+        reasons.sort_by_key(|it| Reverse(it.status));
+
+        let mut verdicts = self.0.iter().filter_map(|it| it.outcome.cap);
+        let cap = verdicts.next().filter(|first| verdicts.all(|it| it == *first));
+        let status = reasons.first().map_or(Status::Pass, |it| it.status);
+        let (label, headline) = match (reasons.first(), self.decisive()) {
+            (Some(first), Some(round)) if status == Status::Fail => {
+                let rounds = text::count(self.0.len(), "round", "rounds");
+                (
+                    round.outcome.label.clone(),
+                    format!("{}; {} of {rounds} failed", first.message, self.count(status)),
+                )
+            }
+            (Some(first), _) => (String::new(), format!("{}; {}", self.held(), first.message)),
+            (None, _) => {
+                let common = cap
+                    .filter(|_| self.0.iter().all(|it| it.outcome.cap == cap))
+                    .map(|it| it.to_string());
+                (
+                    common.clone().unwrap_or_default(),
+                    common.map_or(self.held(), |it| format!("{it}, {}", self.held())),
+                )
+            }
+        };
+        let mut excused = Vec::from_iter(self.0.iter().flat_map(|it| &it.outcome.excused).cloned());
+        let mut seen = BTreeSet::new();
+        excused.retain(|it| seen.insert(it.check.clone()));
+        Outcome { status, label, headline, cap, reasons, excused }
+    }
+
+    /// `no violations in 7:59:10, with 143,000,000 operations and 2,871 faults`.
+    fn held(&self) -> String {
+        let held = || self.0.iter().filter(|it| it.held());
+        if held().next().is_none() {
+            return "no round was decided".into();
+        }
+        let is_excused = held().flat_map(|it| &it.checks).any(|it| it.status == Status::Fail);
+        let verified = held().flat_map(|it| &it.faults).filter(|it| it.unverified.is_none());
+        format!(
+            "no {}violations in {}, with {} and {}",
+            if is_excused { "unexpected " } else { "" },
+            seconds::clock(Time(0) + held().map(|it| it.record.length).sum(), 0),
+            text::count(held().map(|it| it.operations).sum(), "operation", "operations"),
+            text::count(verified.count(), "fault", "faults")
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+
+    fn round(status: Status, is_verified: bool) -> RoundResult {
+        let reason = Reason {
+            source: Source::Check,
+            name: "durable".into(),
+            status,
+            message: String::new(),
+        };
+        let reasons = Vec::from_iter((status != Status::Pass).then_some(reason));
+        let unverified = (!is_verified).then(|| "no packet was dropped".into());
+        RoundResult {
+            record: RoundRecord { length: Duration::from_secs(60), ..RoundRecord::default() },
+            outcome: Outcome { status, reasons, ..Outcome::default() },
+            faults: vec![FaultStats { is_random: true, unverified, ..FaultStats::default() }],
+            checks: vec![RoundCheck { name: "durable".into(), status, is_excused: false }],
+            ..RoundResult::default()
+        }
+    }
+
+    fn outcome(passed: usize, other: RoundResult, views: &[RunSpec]) -> Outcome {
+        let rounds = Rounds([vec![other], vec![round(Status::Pass, true); passed]].concat());
+        rounds.outcome(views, Some(&Ending::Complete))
+    }
+
+    #[test]
+    fn one_round_decides_and_only_the_others_count_as_held() {
+        for status in [Status::Pass, Status::Unknown, Status::Fail] {
+            assert_eq!(outcome(99, round(status, true), &[]).status, status);
+        }
+        assert!(
+            outcome(60, round(Status::Unknown, true), &[])
+                .headline
+                .starts_with("no violations in 1:00:00")
+        );
+    }
+
+    #[test]
+    fn unverified_random_faults_are_counted_over_all_rounds() {
+        let status = |passed| outcome(passed, round(Status::Pass, false), &[]).status;
+        assert_eq!([18, 19].map(status), [Status::Unknown, Status::Pass]);
+    }
+
+    #[test]
+    fn a_limit_that_no_round_measured_is_unknown() {
+        let mut plan = synthetic::consistent().plan;
+        plan.workload.expect = vec!["failover<5s".parse().unwrap()];
+        assert_eq!(outcome(3, round(Status::Pass, true), &[plan]).status, Status::Unknown);
+    }
+}

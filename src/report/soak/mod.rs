@@ -1,0 +1,172 @@
+//! Judges the rounds of a run with `--soak`, and writes its overview.
+
+mod overview;
+mod page;
+
+use std::fs;
+use std::path::Path;
+use std::time::SystemTime;
+
+use anyhow::Context;
+use rand::SeedableRng;
+use rand::seq::SliceRandom;
+use rand_chacha::ChaCha8Rng;
+
+use super::conclude::{Conclusion, conclude_views};
+use crate::analysis::soak::{RoundResult, Rounds};
+use crate::analysis::{Outcome, RunData, Status};
+use crate::plan::soak::with_options;
+use crate::spec::RunSpec;
+use crate::store::node_data::NodeData;
+use crate::store::rounds::{OldKeyReads, RoundRecord};
+use crate::store::{Ending, LEDGER, OLD_KEYS, REQUESTS, ROUND, ROUND_RESULTS, RunFolder, SUMMARY};
+use crate::support::screen::say;
+use crate::workload::ledger;
+pub(crate) use overview::{Overview, Totals};
+
+/// Judges a round while the run continues, and updates the overview.
+///
+/// # Errors
+/// If the round cannot be read, or a file cannot be written.
+pub(crate) fn add_round(run: &RunFolder, number: usize) -> anyhow::Result<Outcome> {
+    let folder = run.round(number);
+    let (mut result, conclusion) = judge(&folder, None)?;
+    let record = folder.read_json(ROUND)?;
+    for data in conclusion.workloads.data() {
+        archive(&folder.view(&data.plan), data, &record, result.outcome.status)?;
+    }
+    drop(conclusion);
+    result.source = source(&folder);
+    let (outcome, mut rounds) = (result.outcome.clone(), Rounds(run.lines(ROUND_RESULTS)?));
+    rounds.0.push(result);
+    let decisive = run.round(rounds.decisive().map_or(number, |it| it.record.number));
+    Overview::new(run, &run.spec()?.views(), rounds, decisive.read_json(SUMMARY)?)
+        .write(run, true)?;
+    Ok(outcome)
+}
+
+/// Writes the ledger. Only a failed round keeps its requests and its plain history.
+fn archive(
+    folder: &RunFolder,
+    data: &RunData,
+    record: &RoundRecord,
+    status: Status,
+) -> std::io::Result<()> {
+    if data.plan.why_no_old_keys().is_none() {
+        let mut entries = ledger::entries(data.plan.workload.data_type, &data.history);
+        entries.retain(|it| !record.probed_keys.contains(&it.key));
+        entries.shuffle(&mut ChaCha8Rng::seed_from_u64(data.plan.seed));
+        folder.write_lines(LEDGER, &entries)?;
+    }
+    if status == Status::Fail {
+        return Ok(());
+    }
+    // Retries are counted from that file.
+    if data.plan.workload.load.retries == 0 && folder.file(REQUESTS).exists() {
+        fs::remove_file(folder.file(REQUESTS))?;
+    }
+    folder.compress_history()
+}
+
+/// Judges the rounds that have no current result. The conclusion has the data of the decisive round.
+pub(super) fn conclude(
+    run: &RunFolder,
+    views: Vec<RunSpec>,
+    node_data: Option<NodeData>,
+) -> anyhow::Result<Conclusion> {
+    let options = Some(&views[..]).filter(|it| run.spec().is_ok_and(|plan| plan.views() != *it));
+    let stored: Vec<RoundResult> = run.lines(ROUND_RESULTS)?;
+    let last = stored.iter().map(|it| it.record.number).fold(run.last_round(), usize::max);
+    let (mut rounds, mut latest) = (Rounds(Vec::new()), None);
+    for number in 1..=last {
+        let folder = run.round(number);
+        let current = source(&folder).filter(|_| options.is_none());
+        if let Some(result) = stored
+            .iter()
+            .find(|it| it.record.number == number && it.source == current && current.is_some())
+        {
+            rounds.0.push(result.clone());
+            continue;
+        }
+        // One round at a time is in memory.
+        latest = None;
+        match judge(&folder, options) {
+            Ok((result, conclusion)) => {
+                rounds.0.push(RoundResult {
+                    source: source(&folder).filter(|_| options.is_none()),
+                    ..result
+                });
+                latest = Some((number, conclusion));
+            }
+            Err(error) => rounds.0.push(unjudged(&folder, number, &error)),
+        }
+    }
+    let why =
+        || rounds.0.first().map_or("the run has no round".into(), |it| it.outcome.headline.clone());
+    let decisive = rounds.decisive().with_context(why)?.record.number;
+    let mut conclusion = match latest.filter(|it| it.0 == decisive) {
+        Some((_, conclusion)) => conclusion,
+        None => judge(&run.round(decisive), options)?.1,
+    };
+    if let Some(node_data) = node_data.filter(|_| rounds.count(Status::Fail) > 0)
+        && let Err(error) = node_data.keep(&views[0].target.nodes.all_names(), run)
+    {
+        say(format!("splitbrain: cannot keep the nodes' data: {error}"));
+    }
+    let overview = Overview::new(run, &views, rounds, conclusion.summary);
+    if let Err(error) = overview.write(run, false) {
+        say(format!(
+            "splitbrain: cannot write the overview in {}: {error:#}",
+            run.path().display()
+        ));
+        conclusion.unwritten = Some(error);
+    }
+    conclusion.summary = overview.summary.clone();
+    Ok(Conclusion { soak: Some(overview), ..conclusion })
+}
+
+/// `options` are the views of the whole run, if `report` has changed them.
+fn judge(
+    folder: &RunFolder,
+    options: Option<&[RunSpec]>,
+) -> anyhow::Result<(RoundResult, Conclusion)> {
+    anyhow::ensure!(folder.has_history(), "nothing was recorded");
+    let mut views = folder.spec()?.views();
+    views
+        .iter_mut()
+        .zip(options.unwrap_or_default())
+        .for_each(|(own, of_run)| with_options(own, of_run));
+    let conclusion = conclude_views(folder, views, None)?;
+    let mut result =
+        RoundResult::of(folder.read_json(ROUND).context(ROUND)?, &conclusion.workloads);
+    result.warnings.clone_from(&conclusion.summary.warnings);
+    for data in conclusion.workloads.data() {
+        // `retained` reports an unreadable file.
+        let OldKeyReads { counts, .. } =
+            folder.view(&data.plan).read_json(OLD_KEYS).unwrap_or_default();
+        result.old_keys.known += counts.known;
+        result.old_keys.read += counts.read;
+        result.old_keys.first_reads += counts.first_reads;
+    }
+    Ok((result, conclusion))
+}
+
+fn unjudged(folder: &RunFolder, number: usize, error: &anyhow::Error) -> RoundResult {
+    let why = match folder.record().ok().and_then(|it| it.ending) {
+        Some(Ending::Fault { message, .. }) => message,
+        _ => format!("{error:#}"),
+    };
+    let record = RoundRecord { number, ..folder.read_json(ROUND).unwrap_or_default() };
+    RoundResult { record, outcome: Outcome::without_history(&why), ..RoundResult::default() }
+}
+
+fn source(round: &RunFolder) -> Option<(SystemTime, String)> {
+    Some((last_change(round.path())?, env!("CARGO_PKG_VERSION").into()))
+}
+
+fn last_change(path: &Path) -> Option<SystemTime> {
+    let own = fs::symlink_metadata(path).ok()?;
+    let children =
+        own.is_dir().then(|| fs::read_dir(path)).into_iter().flatten().flatten().flatten();
+    children.filter_map(|it| last_change(&it.path())).chain(own.modified().ok()).max()
+}

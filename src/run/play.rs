@@ -1,0 +1,239 @@
+//! Plays one plan on an open backend: the whole run, or one of its rounds.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+
+use super::command::Launcher;
+use super::console::ControlSocket;
+use super::controller::Controller;
+use super::feed::Feed;
+use super::leaders::LeaderSampler;
+use super::log_follower::LogFollower;
+use super::session::Session;
+use super::timeline::Timeline;
+use super::{Faulted, Run, masking, network, no_thread, shell, show_requests, stopped, versions};
+use crate::backend::{Backend, Handles};
+use crate::faults::TriggerEvent;
+use crate::spec::PhaseSpec;
+use crate::store::node_logs::LogFile;
+use crate::store::processes::Event;
+use crate::store::{Ending, OVERLOADS, REQUESTS};
+use crate::support::clock::Clock;
+use crate::support::error::HarnessFault;
+
+/// A crash can explain the inner error, such as a leader that cannot be found, but not the outer one, such as
+/// a failure of the FUSE disk.
+pub(super) type Played<T = Ending> = Result<Result<T, HarnessFault>, HarnessFault>;
+
+/// What outlives a session.
+pub(super) struct Stage<'a> {
+    pub backend: Box<dyn Backend + 'a>,
+    pub clock: Clock,
+    pub faults: mpsc::UnboundedSender<HarnessFault>,
+    /// Of an existing cluster's recovery, once a session has begun.
+    pub deadline: Option<Duration>,
+}
+
+impl Run<'_> {
+    pub(super) async fn play(
+        &self,
+        stage: &mut Stage<'_>,
+        handles: Handles,
+        faulted: &mut Faulted,
+    ) -> Played {
+        let played = self.supervised(Box::pin(self.play_session(stage, handles)), faulted).await;
+        let mask = |view| {
+            masking::mask_logs(&self.expanded.secrets, &self.folder.view(&view).driver_logs())
+        };
+        let masked =
+            self.plan.views().into_iter().try_for_each(mask).map_err(HarnessFault::unwritten);
+        played.and_then(|it| masked.map(|()| it))
+    }
+
+    /// Awaits `work`, unless another task reports an error first.
+    pub(super) async fn supervised<T>(
+        &self,
+        work: impl Future<Output = Result<T, HarnessFault>>,
+        faulted: &mut Faulted,
+    ) -> Played<T> {
+        let reported = tokio::select! {
+            biased;
+            Some(fault) = faulted.recv() => fault,
+            // An error that came with the very last operation still counts.
+            played = work => match faulted.try_recv() {
+                Ok(fault) => fault,
+                Err(_) => return Ok(played),
+            },
+        };
+        match reported {
+            HarnessFault::DriverPanic { .. }
+            | HarnessFault::DriverBroken { .. }
+            | HarnessFault::NodeDied { .. } => Ok(Err(reported)),
+            _ => {
+                self.monitor.record(Event::HarnessFailed);
+                self.monitor.close();
+                Err(reported)
+            }
+        }
+    }
+
+    /// Starts the clients.
+    async fn open_session(
+        &self,
+        stage: &Stage<'_>,
+        handles: Handles,
+    ) -> Result<Session, HarnessFault> {
+        let (Run { plan, folder, .. }, clock, backend) = (self, stage.clock, &*stage.backend);
+        let secrets = || {
+            let of_nodes = handles.secrets();
+            masking::of_clients(plan, of_nodes.as_ref().unwrap_or(&self.expanded.secrets))
+        };
+        show_requests::start(secrets);
+        let groups = self.clients(clock, stage.faults.clone(), backend).await?;
+        let secrets = secrets();
+        groups.iter().for_each(|it| it.shared.recorder.prepare(it.folder.file(REQUESTS), &secrets));
+        self.console.map_or(Ok(()), |console| console.forward(plan, backend))?;
+        let session = Session::new(
+            self.current_plan(),
+            folder,
+            handles,
+            Arc::clone(&self.monitor),
+            groups,
+            backend.heart(clock),
+        );
+        versions::check_started(self, &session).await?;
+        versions::record_reported(self, &session).await.map_err(HarnessFault::unwritten)?;
+        Ok(session)
+    }
+
+    async fn play_session(
+        &self,
+        stage: &mut Stage<'_>,
+        handles: Handles,
+    ) -> Result<Ending, HarnessFault> {
+        let session = tokio::select! {
+            biased;
+            () = stopped(&self.stop) => return Ok(Ending::Interrupted),
+            session = self.open_session(stage, handles) => session?,
+        };
+        stage.deadline = self.plan.target.is_attached().then(|| session.recovery_deadline());
+        let (clock, command_entry) = (stage.clock, stage.backend.command_entry()?);
+        for (view, group) in self.current_plan().views().iter().zip(&session.groups) {
+            // The trial may record writes, which the live check must see.
+            self.fail_fast.start(view, group).map_err(no_thread)?;
+            if self.continues() {
+                continue;
+            }
+            tokio::select! {
+                biased;
+                () = stopped(&self.stop) => return Ok(Ending::Interrupted),
+                tried = shell::trial::run(group, self.progress) => tried?,
+            }
+        }
+        let probers = session.probers();
+        probers.iter().try_for_each(|it| it.open_journal()).map_err(HarnessFault::unwritten)?;
+        // A session of `up` keeps its rate.
+        let mut controller = match self.is_interactive() {
+            true => Controller::with_fixed_rate(self.current_plan(), &session),
+            false => Controller::new(self.current_plan(), &session),
+        };
+        tokio::select! {
+            biased;
+            () = stopped(&self.stop) => return Ok(Ending::Interrupted),
+            warmed = controller.warm_up() => warmed?,
+        }
+        let network = network::apply(&session).await?;
+        let has_faults = self.plan.workload.phases.iter().any(PhaseSpec::is_fault);
+        for prober in probers {
+            prober.probe_baseline(has_faults || self.console.is_some()).await;
+        }
+        let feed = session.shared.recorder.feed();
+        let _follower = self.follow_logs(feed, clock)?;
+        let of_command = self.console.filter(|console| !console.is_interactive());
+        let socket = of_command.map(|_| ControlSocket::on_command_host(command_entry.as_ref()));
+        let socket = socket.transpose()?;
+        let launcher = Launcher::new(self, &session, command_entry, socket.as_ref());
+        let mut timeline =
+            Timeline::new(self.current_plan(), &session, controller, self.progress, &self.stop);
+        (timeline.abort, timeline.round) = (&self.abort, self.round);
+        timeline.deduct_startup(self.started.elapsed());
+        timeline.start_command(launcher.as_ref()).await?;
+        // Discards the calls of the startup, which no trigger can reach.
+        session.take_crash_points().await?;
+        let faults = async {
+            let schedule = timeline.play();
+            match (self.console, socket.as_ref().zip(launcher.as_ref())) {
+                (None, _) => schedule.await,
+                (Some(console), None) => console.play(self, &session).await,
+                (Some(console), Some((socket, launcher))) => {
+                    let requests = console.serve_command(
+                        socket,
+                        self.current_plan(),
+                        &session,
+                        &launcher.milestones,
+                    );
+                    Ok(futures::future::try_join(schedule, requests).await?.0)
+                }
+            }
+        };
+        let played = tokio::select! {
+            biased;
+            error = self.sample_leaders(&session, launcher.as_ref()) => Err(error),
+            played = Box::pin(faults) => played,
+        };
+        if played.is_err() && self.monitor.first_crash().is_some() {
+            timeline.end().await?;
+        }
+        if let Some(round) = self.round {
+            session.groups.iter().for_each(|it| round.add_clients(it));
+        }
+        let recorded = session.record_crash_points().await;
+        let recorded = recorded.and(network::record(&session, network).await);
+        let overloads = self.folder.write_json(OVERLOADS, &session.heart.overloads());
+        let recorded = recorded.and(overloads.map_err(HarnessFault::unwritten));
+        if played.is_ok() && !*self.stop.borrow() {
+            versions::check_upgraded(self, &session).await?;
+        }
+        played.and_then(|ending| recorded.map(|()| ending))
+    }
+
+    /// Samples the leader until it is dropped.
+    async fn sample_leaders(
+        &self,
+        session: &Session,
+        launcher: Option<&Launcher<'_>>,
+    ) -> HarnessFault {
+        // The sampler's connections would pass for those of the command.
+        if let Some(launcher) = launcher.filter(|_| self.plan.workload.triggers().next().is_none())
+        {
+            launcher.until_traffic_is_known().await;
+        }
+        let (feed, clock) = (Arc::clone(session.shared.recorder.feed()), session.shared.clock);
+        match LeaderSampler::start(self.plan, self.folder, feed, clock, &self.addresses) {
+            Ok(_sampler) => std::future::pending().await,
+            Err(error) => no_thread(error),
+        }
+    }
+
+    /// Follows the logs if a trigger waits for a line.
+    fn follow_logs(
+        &self,
+        feed: &Arc<Feed>,
+        clock: Clock,
+    ) -> Result<Option<LogFollower>, HarnessFault> {
+        if !self
+            .plan
+            .workload
+            .triggers()
+            .any(|trigger| matches!(trigger.event, TriggerEvent::Log { .. }))
+        {
+            return Ok(None);
+        }
+        let logs = LogFile::all(&self.plan.target);
+        LogFollower::start(&self.root.nodes(), &logs, Arc::clone(feed), clock)
+            .map(Some)
+            .map_err(|error| HarnessFault::Sandbox(format!("cannot follow the logs: {error}")))
+    }
+}

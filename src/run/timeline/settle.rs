@@ -1,0 +1,61 @@
+//! The `settle` phase: the final reads, and in a round those of earlier rounds' keys.
+
+use std::time::Duration;
+
+use splitbrain_checkers::history::Value;
+
+use super::{Timeline, WorkloadState};
+use crate::run::clients::{ClientGroup, NodeClients};
+use crate::run::final_reads::final_reads;
+use crate::run::stopped;
+use crate::support::error::HarnessFault;
+use crate::workload::final_reads::SETTLED_MARK;
+use crate::workload::final_reads::comparison::Compared;
+
+/// How much of the last healthy phase an interrupted run adds to its `settle`.
+const MOST_SKIPPED: Duration = Duration::from_secs(60);
+
+impl Timeline<'_> {
+    /// Ends early when `abort` turns true. The reads until then show no divergence.
+    pub(super) async fn settle(
+        &self,
+        workload: &WorkloadState<'_>,
+        compared: Option<Compared>,
+    ) -> Result<(), HarnessFault> {
+        let (plan, ClientGroup { clients, shared, folder, .. }) = (&workload.plan, workload.group);
+        let planned = compared.map(|it| it.left).or(plan.settle_limit()).unwrap_or_default();
+        let after_interrupt = plan.agreement_deadline().filter(|_| *self.stop.borrow());
+        let limit = after_interrupt.map_or(planned, |it| it.min(planned + MOST_SKIPPED));
+        workload.group.pause().await;
+        shared.mark("settle", Value::Nil)?;
+        self.report("settling");
+        if shared.workload.clients == 0 {
+            return Ok(());
+        }
+        let reads = async {
+            final_reads(clients, shared, &folder.history(), limit).await?;
+            let is_interrupted = *self.stop.borrow();
+            if let Some(round) = self.round {
+                shared.objects.track_writes();
+                round.read_old_keys(plan, workload.group, planned, is_interrupted).await?;
+            }
+            if *self.stop.borrow() { shared.mark(SETTLED_MARK, Value::Nil) } else { Ok(()) }
+        };
+        // A cluster that could rest after every round would never build up a backlog. Half of the time remains
+        // for replicas that catch up only without load.
+        let load = async {
+            if self.round.is_some() && plan.has_warm_up() && !self.ends_with_fault() {
+                clients.iter().for_each(NodeClients::warm_up);
+                tokio::time::sleep(planned / 2).await;
+                clients.iter().for_each(NodeClients::pause);
+            }
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            () = stopped(self.abort) => Ok(()),
+            never = load => never,
+            read = reads => read,
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! `--soak` on the reference cluster.
+
+use std::fs;
+use std::path::Path;
+
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+use crate::scene::{Scene, text};
+use crate::support::splitbrain;
+
+const PHASES: [&str; 4] =
+    ["healthy: 1s", "{ partition: { isolate: n3 }, for: 1s }", "healthy: 1s", "settle: 10s"];
+
+fn summary(run: &Path) -> Value {
+    serde_json::from_str(&text(&run.join("summary.json"))).unwrap()
+}
+
+fn report(run: &Path, flags: &[&str]) -> Option<i32> {
+    splitbrain().arg("report").arg(run).args(flags).output().unwrap().status.code()
+}
+
+#[test]
+fn rounds_are_judged_during_the_run_and_an_interrupt_finishes_the_last() {
+    let scene = Scene::new();
+    let mut started =
+        scene.start(&["run", &scene.workload(&PHASES), "--target", "reference", "--soak", "1h"]);
+    started.until("the overview", |it| it.run().join("report.html").exists());
+    let run = started.run();
+    started
+        .until("the third round", |_| text(&run.join("rounds/3/history.jsonl")).contains("healed"));
+    started.signal(Signal::SIGINT);
+    assert_eq!(started.end(), 2, "{}", started.stderr());
+    scene.assert_nothing_is_left();
+    let Value::Object(all) = summary(&run) else { panic!("not an object") };
+    assert!(
+        all["outcome"]["headline"].as_str().unwrap().starts_with("no violations in 0:"),
+        "{all:#?}"
+    );
+    assert!(all["soak"]["old_keys"]["read"].as_u64() >= Some(8), "{all:#?}");
+    assert!(text(&run.join("junit.xml")).contains("round 3"));
+
+    let second = run.join("rounds/2");
+    assert!(second.join("history.jsonl.gz").exists());
+    assert_eq!(report(&second, &[]), Some(0));
+    assert_eq!(report(&run, &["--expect", "p50<0.001ms"]), Some(1));
+    assert_eq!(report(&run, &[]), Some(2));
+    fs::remove_file(second.join("old-keys.json")).unwrap();
+    assert_eq!(report(&second, &[]), Some(2));
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_failed_round_fails_the_run_and_can_be_bundled_and_pruned() {
+    let scene = Scene::new();
+    let flags = ["--target", "reference", "--set", "mode=gossip-lww", "--soak", "10s"];
+    let mut started = scene.start(&[&["run", &scene.workload(&PHASES)], &flags[..]].concat());
+    assert_eq!(started.end(), 1, "{}", started.stderr());
+    let (run, bundle) = (started.run().canonicalize().unwrap(), scene.path().join("bundle"));
+    assert_eq!(summary(&run)["soak"]["decisive_round"], 1);
+    let succeeds = |arguments: &[&str]| {
+        let output =
+            splitbrain().args(arguments).arg("--results").arg(scene.results()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    };
+    succeeds(&["bundle", "--runs", "0", "--output", bundle.to_str().unwrap()]);
+    assert!(bundle.join("history.jsonl").exists());
+    // `prune` keeps what was written in the last minute.
+    std::thread::sleep(std::time::Duration::from_secs(61));
+    succeeds(&["prune", "--keep", "0", "--include-failures", "--yes"]);
+    assert!(!run.exists());
+}
