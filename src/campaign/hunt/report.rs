@@ -107,6 +107,10 @@ pub fn summary(
     lines.extend(table::lines(&table::HEADINGS, screen.columns));
     for (position, finding) in findings.iter().enumerate() {
         lines.extend(table::lines(&table::row(position, finding.shown), screen.columns));
+        let rate = finding.shown.rate;
+        if !rate.is_reliable() {
+            lines.extend(terminal::paragraph("    ", &format!("{}.", rate.advice()), 2, screen));
+        }
         // On one line, for scripts.
         lines.extend([format!("reproduce  {}", text::plain(&finding.command)), String::new()]);
     }
