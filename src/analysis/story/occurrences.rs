@@ -166,7 +166,13 @@ fn examine(run: &RunData, result: &CheckResult) -> Option<Occurrence> {
     let evidence = Evidence::of(&record, &subject);
     let kind = classify(&record, result, &subject, &evidence);
     let time = hang_before_faults(&record, result).map_or(subject.time, end);
-    let suspects = Suspects::of(&record, &subject, evidence.fault());
+    let mut suspects = Suspects::of(&record, &subject, evidence.fault());
+    if kind == SymptomKind::LostWrite && evidence.fault().is_none() {
+        // A crash of all nodes explains a loss better than a fault that delayed the write's replication.
+        let is_total =
+            |it: &Fault<'_>| record.holders.iter().all(|node| it.state(node) == Liveness::Down);
+        suspects.faults.sort_by_key(|it| !is_total(it));
+    }
     // A fault that was never healed has only its mark.
     let marks =
         run.history.nemesis.iter().filter(|it| ["fault", "partition"].contains(&it.f.as_str()));

@@ -28,6 +28,12 @@ fn a_write_is_lost_in_a_crash_only_if_it_never_returns() {
 }
 
 #[test]
+fn a_loss_in_a_crash_is_not_blamed_on_an_earlier_partition() {
+    let scene = Scene::of("2 write 1 150..151; 1 read -> nil 300..301").partition();
+    assert_eq!(symptoms(&scene.fault("kill", ALL, 250..260)), ["lost write Some(250)"]);
+}
+
+#[test]
 fn a_value_reappears_only_while_its_write_is_pending() {
     let acknowledged_at = |end: u64| {
         let others = "2 read -> 1 20..21; 2 write 2 30..31; 3 read -> 1 60..61";
