@@ -136,7 +136,11 @@ impl Backend for Sandboxed<'_> {
     async fn close(self: Box<Self>, _: Clock, _: bool) -> Result<(), HarnessFault> {
         let Sandboxed { plan, folder, monitor, cluster, writes, timestamper, .. } = *self;
         monitor.close();
-        let has_outage = |view| matches!(folder.view(&view).recovery(), Ok(Some(_)));
+        // After an outage, one more round tries to begin.
+        let last = folder.last_round();
+        let recordings = [folder.clone(), folder.round(last), folder.round(last.saturating_sub(1))];
+        let has_outage =
+            |view| recordings.iter().any(|it| matches!(it.view(&view).recovery(), Ok(Some(_))));
         if monitor.has_hung_restart() || plan.views().into_iter().any(has_outage) {
             cluster.record_stacks().await;
         }

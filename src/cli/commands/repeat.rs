@@ -142,7 +142,7 @@ fn summary(batch: &Batch, plan: &RunSpec, screen: Screen) -> String {
     }
     let rate = Rate { failed: batch.failed, runs: batch.runs.len() };
     // A batch that stopped at its failure would overstate the rate.
-    if rate.runs == batch.planned && rate.repeats().is_some() {
+    if rate.runs == batch.planned && rate.repeats().is_some() && !rate.is_reliable() {
         let advice = rate.advice() + ".";
         lines.extend(paragraph("repeats    ", &advice, 4, screen));
     }
