@@ -71,11 +71,11 @@ impl Outages<'_> {
     pub fn list(&self) -> Vec<Outage> {
         let mut outages: Vec<Outage> = Vec::new();
         for &class in &self.availability.classes {
-            let is_total = |outage: &Outage| outage.nodes.len() == self.of_nodes(class).count();
+            let all_nodes = self.of_nodes(class).count();
             for outage in self.availability.of_class(class, self) {
                 let interval = (outage.from, outage.to);
                 let same = outages.iter_mut().find(|other| {
-                    let is_same = match is_total(&outage) {
+                    let is_same = match outage.nodes.len() == all_nodes {
                         true => (other.from, other.to) == interval,
                         false => is_alike((other.from, other.to), interval),
                     };
