@@ -26,7 +26,6 @@ mod load;
 mod output;
 mod registry;
 mod rules;
-pub(crate) mod soak;
 mod target;
 #[cfg(test)]
 mod tests;
@@ -50,6 +49,7 @@ pub use crate::support::names::nearest;
 pub use load::kinds::Kind;
 pub(crate) use load::planner::Planner;
 pub(crate) use load::settings::{Setting, load_settings};
+pub(crate) use load::soak::warnings as soak_warnings;
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
     load_admin_operations, load_faults, load_for_session, load_labelled_matrix, load_proposal,
@@ -78,3 +78,4 @@ pub(crate) use workload::maelstrom::set_node_count;
 pub(crate) use workload::own_target::name as setting_name;
 pub use workload::partition::CUTS;
 pub(crate) use workload::replay::repeat_recorded;
+pub(crate) use workload::rounds;

@@ -46,7 +46,7 @@ pub fn conclude_views(
 ) -> anyhow::Result<Conclusion> {
     memory::exit_when_exhausted(Exit::HarnessFault);
     if views[0].decisions.soak.is_some() {
-        return soak::conclude(folder, views, node_data);
+        return soak::conclude(folder, &views, None, node_data);
     }
     let mut all = Workloads::judge(folder, views)?;
     let outcome = all.outcome();

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{Check, Decisions, RunSpec};
+use crate::faults::FaultSpec;
 use crate::support::duration;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,6 +86,15 @@ impl RunSpec {
         let is_checked = self.workload.checks_agreement()
             || !is_weak && self.workload.checks.contains(&Check::Linearizable);
         !is_checked || self.may_diverge(is_weak) || !self.diverging_faults().is_empty()
+    }
+
+    /// The faults for which an existing cluster must be checked. Later rounds may draw any other node.
+    pub fn possible_faults(&self) -> Vec<FaultSpec> {
+        let mut faults = Vec::from_iter(self.workload.faults().cloned());
+        if self.decisions.soak.is_some() {
+            faults.iter_mut().for_each(|it| it.drawn.clear());
+        }
+        faults
     }
 
     /// Changes the decisions of the run and of each workload.

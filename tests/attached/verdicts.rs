@@ -40,6 +40,22 @@ fn etcd_on_loopback_is_cp() {
     assert_eq!((run.kind(), run.exit), ("CP", 0), "{:#}", run.verdict);
 }
 
+#[test]
+#[ignore = "long: make test-all"]
+fn rounds_on_etcd_pass_and_leave_nothing() {
+    let _groups = Groups::new();
+    let namespace = Namespace::new();
+    let cluster = etcd_on_loopback(&namespace);
+    let before = Footprint::of(&namespace, &processes(&cluster));
+    let workload = "type: register\nclients: 2\nrate: 10/s\ncheck: [linearizable, durable]\n\
+        phases: [healthy: 2s, { partition: { isolate: one }, for: 3s }, healthy: 3s, settle: 15s]";
+    let scene = Scene::new(&namespace, &on_loopback("etcd", &cluster), workload);
+    let run = scene.run(&["--soak", "30s"]);
+    assert_eq!(run.exit, 0, "{:#}\n{}", run.verdict["outcome"], run.stderr);
+    assert!(run.verdict["soak"]["old_keys"]["read"].as_u64() > Some(0), "{:#}", run.verdict);
+    assert_eq!(Footprint::of(&namespace, &processes(&cluster)), before);
+}
+
 /// Named by their processes, and on a host without any rule: not even an empty table is left.
 #[test]
 #[ignore = "long: make test-all"]

@@ -37,7 +37,7 @@ fn retries_are_printed_recorded_and_counted() {
     assert!(run.verdict["retries"]["total"].as_u64() > Some(0), "{}", run.story());
     assert!(
         text(&run.folder.join("requests.jsonl"))
-            .contains(r#"{"retry":1,"node":"n1","request":"PUT /"#)
+            .contains(r#"{"node":"n1","retry":1,"request":"PUT /"#)
     );
 }
 

@@ -33,7 +33,8 @@ fn models_come_first_and_every_run_has_the_server_checks() {
     let checks = [Check::Available, Check::Model("lock"), Check::Durable, Check::Model("bank")];
     let names: Vec<&str> = selected(&checks).iter().map(|def| def.name).collect();
     let always = ["crash-free", "recovers", "error-free", "command"];
-    assert_eq!(names, [["mutual-exclusion", "bank", "durable", "available"], always].concat());
+    let first = ["mutual-exclusion", "bank", "durable", "retained", "available"];
+    assert_eq!(names, [&first[..], &always].concat());
 }
 
 #[test]

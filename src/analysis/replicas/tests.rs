@@ -76,6 +76,7 @@ fn compared_with(
         value: Value::list(["w".into()]),
         ..synthetic::mark(WATCH_MARK, Time(HEAL))
     });
+    history.nemesis.sort_by_key(|it| it.time);
     let mut finals = compare(&plan, &history).unwrap();
     let later = faults.iter().filter(|it| it.commanded > Time(HEAL)).map(|it| it.stretch(&[]));
     let windows = Vec::from_iter([window].into_iter().chain(later));

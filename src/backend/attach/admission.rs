@@ -17,7 +17,7 @@ const WAIT: &str = "Wait until `kubectl get pods` shows all pods as running";
 
 /// Fails with every reason why the plan cannot run on its pods.
 pub(crate) async fn check(plan: &RunSpec) -> Result<(), String> {
-    let checks = examine(&plan.target, &Vec::from_iter(plan.workload.faults())).await;
+    let checks = examine(&plan.target, &Vec::from_iter(&plan.possible_faults())).await;
     let failed = checks.iter().filter(|check| check.status == Status::Fail);
     let line = |check: &Check| {
         format!("\n  {}. {}", check.found, check.mend.as_deref().unwrap_or_default())

@@ -125,7 +125,7 @@ fn is_signalled(plan: &RunSpec, node: &NodeSpec) -> bool {
 /// The signals that the plan's faults may send to end a node.
 fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
     let topology = plan.target.nodes.topology();
-    plan.workload.faults().filter_map(|fault| ends(fault, &node.name, &topology)).collect()
+    plan.possible_faults().iter().filter_map(|fault| ends(fault, &node.name, &topology)).collect()
 }
 
 /// The signal by which a fault may end the processes of that node.

@@ -125,7 +125,7 @@ fn has_table(asked: &Asked, findings: &[Finding<'_>]) -> bool {
 fn outlook(asked: &Asked, findings: &[Finding<'_>], coverage: &Coverage) -> (&'static str, String) {
     let shown = Vec::from_iter(findings.iter().map(|it| it.shown));
     let (label, mut text) = match asked.keep_going {
-        true => ("hidden", table::hidden(&shown, coverage)),
+        true => ("hidden", table::blind_spots(&shown, coverage)),
         false => (
             "next",
             "The first finding can hide other bugs. To search for them, add `--keep-going`.".into(),

@@ -47,7 +47,7 @@ pub fn lines(cells: &[impl AsRef<str>; 5], columns: usize) -> Vec<String> {
 }
 
 /// What the search could not see behind these findings, in sentences.
-pub fn hidden(findings: &[&Shown], coverage: &Coverage) -> String {
+pub fn blind_spots(findings: &[&Shown], coverage: &Coverage) -> String {
     let mut text = "A bug with the symptom and similar faults of a finding counts as that finding."
         .to_string();
     let mut add = |is_wanted: fn(&Identity) -> bool, before: &str, after: &str| {
@@ -104,7 +104,7 @@ mod tests {
     fn the_findings_that_hide_most_are_named() {
         let (crash, stale) =
             (shown(1, SymptomKind::Crash, "kill: all"), shown(2, SymptomKind::StaleRead, ""));
-        let text = hidden(&[&crash, &stale], &Coverage::default());
+        let text = blind_spots(&[&crash, &stale], &Coverage::default());
         assert!(text.contains("Runs end at #1,") && text.contains("needed for #2,"), "{text}");
         assert!(!text.contains("error line"), "{text}");
     }

@@ -355,6 +355,16 @@ fn per_phase(plan: &RunSpec, name: impl Fn(&FaultSpec) -> Option<String>) -> Opt
         }
         (!parts.is_empty() && !phase.longest().is_zero()).then(|| parts.join(" and "))
     };
+    if let Some(soak) = &plan.request.overrides.soak {
+        let mut longest_first = Vec::from_iter(&plan.workload.phases);
+        longest_first.sort_by_key(|it| std::cmp::Reverse(it.longest()));
+        let (nodes, mut seen) = (plan.target.nodes.all_names(), std::collections::BTreeSet::new());
+        longest_first.retain(|it| seen.insert(it.display_name(&nodes)));
+        let kinds = Vec::from_iter(longest_first.into_iter().filter_map(describe));
+        return (!kinds.is_empty()).then(|| {
+            format!("repeatedly for {soak}, with random nodes drawn anew: {}", kinds.join("; "))
+        });
+    }
     let phases: Vec<String> = plan.workload.phases.iter().filter_map(describe).collect();
     (!phases.is_empty()).then(|| phases.join(", then "))
 }

@@ -35,7 +35,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     let views = plan.views();
     let mut each = Vec::from_iter(views.iter().map(of_workload));
     let mut all = Member::take_common(&mut each);
-    all.extend(crate::plan::soak::warnings(plan));
+    all.extend(crate::plan::soak_warnings(plan));
     for (view, lines) in views.iter().zip(&each) {
         all.extend(lines.iter().map(|it| view.attributed(it)));
     }

@@ -16,7 +16,9 @@ use crate::campaign::audit::Scorecard;
 use crate::cli::DivergesOption;
 pub use crate::cli::compat::commands::report;
 use crate::plan::add_expectations;
+use crate::plan::rounds;
 use crate::report::conclude::conclude_views;
+use crate::report::soak;
 use crate::spec::expect::Expectation;
 use crate::spec::{Assumed, FailoverFlags, RunSpec, Tolerance};
 use crate::store::RunFolder;
@@ -151,11 +153,24 @@ fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) 
         recorded::require_workload(&views, selected).map_err(refuse)?;
         views.into_iter().map(with_options).collect()
     });
-    let views = match views {
+    let views: Vec<RunSpec> = match views {
         Ok(views) => views,
         Err(exit) => return exit,
     };
-    match conclude_views(&folder, views, None) {
+    let changes_rounds =
+        views[0].decisions.soak.is_some() && folder.spec().is_ok_and(|it| it.views() != views);
+    let concluded = if changes_rounds {
+        let apply = |round: &mut [RunSpec]| {
+            round
+                .iter_mut()
+                .zip(&views)
+                .for_each(|(own, of_run)| rounds::with_options(own, of_run));
+        };
+        soak::conclude(&folder, &views, Some(&apply), None)
+    } else {
+        conclude_views(&folder, views, None)
+    };
+    match concluded {
         Ok(conclusion) => {
             print_conclusion(&conclusion, arguments.cuts_per_year);
             conclusion.exit()

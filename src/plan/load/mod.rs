@@ -16,6 +16,7 @@ mod read;
 mod resolve;
 pub mod search_space;
 pub mod settings;
+pub mod soak;
 mod top_level;
 mod validate;
 
@@ -133,7 +134,7 @@ pub(crate) fn load_for(
     purpose: Purpose,
 ) -> Result<RunSpec, Mistakes> {
     load_each(request, registry, &purpose, &planner::Cache::default())
-        .and_then(|all| super::soak::apply(join::join(&all)))
+        .and_then(|all| soak::apply(join::join(&all)))
 }
 
 /// Plans each workload of the file as if it were the only one.

@@ -131,7 +131,7 @@ pub fn files<'a>(
         let root = single.as_ref().unwrap_or(root);
         let seed = request.seed.or(workload::own_seed(reader, root)).unwrap_or(seed);
         if !may_be_open || !search_space::is_open(root, is_built_in.then_some(&request.workload)) {
-            let soak = crate::plan::soak::length(request).filter(|_| request.time.is_none());
+            let soak = super::soak::length(request).filter(|_| request.time.is_none());
             return workload::read_for(reader, root, name, seed, soak.unwrap_or_default());
         }
         let draft = search_space::read(reader, root, name, seed);

@@ -7,7 +7,7 @@ use crate::document;
 use crate::document::mistakes::{Mistake, Mistakes};
 use crate::document::source::{Place, Source};
 use crate::plan::format::{DecodeError, decode, encode, fault_path};
-use crate::plan::rules::{self, Cluster, Subject, Unclear, admin};
+use crate::plan::rules::{self, Cluster, Subject, Unclear};
 use crate::plan::workload::draw;
 use crate::spec::{PhaseSpec, RunSpec};
 
@@ -65,7 +65,7 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
                 workload.data_type.name
             )));
         }
-        for it in rules::problems(workload, Unclear::default(), &cluster(&view)) {
+        for it in rules::problems(workload, Unclear::default(), &Cluster::of_plan(&view)) {
             let steps = path(&it.subject, &workload.phases);
             mistakes.push(mistake(&steps, view.attributed(&it.message), it.accepted));
         }
@@ -85,33 +85,6 @@ pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
                 format!("use {count} distinct nodes of the cluster, or remove `drawn`"),
             )))
         }
-    }
-}
-
-/// The cluster against which a stored plan is validated.
-pub(in crate::plan) fn cluster(plan: &RunSpec) -> Cluster {
-    let target = &plan.target;
-    Cluster {
-        description: target.name.clone(),
-        nodes: Some(target.nodes.topology()),
-        operations: Some(target.operations.clone()),
-        types: target.types.clone(),
-        // Whether cuts are long enough was asked when the plan was made; old runs have to be read.
-        failover_allowance: None,
-        traits: Default::default(),
-        no_primary: false,
-        forgets: false,
-        may_keep_data: false,
-        members: true,
-        admin: admin::declared_in(target),
-        names: true,
-        attached: target.is_attached(),
-        is_containerized: target.is_containerized(),
-        pods: target.nodes.all().iter().filter_map(|it| it.site.pod().cloned()).collect(),
-        remote: target.is_remote(),
-        // A session of `up` may have had neither clients nor a command.
-        has_command: plan.command.is_some() || plan.workload.clients == 0,
-        is_shared: false,
     }
 }
 

@@ -143,6 +143,33 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// The cluster against which a stored plan is validated.
+    pub fn of_plan(plan: &crate::spec::RunSpec) -> Cluster {
+        let target = &plan.target;
+        Cluster {
+            description: target.name.clone(),
+            nodes: Some(target.nodes.topology()),
+            operations: Some(target.operations.clone()),
+            types: target.types.clone(),
+            // Whether cuts are long enough was asked when the plan was made; old runs have to be read.
+            failover_allowance: None,
+            traits: Default::default(),
+            no_primary: false,
+            forgets: false,
+            may_keep_data: false,
+            members: true,
+            admin: admin::declared_in(target),
+            names: true,
+            attached: target.is_attached(),
+            is_containerized: target.is_containerized(),
+            pods: target.nodes.all().iter().filter_map(|it| it.site.pod().cloned()).collect(),
+            remote: target.is_remote(),
+            // A session of `up` may have had neither clients nor a command.
+            has_command: plan.command.is_some() || plan.workload.clients == 0,
+            is_shared: false,
+        }
+    }
+
     pub fn database(&self) -> Option<&[Name]> {
         self.nodes.as_ref().map(Topology::database)
     }

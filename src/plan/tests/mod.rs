@@ -24,6 +24,7 @@ mod schedule;
 mod sections;
 mod services;
 mod shell;
+mod soak;
 mod sql;
 mod stored;
 mod sweep;

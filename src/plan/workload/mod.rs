@@ -23,6 +23,7 @@ mod random;
 pub mod regions;
 mod repeat;
 pub mod replay;
+pub mod rounds;
 pub mod script;
 mod selectors;
 pub mod services;

@@ -15,7 +15,6 @@ use rand_chacha::ChaCha8Rng;
 use super::conclude::{Conclusion, conclude_views};
 use crate::analysis::soak::{RoundResult, Rounds};
 use crate::analysis::{Outcome, RunData, Status};
-use crate::plan::soak::with_options;
 use crate::spec::RunSpec;
 use crate::store::node_data::NodeData;
 use crate::store::rounds::{OldKeyReads, RoundRecord};
@@ -23,6 +22,9 @@ use crate::store::{Ending, LEDGER, OLD_KEYS, REQUESTS, ROUND, ROUND_RESULTS, Run
 use crate::support::screen::say;
 use crate::workload::ledger;
 pub(crate) use overview::{Overview, Totals};
+
+/// Applies the options of `report` to the views of a round.
+type Options<'a> = Option<&'a dyn Fn(&mut [RunSpec])>;
 
 /// Judges a round while the run continues, and updates the overview.
 ///
@@ -38,6 +40,8 @@ pub(crate) fn add_round(run: &RunFolder, number: usize) -> anyhow::Result<Outcom
     drop(conclusion);
     result.source = source(&folder);
     let (outcome, mut rounds) = (result.outcome.clone(), Rounds(run.lines(ROUND_RESULTS)?));
+    // `report` may have judged it while it was in progress.
+    rounds.0.retain(|it| it.record.number < number);
     rounds.0.push(result);
     let decisive = run.round(rounds.decisive().map_or(number, |it| it.record.number));
     Overview::new(run, &run.spec()?.views(), rounds, decisive.read_json(SUMMARY)?)
@@ -69,12 +73,12 @@ fn archive(
 }
 
 /// Judges the rounds that have no current result. The conclusion has the data of the decisive round.
-pub(super) fn conclude(
+pub(crate) fn conclude(
     run: &RunFolder,
-    views: Vec<RunSpec>,
+    views: &[RunSpec],
+    options: Options<'_>,
     node_data: Option<NodeData>,
 ) -> anyhow::Result<Conclusion> {
-    let options = Some(&views[..]).filter(|it| run.spec().is_ok_and(|plan| plan.views() != *it));
     let stored: Vec<RoundResult> = run.lines(ROUND_RESULTS)?;
     let last = stored.iter().map(|it| it.record.number).fold(run.last_round(), usize::max);
     let (mut rounds, mut latest) = (Rounds(Vec::new()), None);
@@ -91,7 +95,13 @@ pub(super) fn conclude(
         // One round at a time is in memory.
         latest = None;
         match judge(&folder, options) {
-            Ok((result, conclusion)) => {
+            Ok((mut result, conclusion)) => {
+                let lacks_ledger = |it: &RunSpec| {
+                    it.why_no_old_keys().is_none() && !folder.view(it).file(LEDGER).exists()
+                };
+                if number < last && views.iter().any(lacks_ledger) {
+                    result.warnings.push("the analysis did not finish during the run, so no later round read its keys.".into());
+                }
                 rounds.0.push(RoundResult {
                     source: source(&folder).filter(|_| options.is_none()),
                     ..result
@@ -113,7 +123,7 @@ pub(super) fn conclude(
     {
         say(format!("splitbrain: cannot keep the nodes' data: {error}"));
     }
-    let overview = Overview::new(run, &views, rounds, conclusion.summary);
+    let overview = Overview::new(run, views, rounds, conclusion.summary);
     if let Err(error) = overview.write(run, false) {
         say(format!(
             "splitbrain: cannot write the overview in {}: {error:#}",
@@ -125,17 +135,12 @@ pub(super) fn conclude(
     Ok(Conclusion { soak: Some(overview), ..conclusion })
 }
 
-/// `options` are the views of the whole run, if `report` has changed them.
-fn judge(
-    folder: &RunFolder,
-    options: Option<&[RunSpec]>,
-) -> anyhow::Result<(RoundResult, Conclusion)> {
+fn judge(folder: &RunFolder, options: Options<'_>) -> anyhow::Result<(RoundResult, Conclusion)> {
     anyhow::ensure!(folder.has_history(), "nothing was recorded");
     let mut views = folder.spec()?.views();
-    views
-        .iter_mut()
-        .zip(options.unwrap_or_default())
-        .for_each(|(own, of_run)| with_options(own, of_run));
+    if let Some(apply) = options {
+        apply(&mut views);
+    }
     let conclusion = conclude_views(folder, views, None)?;
     let mut result =
         RoundResult::of(folder.read_json(ROUND).context(ROUND)?, &conclusion.workloads);

@@ -173,6 +173,9 @@ impl Overview {
             if round.outcome.status == Status::Fail {
                 story = terminal::story(&decisive.diagnosis.story, screen);
                 story.insert(0, format!("Round {number}, on its own clock:"));
+                story.extend(
+                    self.summary.witness.iter().flat_map(|it| paragraph("  ", it, LINES, screen)),
+                );
             }
         }
         end.extend(terminal::reproduce(&scope.command, screen));

@@ -19,7 +19,7 @@ use splitbrain_checkers::history::Time;
 use super::play::{Played, Stage};
 use super::{Faulted, Run};
 use crate::backend::Handles;
-use crate::plan::soak::Schedule;
+use crate::plan::rounds::Schedule;
 use crate::spec::{RunSpec, Soak};
 use crate::store::rounds::RoundRecord;
 use crate::store::{Ending, ROUND, RunFolder, RunRecord};

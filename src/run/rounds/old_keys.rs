@@ -35,7 +35,7 @@ struct Ledger {
 }
 
 impl OldKeys {
-    /// A round that could not be judged has no ledger, and prevents a pass by itself.
+    /// A round that could not be judged has no ledger, which the overview reports.
     pub fn add(&mut self, round: usize, path: PathBuf) {
         let keys = memchr::memchr_iter(b'\n', &fs::read(&path).unwrap_or_default()).count();
         self.0.push_back(Ledger { round, path, keys, taken: 0, offset: 0, left: 0 });

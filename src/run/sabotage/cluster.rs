@@ -271,7 +271,7 @@ impl State {
     fn block(&mut self, next: &Ruleset, now: Time, heals: usize) {
         if let Some(healed) = self.isolation.take() {
             self.caught_up[healed.node] = now + self.design.catch_up;
-            self.partitions_left -= 1;
+            self.partitions_left = self.partitions_left.saturating_sub(1);
         }
         let is_isolated =
             |node: &&str| next.links().iter().filter(|link| *link.from == **node).count() == 2;

@@ -39,8 +39,8 @@ pub fn needs_tracer(plan: &RunSpec, node: &NodeSpec) -> bool {
     let traces = |kind: &Fault| {
         matches!(kind.leaves, NodeState::Frozen | NodeState::Ended) && !kind.replaces_pod()
     };
-    plan.workload
-        .faults()
+    plan.possible_faults()
+        .iter()
         .any(|it| it.kind().is_some_and(traces) && it.may_select(&node.name, &topology))
 }
 

@@ -58,7 +58,7 @@ fn what_happens(plan: &RunSpec) -> String {
         }
     };
     let nodes = text::count(target.nodes.topology().selectable().len(), "node", "nodes");
-    let length = time(running_time(&workload.phases));
+    let length = time(plan.decisions.soak.map_or(running_time(&workload.phases), |it| it.length));
     let settles = workload.clients > 0 && workload.phases.iter().any(PhaseSpec::is_settle);
     let end = if settles { " It then reads what the store has kept." } else { "" };
     let reads = target

@@ -1,7 +1,12 @@
-use super::*;
-use crate::plan::tests::registry;
-use crate::plan::{load_spec, plan_file};
-use crate::spec::expect;
+//! How `--soak` divides a schedule into rounds.
+
+use std::time::Duration;
+
+use super::registry;
+use crate::plan::rounds::Schedule;
+use crate::plan::workload::running_time;
+use crate::plan::{Mistakes, load_spec, plan_file, soak_warnings};
+use crate::spec::{PhaseSpec, RunRequest, RunSpec, Soak, expect};
 
 const RANDOM: &str = "healthy: 4s, { random: { faults: [partition, kill], each: 2s..4s, rest: 1s..3s }, for: 20s }, healthy: 6s";
 const LISTED: &str = "healthy: 4s, { partition: { isolate: one }, for: 9s }, healthy: 2s, { kill: one, for: 5s }, healthy: 6s";
@@ -14,7 +19,7 @@ fn load(fields: &str, phases: &str, soak: &str) -> Result<RunSpec, Mistakes> {
     let mut request =
         RunRequest { workload, target: "store".into(), seed: Some(1), ..RunRequest::default() };
     request.overrides.soak = Some(soak.into());
-    load_spec(&request, &registry(&[("store", "driver: redis\nnodes: 3\nstart: exec true")]))
+    load_spec(&request, &registry(&[("store", "driver: sql\nnodes: 3\nstart: exec true")]))
 }
 
 fn faults(plan: &RunSpec) -> Vec<PhaseSpec> {
@@ -27,6 +32,8 @@ fn a_short_schedule_is_one_round_and_its_nodes_are_drawn_anew() {
     let mut schedule = Schedule::new(&plan);
     let rounds = Vec::from_iter((0..9).map(|_| schedule.next_round(Soak::DEFAULT_ROUND, SECOND)));
     assert_eq!(rounds[0].workload, plan.workload);
+    let (kill, nodes) = (&plan.possible_faults()[1], plan.target.nodes.topology());
+    assert!(nodes.all().iter().all(|node| kill.may_select(node, &nodes)));
     assert!(rounds.iter().all(|it| it.workload.as_written() == plan.workload.as_written()));
     assert!(rounds.iter().any(|it| faults(it) != faults(&plan)));
 }
@@ -74,7 +81,7 @@ fn a_long_healthy_phase_is_divided_and_the_fault_after_it_is_not_skipped() {
         "1m",
     )
     .unwrap();
-    assert!(warnings(&plan)[0].contains("outlasts"));
+    assert!(soak_warnings(&plan)[0].contains("outlasts"));
     let (mut schedule, mut rounds) = (Schedule::new(&plan), Vec::new());
     while !schedule.has_covered_faults() {
         rounds.push(schedule.next_round(60 * SECOND, Duration::ZERO));
@@ -102,8 +109,8 @@ fn a_verdict_is_expected_only_of_a_round_with_all_its_partitions() {
 
 #[test]
 fn a_type_that_cannot_switch_keys_repeats_in_one_round() {
-    let plan = load("type: ids", LISTED, "100s").unwrap();
+    let plan = load("type: bank", LISTED, "100s").unwrap();
     assert_eq!((plan.decisions.soak, faults(&plan).len()), (None, 8));
-    assert!(warnings(&plan)[0].contains("single round"));
-    assert!(load("type: ids", LISTED, "20h").is_err());
+    assert!(soak_warnings(&plan)[0].contains("single round"));
+    assert!(load("type: bank", LISTED, "20h").is_err());
 }

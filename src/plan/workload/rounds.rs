@@ -10,8 +10,7 @@ use rand::{RngCore, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::faults::FaultSpec;
-use crate::plan::plan_file;
-use crate::plan::rules::{self, Subject, Unclear};
+use crate::plan::rules::{self, Cluster, Subject, Unclear};
 use crate::plan::workload::{draw, running_time};
 use crate::spec::expect::{self, Expectation};
 use crate::spec::{Assumed, Check, PhaseSpec, RunSpec, TargetSpec, cap_phases};
@@ -99,7 +98,7 @@ impl Schedule {
     }
 
     /// The phases of a single round of this length.
-    pub(super) fn unrolled(mut self, length: Duration) -> Vec<PhaseSpec> {
+    pub fn unrolled(mut self, length: Duration) -> Vec<PhaseSpec> {
         let (mut phases, mut left) = (Vec::new(), length);
         while !left.is_zero() {
             self.refill();
@@ -151,7 +150,7 @@ impl Schedule {
             }
             (used, has_fault) = (used + length, has_fault || phase.is_fault());
             phases.push(phase);
-            let is_due = used >= budget && (has_fault || used >= least);
+            let is_due = used >= budget && (has_fault || used > LONGEST_MARGIN);
             if may_end && is_due && (length >= SHORTEST_BOUNDARY || used / 2 >= budget) {
                 let rest = self.pending.make_contiguous();
                 if rest.iter().any(PhaseSpec::is_fault) || running_time(rest) >= least {
@@ -228,7 +227,7 @@ fn fit_expectations(round: &mut RunSpec, has_cap_phase: bool, has_all_cap_phases
             workload.tolerance.assume = workload.tolerance.assume.or(weak);
             workload.expect.retain(|it| matches!(it, Expectation::Limit(_)));
         }
-        let problems = rules::problems(workload, Unclear::default(), &plan_file::cluster(&view));
+        let problems = rules::problems(workload, Unclear::default(), &Cluster::of_plan(&view));
         let mut subjects = (0..).map(Subject::Expectation);
         workload.expect.retain(|_| {
             subjects.next().is_some_and(|own| problems.iter().all(|it| it.subject != own))

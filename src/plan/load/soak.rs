@@ -1,18 +1,15 @@
 //! Plans `--soak`. The plan has the schedule once, or with `random` as often as the time requires, so that
 //! every drawn fault is validated before the run. [`Schedule`] divides it into rounds.
 
-mod schedule;
-#[cfg(test)]
-mod tests;
-
 use std::time::Duration;
 
-use super::arguments::Arguments;
-use super::workload::{MOST_PHASES, running_time};
-use super::{Mistake, Mistakes, Place};
+use crate::document::mistakes::{Mistake, Mistakes};
+use crate::document::source::Place;
+use crate::plan::arguments::Arguments;
+use crate::plan::workload::rounds::Schedule;
+use crate::plan::workload::{MOST_PHASES, running_time};
 use crate::spec::{Override, PhaseSpec, RunRequest, RunSpec, Soak};
 use crate::support::duration;
-pub(crate) use schedule::{Schedule, with_options};
 
 /// The value of `--soak`, which the command line has validated.
 pub(super) fn length(request: &RunRequest) -> Option<Duration> {
