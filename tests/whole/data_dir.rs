@@ -10,7 +10,8 @@ use crate::scene::{Scene, eventually};
 fn the_data_is_deleted_after_an_interrupt_and_after_a_kill() {
     for signal in [Signal::SIGINT, Signal::SIGKILL] {
         let scene = Scene::new();
-        let (workload, disk) = (scene.workload(&["healthy: 60s", "settle: 10s"]), scene.path().join("disk"));
+        let (workload, disk) =
+            (scene.workload(&["healthy: 60s", "settle: 10s"]), scene.path().join("disk"));
         let arguments = ["run", &workload, "-t", "reference", "--data-dir", disk.to_str().unwrap()];
         let mut rejected = scene.start(&arguments);
         assert_eq!(rejected.end(), 254, "{}", rejected.stderr());

@@ -126,7 +126,7 @@ pub enum Ended {
     Nothing {
         runs: usize,
     },
-    Found(Shown),
+    Found(Box<Shown>),
 }
 
 /// What was found, and how much is needed to see it. The smaller is less.
@@ -311,7 +311,7 @@ impl Record {
     /// In the order of their [files](found).
     pub fn findings(&self) -> Vec<&Shown> {
         let first = match &self.ended {
-            Ended::Found(shown) => Some(shown),
+            Ended::Found(shown) => Some(&**shown),
             _ => None,
         };
         first.into_iter().chain(&self.more).collect()

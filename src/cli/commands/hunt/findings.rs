@@ -142,7 +142,7 @@ impl<'a> Findings<'a> {
     pub fn store(&self, mut record: Record) -> io::Result<()> {
         let mut all = self.shown().into_iter().map(|(shown, _)| shown);
         if let Some(first) = all.next() {
-            (record.ended, record.more) = (Ended::Found(first), all.collect());
+            (record.ended, record.more) = (Ended::Found(Box::new(first)), all.collect());
         }
         let workload = |Finding { failure, case, rate, .. }: &Finding| {
             let mut about =
