@@ -109,6 +109,9 @@ impl Rounds {
                 return played;
             }
             stage.backend.end_round(origin).await;
+            if run.plan.target.is_attached() {
+                run.record_health(stage.clock, stage.deadline).await?;
+            }
             self.round.await_analysis(&run.stop).await;
             self.round.early_end = self.obstacle(run);
             if self.round.early_end.is_some() {

@@ -22,8 +22,12 @@ const SOAK_PHASES: usize = 12;
 const MANY_KEYS: u64 = 5_000;
 
 fn may_leave_many_keys(plan: &RunSpec) -> bool {
-    let workload = &plan.workload;
+    // Partitions are seldom extended to their maximum.
+    let workload = plan.workload.as_written();
+    let whole = running_time(&workload.phases);
+    let round = plan.decisions.soak.map_or(whole, |it| it.first_round(plan).min(whole));
     let operations = workload.most_operations(plan.target.nodes.serving().len());
+    let operations = (operations as f64 * round.div_duration_f64(whole)) as u64;
     let retired = match workload.writes_per_key {
         _ if plan.decisions.writes_once => operations,
         Some(AUTO_WRITES_PER_KEY) => operations / u64::from(AUTO_OVERWRITES),
