@@ -53,7 +53,7 @@ fn rounds_are_judged_during_the_run_and_an_interrupt_finishes_the_last() {
 #[ignore = "long: make test-all"]
 fn a_failed_round_fails_the_run_and_can_be_bundled_and_pruned() {
     let scene = Scene::new();
-    let flags = ["--target", "reference", "--set", "mode=gossip-lww", "--soak", "10s"];
+    let flags = ["--target", "reference", "--set", "bug=stale-cache", "--soak", "10s"];
     let mut started = scene.start(&[&["run", &scene.workload(&PHASES)], &flags[..]].concat());
     assert_eq!(started.end(), 1, "{}", started.stderr());
     let (run, bundle) = (started.run().canonicalize().unwrap(), scene.path().join("bundle"));
