@@ -51,10 +51,14 @@ impl Printout {
         Printout { body, status: overview.status, headline: headline(&overview, screen) }
     }
 
-    /// Every line ends with a line break. With `--quiet`, it is only the outcome.
+    /// [`Detail::Quiet`] keeps only the outcome.
+    pub fn new(body: Vec<String>, status: Status, headline: String, detail: Detail) -> Printout {
+        Printout { body: if detail == Detail::Quiet { Vec::new() } else { body }, status, headline }
+    }
+
+    /// Every line ends with a line break.
     pub fn render(&self, screen: Screen) -> String {
-        let body = if Detail::current() == Detail::Quiet { &[] } else { &self.body[..] };
-        text::ended(body) + &text::ended(&self.outcome(screen))
+        text::ended(&self.body) + &text::ended(&self.outcome(screen))
     }
 
     /// A long outcome breaks after its subject, unless that takes another line.
@@ -80,9 +84,7 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
 
 /// The same with other lines in place of the paths and the command.
 pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> String {
-    // A bundle stores this text, so `--quiet` does not apply.
-    let printout = Printout::of_run(data, end, Detail::Full, screen);
-    text::ended(&printout.body) + &text::ended(&printout.outcome(screen))
+    Printout::of_run(data, end, Detail::Full, screen).render(screen)
 }
 
 /// The parts that have lines, with an empty line between them.

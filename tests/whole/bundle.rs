@@ -61,7 +61,7 @@ fn assert_no_leaks(scene: &Scene) {
 #[test]
 fn another_user_reproduces_the_failure_without_the_original_files() {
     let scene = failed_run();
-    let printed = run(&scene, "bundle --runs 1", 0);
+    let printed = run(&scene, "bundle --runs 1 --quiet", 0);
     assert!(
         printed.contains("bug-report/store/greet.sh") && !printed.contains("data/"),
         "{printed}"
@@ -69,6 +69,7 @@ fn another_user_reproduces_the_failure_without_the_original_files() {
     let bundle = scene.path().join("bug-report");
     let issue = text(&bundle.join("ISSUE.md"));
     assert!(issue.contains("reproduced in 1 of 1 run. The control passed in 1 of 1"), "{issue}");
+    assert!(issue.contains("✗ linearizable"), "`--quiet` shortened the summary: {issue}");
     assert!(issue.contains("built-in/reference.yaml"), "{issue}");
     assert!(text(&bundle.join("built-in/reference.yaml")).contains("\nstart:"));
     assert_no_leaks(&scene);

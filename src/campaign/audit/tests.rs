@@ -14,7 +14,7 @@ use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject, Unsupported};
 use crate::analysis::{Held, LeaderSpan, LimitView, RunData, synthetic};
 use crate::store::command::CommandStatus;
 use crate::support::exit::Exit;
-use crate::support::screen::Screen;
+use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
 /// The run as an audit makes it: without an expected verdict.
@@ -91,7 +91,7 @@ fn without_clients_the_command_must_see_every_episode() {
         Scorecard::new(Subject::default(), vec![result("kill-services", data)], 1)
     };
     assert_eq!([8_000, 60_000].map(|it| scorecard(it).exit()), [Exit::Unknown, Exit::Valid]);
-    let printed = terminal(&scorecard(60_000), Path::new(""), Screen::PLAIN);
+    let printed = terminal(&scorecard(60_000), Path::new(""), Detail::Brief, Screen::PLAIN);
     assert!(
         printed.contains("checks hold  episodes") && !printed.contains("operations"),
         "{printed}"
@@ -106,7 +106,9 @@ fn a_pass_states_how_hard_it_tried() {
     assert_eq!(card.outcome.headline, headline);
     assert_eq!(cells(&card, FaultClass::Disk), Some((Held::Valid, Some(0))));
     assert_eq!(junit_counts(&card), (0, 0, 0));
-    let text = terminal(&card, Path::new("results"), Screen::PLAIN);
+    let quiet = terminal(&card, Path::new("results"), Detail::Quiet, Screen::PLAIN);
+    assert!(quiet.starts_with(&card.outcome.status.as_str().to_uppercase()), "{quiet}");
+    let text = terminal(&card, Path::new("results"), Detail::Brief, Screen::PLAIN);
     assert!(text.contains("\ntested     28 episodes, "), "{text}");
     let last = text.lines().rfind(|it| !it.starts_with(' ')).unwrap();
     assert!(last.starts_with("PASS  "), "{text}");
@@ -212,7 +214,7 @@ fn an_unsupported_class_has_no_cells() {
     let card = card(&[not_tested("power-cut", Cause::Unsupported)], &[]);
     assert_eq!(cells(&card, FaultClass::Disk), None);
     assert_eq!((card.exit(), junit_counts(&card)), (Exit::Valid, (0, 0, 1)));
-    let text = terminal(&card, Path::new("results"), Screen::PLAIN);
+    let text = terminal(&card, Path::new("results"), Detail::Brief, Screen::PLAIN);
     assert!(text.contains("\n– power-cut\n  the reason\n"), "{text}");
 }
 
@@ -258,7 +260,7 @@ fn every_output_says_that_the_leader_was_unknown() {
     rotated.run.as_mut().unwrap().leader_unknown = true;
     let card = Scorecard::new(Subject::default(), vec![rotated], 9);
     let wide = Screen { columns: 200, ..Screen::PLAIN };
-    for text in [terminal(&card, Path::new("r"), wide), page(&card).unwrap()] {
+    for text in [terminal(&card, Path::new("r"), Detail::Brief, wide), page(&card).unwrap()] {
         assert!(text.contains("went through every node"), "{text}");
         assert!(text.contains("an unknown number of leader changes"), "{text}");
     }
@@ -355,7 +357,8 @@ fn the_outputs_fit_and_escape_and_the_scorecard_reads_back() {
     results.push(ScheduleResult::not_tested(&BATTERY[5], Cause::Error, &hostile));
     let card = card(&results, &[]);
     for columns in [32, 50, 80] {
-        let text = terminal(&card, Path::new("r"), Screen { columns, ..Screen::PLAIN });
+        let text =
+            terminal(&card, Path::new("r"), Detail::Brief, Screen { columns, ..Screen::PLAIN });
         assert!(text.lines().all(|line| text::columns(line) <= columns), "{text}");
         assert!(!text.contains('\u{1b}') && text.contains("2 more counterexamples"), "{text}");
     }

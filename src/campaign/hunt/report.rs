@@ -79,10 +79,11 @@ pub fn with_outcome(
     status: Status,
     asked: &Asked,
     headline: &str,
+    detail: Detail,
     screen: Screen,
 ) -> String {
     let headline = format!("{}: {headline}", subject(asked));
-    terminal::Printout { body, status, headline }.render(screen)
+    terminal::Printout::new(body, status, headline, detail).render(screen)
 }
 
 /// The findings of the hunt in this directory.
@@ -97,6 +98,7 @@ pub fn summary(
     findings: &[Finding<'_>],
     coverage: &Coverage,
     footer: Vec<String>,
+    detail: Detail,
     screen: Screen,
 ) -> String {
     let (label, outlook) = outlook(asked, findings, coverage);
@@ -105,7 +107,9 @@ pub fn summary(
     if !has_table(asked, findings) {
         // The worst comes last, with the footer.
         let mut summaries = Vec::from_iter(
-            findings.iter().map(|it| it.terminal(asked, std::mem::take(&mut footer), screen)),
+            findings
+                .iter()
+                .map(|it| it.terminal(asked, std::mem::take(&mut footer), detail, screen)),
         );
         summaries.reverse();
         return summaries.join("\n");
@@ -125,7 +129,7 @@ pub fn summary(
         lines.extend(terminal::paragraph("replays    ", &caveats, 8, screen));
     }
     let count = text::count(findings.len(), "finding", "findings");
-    with_outcome([lines, footer].concat(), Status::Fail, asked, &count, screen)
+    with_outcome([lines, footer].concat(), Status::Fail, asked, &count, detail, screen)
 }
 
 fn shown<'a>(findings: &[Finding<'a>]) -> Vec<&'a Shown> {
@@ -220,7 +224,13 @@ impl<'a> Finding<'a> {
     }
 
     /// The summary of the run, with the size of the case and the command that reproduces it.
-    fn terminal(&self, asked: &Asked, footer: Vec<String>, screen: Screen) -> String {
+    fn terminal(
+        &self,
+        asked: &Asked,
+        footer: Vec<String>,
+        detail: Detail,
+        screen: Screen,
+    ) -> String {
         let mut end = terminal::paragraph("smallest   ", &self.case(), 4, screen);
         end.extend(self.duplicates().map(|it| format!("           {it}")));
         let report = self.run.as_ref().map(|(data, _)| text::plain(&data.scope.folder));
@@ -229,10 +239,8 @@ impl<'a> Finding<'a> {
         end.push(format!("reproduce  {}", text::plain(&self.command)));
         end.extend(footer);
         match self.run.as_ref().filter(|_| self.is_main()) {
-            Some((data, _)) => {
-                terminal::Printout::of_run(data, end, Detail::current(), screen).render(screen)
-            }
-            None => with_outcome(end, Status::Fail, asked, &self.shown.witness, screen),
+            Some((data, _)) => terminal::Printout::of_run(data, end, detail, screen).render(screen),
+            None => with_outcome(end, Status::Fail, asked, &self.shown.witness, detail, screen),
         }
     }
 

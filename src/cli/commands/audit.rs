@@ -22,7 +22,7 @@ use crate::spec::expect::Expectation;
 use crate::spec::{Overrides, RunRequest, RunSpec, TargetSpec, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
-use crate::support::screen::{Screen, say};
+use crate::support::screen::{Detail, Screen, say};
 use crate::support::text;
 
 pub(crate) fn execute(target: &TargetArgs, arguments: &AuditArguments) -> Exit {
@@ -118,7 +118,7 @@ pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
     } else {
         let here = std::env::current_dir().unwrap_or_default();
         let shown = directory.strip_prefix(here).unwrap_or(directory);
-        print!("{}", report::terminal(card, shown, Screen::stdout()));
+        print!("{}", report::terminal(card, shown, Detail::current(), Screen::stdout()));
     }
     match written {
         Ok(()) => card.exit(),

@@ -7,7 +7,7 @@ use crate::campaign::audit::result::{Anomaly, ScheduleResult, Score};
 use crate::campaign::audit::scorecard::Scorecard;
 use crate::report::replicas::DIVERGENCE_ADVICE;
 use crate::report::terminal::{Printout, paragraph, reproduce};
-use crate::support::screen::Screen;
+use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
 /// The width of the first column.
@@ -18,7 +18,7 @@ const SENTENCE: usize = 4;
 const EXPLAINED: usize = 3;
 
 /// `directory` is that of the audit, as the user would type it.
-pub fn terminal(card: &Scorecard, directory: &Path, screen: Screen) -> String {
+pub fn terminal(card: &Scorecard, directory: &Path, detail: Detail, screen: Screen) -> String {
     let mut lines = table(card, screen);
     lines.push(String::new());
     let notes = notes(card, screen);
@@ -39,7 +39,7 @@ pub fn terminal(card: &Scorecard, directory: &Path, screen: Screen) -> String {
         lines.extend(paragraph("fix        ", step, SENTENCE, screen));
     }
     let headline = format!("{}: {}", card.subject.name(), card.outcome.headline);
-    Printout { body: lines, status: card.outcome.status, headline }.render(screen)
+    Printout::new(lines, card.outcome.status, headline, detail).render(screen)
 }
 
 /// A row for each class, and below it one for each of its schedules.

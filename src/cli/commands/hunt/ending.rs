@@ -24,7 +24,17 @@ pub(super) fn print_outcome(
     let screen = Screen::stdout();
     let mut body = Vec::from_iter(coverage.table(screen.columns).lines().map(String::from));
     body.extend((!body.is_empty()).then(String::new));
-    print!("{}", report::with_outcome([body, footer].concat(), status, asked, headline, screen));
+    print!(
+        "{}",
+        report::with_outcome(
+            [body, footer].concat(),
+            status,
+            asked,
+            headline,
+            Detail::current(),
+            screen
+        )
+    );
 }
 
 /// Findings from several directories, each with its workload file.
@@ -32,7 +42,14 @@ pub(super) fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)], cove
     let findings = findings.iter().map(|(shown, file)| Finding::new(asked, shown, file.clone()));
     print!(
         "{}",
-        report::summary(asked, &Vec::from_iter(findings), coverage, Vec::new(), Screen::stdout())
+        report::summary(
+            asked,
+            &Vec::from_iter(findings),
+            coverage,
+            Vec::new(),
+            Detail::current(),
+            Screen::stdout()
+        )
     );
 }
 
@@ -64,7 +81,10 @@ pub(super) fn conclude(directory: &Path, headline: Option<&str>) -> io::Result<E
         }
         let stopped = stopped.iter().map(|why| format!("The hunt stopped early: {why}"));
         footer.extend(stopped.flat_map(|it| paragraph("", &it, 8, screen)));
-        print!("{}", report::summary(asked, &findings, coverage, footer, screen));
+        print!(
+            "{}",
+            report::summary(asked, &findings, coverage, footer, Detail::current(), screen)
+        );
     }
     page.map(|_| status.into())
 }

@@ -90,7 +90,8 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
         println!("{}", serde_json::to_string_pretty(&batch).map_err(fault)?);
     } else {
         let (index, screen) = (index.as_deref().ok(), Screen::stdout());
-        let printout = summary::printout(&jobs, &batch, index, started.elapsed(), screen);
+        let printout =
+            summary::printout(&jobs, &batch, index, started.elapsed(), Detail::current(), screen);
         print!("{}", printout.render(screen));
     }
     Ok(index.err().filter(|_| batch.failed == 0).unwrap_or(batch.exit()))

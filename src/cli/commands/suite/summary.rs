@@ -24,6 +24,7 @@ pub(super) fn printout(
     batch: &Batch,
     index: Option<&Path>,
     took: Duration,
+    detail: Detail,
     screen: Screen,
 ) -> Printout {
     let mut groups = Vec::from_iter(jobs.chunk_by(|a, b| a.workload == b.workload).map(|jobs| {
@@ -31,7 +32,7 @@ pub(super) fn printout(
     }));
     // The failures stay on the screen.
     groups.sort_by_key(Group::status);
-    let mut body = Vec::from_iter(groups.iter().flat_map(|group| group.story(screen)));
+    let mut body = Vec::from_iter(groups.iter().flat_map(|group| group.story(detail, screen)));
     let width = jobs.iter().map(|job| text::columns(&job.name)).max().unwrap_or_default();
     body.extend(groups.iter().flat_map(|group| group.row(width, screen)));
     body.push(String::new());
@@ -41,7 +42,7 @@ pub(super) fn printout(
     }
     body.extend(index.map(|it| format!("  {}", text::plain(&it.to_string_lossy()))));
     let headline = format!("{} ({})", batch.outcome.headline, text::duration(took));
-    Printout { body, status: batch.outcome.status, headline }
+    Printout::new(body, batch.outcome.status, headline, detail)
 }
 
 impl Group<'_> {
@@ -55,10 +56,9 @@ impl Group<'_> {
         self.worst().map_or(least, |run| run.outcome.status.max(least))
     }
 
-    fn story(&self, screen: Screen) -> Vec<String> {
-        let is_shown = |run: &&BatchRun| {
-            run.outcome.status != Status::Pass || Detail::current() == Detail::Full
-        };
+    fn story(&self, detail: Detail, screen: Screen) -> Vec<String> {
+        let is_shown =
+            |run: &&BatchRun| run.outcome.status != Status::Pass || detail == Detail::Full;
         let Some(run) = self.worst().filter(is_shown) else { return Vec::new() };
         let job = self.jobs.iter().find(|it| it.run.plan.seed == run.seed).unwrap_or(&self.jobs[0]);
         let directory = run.directory.as_ref().and_then(|it| it.to_str());
