@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::child_runs::{ChildRun, Digest, Outcome, REPEATS};
+use super::hunt::Symptom;
 use super::pool::{Event, Finished, Pool};
 use crate::analysis::Status;
 use crate::support::exit::Exit;
@@ -64,6 +65,8 @@ pub struct BatchRun {
     /// The lines of its summary above the outcome.
     #[serde(skip)]
     pub body: Vec<String>,
+    #[serde(skip)]
+    pub symptoms: Vec<Symptom>,
 }
 
 impl BatchRun {
@@ -89,6 +92,7 @@ impl BatchRun {
             error,
             caveats: Vec::new(),
             body: Vec::new(),
+            symptoms: Vec::new(),
         }
     }
 
@@ -131,8 +135,8 @@ impl Batch {
                         was_halted = waiting.iter().any(|(_, it)| it.is_attached());
                         waiting.retain(|(_, it)| !it.is_attached());
                     }
-                    let Digest { body, caveats } = pool.take_digest(number);
-                    results[number] = Some(BatchRun { body, caveats, ..result });
+                    let Digest { body, caveats, symptoms } = pool.take_digest(number);
+                    results[number] = Some(BatchRun { body, caveats, symptoms, ..result });
                 }
                 Some(Event::Suspects(..)) => {}
                 None => break,

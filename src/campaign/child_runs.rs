@@ -13,6 +13,7 @@ use std::process::{Command, Stdio};
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use serde::{Deserialize, Serialize};
 
+use super::hunt::Symptom;
 use super::interrupt::Interrupt;
 use super::pool::{AtOnce, Event, Pool};
 use crate::analysis::Summary;
@@ -44,6 +45,8 @@ pub struct Digest {
     /// The lines above the outcome.
     pub body: Vec<String>,
     pub caveats: Vec<String>,
+    /// Only for the replay of a finding, which can also fail through another bug.
+    pub symptoms: Vec<Symptom>,
 }
 
 /// Why a run has no verdict.

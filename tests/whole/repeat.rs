@@ -34,6 +34,13 @@ fn each_run_has_its_own_seed_and_the_failures_are_counted() {
 }
 
 #[test]
+fn the_replays_of_a_finding_count_their_symptoms() {
+    let line = "run w.yaml --set bug=stale-cache --for-hunt --times 2 --at-once 2";
+    let printed = run(&Scene::new(), line, 1);
+    assert!(printed.contains("! in 2 runs: stale read"), "{printed}");
+}
+
+#[test]
 fn invalid_flags_start_nothing() {
     let scene = Scene::new();
     for flags in ["--times 0", "--at-once 2", "--times 2 --show-requests", "--times 2 --set a=b"] {

@@ -1,5 +1,6 @@
 //! Why a run failed, so that a smaller case can be required to fail in the same way.
 
+use std::borrow::Borrow;
 use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
@@ -13,7 +14,8 @@ use super::identity::Symptom;
 use super::location::location;
 use crate::analysis::story::{Occurrence, SymptomKind, occurrences};
 use crate::analysis::{
-    CheckResult, Outcome, Reason, Role, ServerFailure, Source, Status, Summary, judge_run,
+    CheckResult, Outcome, Reason, Role, RunData, ServerFailure, Source, Status, Summary, Workloads,
+    judge_run,
 };
 use crate::campaign::control::CommandExit;
 use crate::spec::{PhaseSpec, RunSpec};
@@ -171,6 +173,24 @@ impl Failure {
 
     /// The failures of a finished run, one for each symptom and fault.
     pub fn by_symptom(run: &RunFolder) -> io::Result<Vec<Failure>> {
+        Failure::classify(run, |view| Ok(judge_run(run, view).map_err(io::Error::other)?.0))
+    }
+
+    /// The symptoms of the separate findings of a run that has been judged.
+    pub fn symptoms(run: &RunFolder, judged: &Workloads) -> io::Result<Vec<Symptom>> {
+        let failures = Failure::classify(run, |view| {
+            let data = judged.data().find(|it| it.plan.member == view.member);
+            data.ok_or(io::ErrorKind::NotFound.into())
+        })?;
+        let distinct = Failure::distinct(failures).into_iter();
+        Ok(distinct.filter_map(|it| Some(it.detail?.symptom)).collect())
+    }
+
+    /// Calls `judge` only for the workloads that have failed.
+    fn classify<D: Borrow<RunData>>(
+        run: &RunFolder,
+        judge: impl Fn(RunSpec) -> io::Result<D>,
+    ) -> io::Result<Vec<Failure>> {
         let mut all: Vec<Failure> = Vec::new();
         for view in run.spec()?.views() {
             let outcome = stored_outcome(run, &view)?;
@@ -181,9 +201,10 @@ impl Failure {
             if checks.is_empty() {
                 continue;
             }
-            let (data, _) = judge_run(run, view).map_err(io::Error::other)?;
+            let judged = judge(view)?;
+            let data: &RunData = judged.borrow();
             let result = |it: &Failure| it.role.and(data.result_named(&it.name));
-            let found = occurrences(&data, &Vec::from_iter(checks.iter().filter_map(result)));
+            let found = occurrences(data, &Vec::from_iter(checks.iter().filter_map(result)));
             for check in &checks {
                 let own = found.iter().filter(|it| it.check == check.name);
                 all.extend(own.map(|it| check.with_detail(Some(it), run)));

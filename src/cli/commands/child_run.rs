@@ -12,6 +12,7 @@ use clap::Args;
 use super::run::{self, RunSettings};
 use super::{again, consent, fault, runtime, unwritable};
 use crate::campaign::child_runs::{Digest, Outcome, RunError};
+use crate::campaign::hunt::Failure;
 use crate::cli::CommandOptions;
 use crate::plan::plan_file;
 use crate::report::conclude::NoVerdict;
@@ -82,6 +83,7 @@ fn outcome(
     let folder = RunFolder::for_run(results, &plan)
         .map_err(|error| RunError::new(unwritable(results, &error)))?;
     let settings = RunSettings { progress_json: true, ..RunSettings::new(results, false, 0) };
+    let names_symptoms = plan.for_hunt && !plan.fail_fast;
     let concluded = run::record(plan, resources, &folder, &settings, console);
     if let (Ok(conclusion), Some(columns)) = (&concluded, *digest) {
         if let (Exit::HarnessFault, Some(error)) = (conclusion.exit(), &conclusion.unwritten) {
@@ -90,7 +92,10 @@ fn outcome(
         }
         let body =
             conclusion.printout(Detail::current(), Screen { colours: *colours, columns }).body;
-        let digest = Digest { body, caveats: conclusion.caveats() };
+        let symptoms = names_symptoms.then(|| Failure::symptoms(&folder, &conclusion.workloads));
+        // The outcome does not depend on them.
+        let symptoms = symptoms.and_then(Result::ok).unwrap_or_default();
+        let digest = Digest { body, caveats: conclusion.caveats(), symptoms };
         let line = serde_json::to_string(&digest).map_err(RunError::new)?;
         eprintln!("{line}");
     }

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use crate::analysis::Status;
 use crate::campaign::batch::{Batch, BatchRun, Job};
-use crate::campaign::hunt::Failure;
+use crate::campaign::hunt::Symptom;
 use crate::campaign::rate::Rate;
 use crate::report::terminal::{Printout, paragraph};
-use crate::store::RunFolder;
 use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
@@ -73,21 +72,11 @@ impl Group<'_> {
         [vec![screen.bold(&job.run.name)], body, vec![String::new()]].concat()
     }
 
-    /// The replay of a hunt's finding can fail through another bug, so it names every symptom.
     fn symptoms(&self) -> Vec<String> {
-        let plan = &self.jobs[0].run.plan;
-        let mut all = BTreeMap::<_, (String, BTreeSet<u64>)>::new();
-        for run in self.runs.iter().filter(|it| plan.for_hunt && !plan.fail_fast && it.has_failed())
-        {
-            let folder = run.directory.as_ref().and_then(|it| RunFolder::open(it).ok());
-            let failures = folder.and_then(|it| Failure::by_symptom(&it).ok()).unwrap_or_default();
-            for it in
-                Failure::distinct(failures).into_iter().filter_map(|it| Some(it.detail?.symptom))
-            {
-                all.entry((it.kind, it.key))
-                    .or_insert((it.name, BTreeSet::new()))
-                    .1
-                    .insert(run.seed);
+        let mut all = BTreeMap::new();
+        for run in &self.runs {
+            for Symptom { kind, name, key } in &run.symptoms {
+                all.entry((kind, key)).or_insert((name, BTreeSet::new())).1.insert(run.seed);
             }
         }
         all.into_values()
