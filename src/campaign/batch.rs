@@ -95,15 +95,11 @@ impl BatchRun {
             symptoms: Vec::new(),
         }
     }
-
-    pub fn has_failed(&self) -> bool {
-        self.outcome.status == Status::Fail
-    }
 }
 
 impl Batch {
     /// Starts the jobs in order whenever the pool has room, and then the exclusive ones, each alone. `ended` may
-    /// print. No run starts after an interrupt, and an interrupted run counts only if it has failed.
+    /// print. No run starts after an interrupt, and an interrupted run is left out unless it has an outcome.
     pub fn play(jobs: &[Job], mut pool: Pool<'_>, mut ended: impl FnMut(&Job, &BatchRun)) -> Batch {
         let mut results = Vec::from_iter(jobs.iter().map(|_| None));
         let mut waiting = VecDeque::from_iter(jobs.iter().enumerate());
@@ -121,7 +117,7 @@ impl Batch {
                 Some(Event::Ended(number, finished)) => {
                     let (job, Finished { outcome, was_stopped, took }) = (&jobs[number], *finished);
                     let result = BatchRun::new(&job.workload, job.run.plan.seed, took, outcome);
-                    if was_stopped && !result.has_failed() {
+                    if was_stopped && result.error.is_some() {
                         continue;
                     }
                     pool.bars().suspend(|| ended(job, &result));
@@ -131,7 +127,7 @@ impl Batch {
                         waiting.retain(|(_, it)| it.workload != job.workload);
                     }
                     // An existing cluster may not have recovered, and further faults could damage it.
-                    if job.is_attached() && result.outcome.status != Status::Pass {
+                    if job.is_attached() && !was_stopped && result.outcome.status != Status::Pass {
                         was_halted = waiting.iter().any(|(_, it)| it.is_attached());
                         waiting.retain(|(_, it)| !it.is_attached());
                     }

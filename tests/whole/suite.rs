@@ -101,6 +101,9 @@ fn commands_run_one_at_a_time_and_an_interrupt_is_no_pass() {
     started.signal(Signal::SIGINT);
     assert_eq!(started.end(), 2, "{}", started.stdout());
     assert!(!scene.results().join("b-reference").exists());
-    assert_eq!(junit(&scene).errors, 2);
+    let suites = junit(&scene).test_suites;
+    assert_eq!(Vec::from_iter(suites.iter().map(|it| it.errors > 0)), [true, true]);
+    assert!(started.stdout().contains("1 unknown, 1 not completed"), "{}", started.stdout());
+    assert!(text(&scene.results().join("suite/index.html")).contains("href=\"../a-reference/"));
     scene.assert_nothing_is_left();
 }
