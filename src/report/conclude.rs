@@ -168,7 +168,7 @@ impl Conclusion {
     /// Everything that limits the outcome, a sentence each.
     pub(crate) fn caveats(&self) -> Vec<String> {
         if let Some(soak) = &self.soak {
-            return [soak.coverage.clone(), soak.caveats()].concat();
+            return soak.caveats();
         }
         let mut all = Vec::new();
         for data in self.workloads.data() {

@@ -192,7 +192,12 @@ impl Overview {
         Printout { body, status, headline }
     }
 
+    /// Everything that limits the outcome.
     pub fn caveats(&self) -> Vec<String> {
+        [self.coverage.clone(), self.changes_and_warnings()].concat()
+    }
+
+    fn changes_and_warnings(&self) -> Vec<String> {
         let changes = self.changes.iter().map(|it| &it.message);
         changes.chain(&self.summary.warnings).cloned().collect()
     }
@@ -203,7 +208,7 @@ impl Overview {
         [
             brief::results(checks, LINES, screen),
             brief::remarks(if status == Status::Fail { &[] } else { &self.coverage }, screen),
-            brief::caveats(&self.caveats(), status, density, screen),
+            brief::caveats(&self.changes_and_warnings(), status, density, screen),
         ]
         .concat()
     }
@@ -217,7 +222,7 @@ impl Overview {
         suite.add_property(("outcome", self.outcome.status.as_str()));
         suite.add_property(("headline", self.outcome.headline.as_str()));
         suite.add_property(("command", scope.command.as_str()));
-        for caveat in self.coverage.iter().chain(&self.caveats()) {
+        for caveat in self.caveats() {
             suite.add_property(("caveat", caveat.as_str()));
         }
         let rounds =
