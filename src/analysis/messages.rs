@@ -5,6 +5,14 @@ pub fn verdict_reason(sentence: &str) -> &str {
     sentence.split_once(": ").map_or(sentence, |(_, reason)| reason)
 }
 
+/// The reason of a verdict without its clause on linearizability.
+pub fn without_linearizability(reason: &str) -> &str {
+    match reason.split_once("; ") {
+        Some(("linearizable" | "not linearizable", rest)) => rest,
+        _ => reason,
+    }
+}
+
 /// The deliveries of a watch that a counterexample is about.
 #[derive(Default)]
 pub struct NamedRevisions {

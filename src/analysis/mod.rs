@@ -29,7 +29,7 @@ pub mod isolation;
 mod key_prefix;
 pub mod limits;
 mod measurements;
-mod messages;
+pub(crate) mod messages;
 pub(crate) mod nemesis;
 mod operator;
 mod outcome;

@@ -18,6 +18,11 @@ pub fn rejects(record: &Partition) -> bool {
     record.name.contains(REJECT_SUFFIX)
 }
 
+/// Whether the first fault of the record isolated nodes, so that its name gives the sides.
+pub fn isolates(record: &Partition) -> bool {
+    record.name.starts_with("isolate ")
+}
+
 /// Splits the name of a record at its roles. Each role comes with the text before it, which ends with its node.
 fn parts(name: &str) -> impl Iterator<Item = (&str, Option<Role>)> {
     name.split_inclusive(')').map(|part| {
@@ -111,6 +116,7 @@ mod tests {
         assert_eq!(listed_nodes(&both, &cluster), [&cluster[1..2], &cluster[2..]]);
         assert_eq!(cuts.each_ref().map(|cut| rejects(&record(&cut.name))), [false, true]);
         assert_eq!(["n2", "n3"].map(|node| isolates_primary(&both, node)), [true, false]);
+        assert!(isolates(&both) && !isolates(&record(&cut(Shape::Bridge("n1".into()), None).name)));
     }
 
     #[test]

@@ -107,7 +107,7 @@ impl Overview {
                 None => format!("{} on {}", data.workload_name(), data.subject()),
             },
             headline: data.plan.target.topology().labelled(&data.outcome.headline),
-            verdict: verdict(data),
+            verdict: verdict(data, &data.verdict.reason),
             checks: checks(data),
             notes: notes(data),
             changes: Change::condensed(changes(data)),
@@ -140,11 +140,11 @@ impl Overview {
     }
 }
 
-fn verdict(data: &RunData) -> Option<(&'static str, String)> {
+/// `reason` follows a CAP verdict.
+pub(super) fn verdict(data: &RunData, reason: &str) -> Option<(&'static str, String)> {
     if let Some(choice) = data.cost.as_ref().and_then(|cost| cost.choice) {
         return Some(("PACELC", choice.meaning().into()));
     }
-    let reason = &data.verdict.reason;
     let Some(cap) = data.outcome.cap else {
         let text = undetermined(data).filter(|_| data.outcome.status != Status::Fail);
         return text.map(|text| ("CAP", text));

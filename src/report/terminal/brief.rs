@@ -6,8 +6,10 @@ use splitbrain_checkers::availability::{Period, Row};
 use splitbrain_checkers::partition::Partition;
 
 use super::{LINES, Printout, STEP, checks, joined, paragraph, steps};
+use crate::analysis::messages::without_linearizability;
 use crate::analysis::story::EventKind;
 use crate::analysis::{Role, RunData, Status};
+use crate::faults::fault_names::isolates;
 use crate::report::labels::State;
 use crate::report::overview::{self, CheckRow, FaultRow, Overview};
 use crate::report::{command, downtime, regions};
@@ -167,7 +169,7 @@ pub(in crate::report) fn fault_names(overview: &Overview, screen: Screen) -> Vec
 /// `isolate n1 (leader), 20 s` and `n1 down 20 s, others 1.4 s; n2 took over`.
 fn fault(data: &RunData, window: &Partition, row: &FaultRow) -> (String, String) {
     let topology = data.plan.target.topology();
-    let name = match window.name.starts_with("isolate ") {
+    let name = match isolates(window) {
         true => topology.labelled(&window.name),
         false => row.name.clone(),
     };
@@ -224,12 +226,12 @@ pub(in crate::report) fn check_rows(
 
 /// A missing verdict has a row only in a pass, because otherwise the outcome gives its reason.
 fn verdict(data: &RunData, overview: &Overview) -> Option<CheckRow> {
-    let (name, text) = overview.verdict.as_ref()?;
+    // Linearizability has its own row.
+    let (name, detail) = overview::verdict(data, without_linearizability(&data.verdict.reason))?;
     (overview.status == Status::Pass || data.outcome.cap.is_some()).then(|| CheckRow {
         state: State::NotExercised,
         name: name.to_string(),
-        // Linearizability has its own row.
-        detail: text.replacen(": not linearizable;", ":", 1).replacen(": linearizable;", ":", 1),
+        detail,
     })
 }
 
