@@ -42,7 +42,11 @@ const ARGUMENTS: &[(&str, &str, &str)] = &[
     ("--set read", "`--set read` has no value", "read=linearizable|serializable"),
     ("--time 30", "--time: `30` has no unit", "`30s`"),
     ("--time -30s", "`-30s` is negative", "`30s`"),
-    ("--time 7s", "`--time` is shorter than a partition of 8s", "at least 8s"),
+    (
+        "--time 7s",
+        "`--time` is the total of all phases, and one partition alone has 8s",
+        "at least 8s",
+    ),
 ];
 
 /// What is wrong with the answer to a case; empty if nothing is.

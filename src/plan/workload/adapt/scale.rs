@@ -38,7 +38,10 @@ pub fn scale(
         let (partition, shortest) = (longest_partition(phases), shortest_phase(phases));
         let message = match total < partition {
             true => {
-                format!("`--time` is shorter than a partition of {}", duration::format(partition))
+                let partition = duration::format(partition);
+                format!(
+                    "`--time` is the total of all phases, and one partition alone has {partition}"
+                )
             }
             false => {
                 let shortest = duration::format(shortest);
