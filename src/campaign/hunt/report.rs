@@ -114,10 +114,9 @@ pub fn summary(
         summaries.reverse();
         return summaries.join("\n");
     }
+    let mut lines = vec![format!("The replays of #1 to #{}:", findings.len())];
     // Each on one line, for scripts.
-    let mut lines = Vec::from_iter(
-        findings.iter().map(|it| format!("reproduce  {}", text::plain(&it.command))),
-    );
+    lines.extend(findings.iter().map(|it| format!("reproduce  {}", text::plain(&it.command))));
     lines.push(String::new());
     lines.extend(table::lines(&table::HEADINGS, screen.columns));
     for row in table::rows(&shown(findings)) {

@@ -43,8 +43,10 @@ impl<'a> Findings<'a> {
             let (now, left) = (Instant::now(), (self.all.len() - position) as u32);
             let time = (end.saturating_duration_since(now) / left).max(LEAST_TIME);
             let step = format!("shrinking finding {} of {}", position + 1, self.all.len());
+            let minutes = (time * left).as_secs().div_ceil(60);
             let hint = if position == 0 { ". Ctrl-C keeps the smallest case so far" } else { "" };
-            pool.bars().suspend(|| say(format!("splitbrain: {step}{hint}")));
+            pool.bars()
+                .suspend(|| say(format!("splitbrain: {step}, about {minutes} min to go{hint}")));
             let clock = clock(pool, &step, time);
             let finding = &self.all[position];
             let (whole, first) = (finding.case.clone(), self.candidates(finding));
