@@ -1,6 +1,7 @@
 //! Records where the processes of a hung cluster are: the kernel's state of each thread, and the stacks that
 //! Go and Java print on SIGQUIT. That signal ends a Go program, so the run must be over.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
@@ -63,17 +64,21 @@ async fn record_threads(
     Ok((process, timeout(DUMPS_WITHIN, inspect).await.map_err(io::Error::from)???))
 }
 
-/// A table of the threads of a process. It omits the command line, which may have secrets.
+/// A table of the threads of a process, in which equal ones share a row. It omits the command line, which may
+/// have secrets.
 fn threads(pid: i32) -> String {
-    let row =
-        |[id, name, state, place]: [&str; 4]| format!("{id:>8}  {name:16} {state:16} {place}\n");
-    let rows = family::threads(pid).into_iter().map(|thread| {
+    let cells = |[name, state, place]: [&str; 3]| format!("{name:16} {state:16} {place:24}");
+    let mut groups = BTreeMap::<String, Vec<String>>::new();
+    for thread in family::threads(pid) {
         let [status, place] =
             ["status", "wchan"].map(|it| read(pid, &format!("task/{thread}/{it}")));
         let place = if place == "0" { "-" } else { &place };
-        row([&thread.to_string(), field(&status, "Name"), field(&status, "State"), place])
-    });
-    let head = row(["thread", "name", "state", "waits in"]);
+        let row = cells([field(&status, "Name"), field(&status, "State"), place]);
+        groups.entry(row).or_default().push(thread.to_string());
+    }
+    let rows =
+        groups.iter().map(|(row, ids)| format!("{:>7}  {row} {}\n", ids.len(), ids.join(" ")));
+    let head = format!("threads  {} IDs\n", cells(["name", "state", "waits in"]));
     format!("process {pid}\n{head}{}\n", String::from_iter(rows))
 }
 
@@ -130,6 +135,23 @@ async fn dump(pid: i32, runtime: Runtime, output: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn equal_threads_share_a_row() {
+        let end = std::sync::Barrier::new(4);
+        std::thread::scope(|scope| {
+            for _ in 0..3 {
+                let builder = std::thread::Builder::new().name("waiter".into());
+                builder.spawn_scoped(scope, || end.wait()).unwrap();
+            }
+            let is_grouped = (0..100).any(|_| {
+                std::thread::sleep(POLL);
+                threads(std::process::id() as i32).contains(" 3  waiter ")
+            });
+            end.wait();
+            assert!(is_grouped);
+        });
+    }
 
     #[test]
     fn any_program_has_thread_states_but_gets_no_signal() {
