@@ -15,7 +15,7 @@ use splitbrain_checkers::response::Response;
 use super::checks::CheckDef;
 use super::error_counts::ErrorCounts;
 use super::unknown::{Cause, Doubt};
-use super::{Reason, Recorded, RunData, Source, baseline};
+use super::{CheckResult, Reason, Recorded, Role, RunData, Source, baseline};
 use crate::faults::FaultRecord;
 use crate::spec::{WorkloadSpec, fail_fast};
 use crate::store::Ending;
@@ -97,6 +97,18 @@ impl Gaps {
         }
     }
 
+    /// A run that ends at an undecided outage or exit has no error of its own to fix. Its early end, and the
+    /// results that this leaves unknown, get the cause of the server's check.
+    pub(super) fn attribute_early_end(&mut self, results: &mut [CheckResult]) {
+        let undecided = results.iter().filter(|it| {
+            matches!((it.role(), &it.validity), (Role::Server(_), Validity::Unknown { .. }))
+        });
+        let of_server = undecided.map(CheckResult::cause).find(|it| *it != Cause::HarnessError);
+        let Some((of_server, end)) = of_server.zip(self.incomplete.as_mut()) else { return };
+        let causes = results.iter_mut().flat_map(|it| &mut it.cause).chain([&mut end.cause]);
+        causes.filter(|it| **it == Cause::HarnessError).for_each(|it| it.clone_from(&of_server));
+    }
+
     /// The likeliest cause of the others.
     pub fn first(&self) -> Option<&Doubt> {
         self.incomplete.as_ref().or(self.work.as_ref())
@@ -112,7 +124,7 @@ impl Gaps {
     fn early_end(&self, check: &CheckDef) -> Option<&Doubt> {
         self.incomplete.as_ref().filter(|_| {
             Evidence::CompleteRun.is_required(&[check])
-                && (!self.is_settled || check.role == super::Role::Command)
+                && (!self.is_settled || check.role == Role::Command)
         })
     }
 

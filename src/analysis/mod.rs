@@ -280,11 +280,12 @@ fn links(path: &Path) -> std::io::Result<Vec<LinkEvent>> {
     }
 }
 
-fn judge(context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
+fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
+    let mut findings = checks::run_all(&checks, &context);
+    context.gaps.attribute_early_end(&mut findings);
     let Context { recorded, gaps, .. } = &context;
     let Recorded { plan, partitions, faults, .. } = recorded;
     let history = context.history();
-    let findings = checks::run_all(&checks, &context);
     let linearizable = checks::with_role(&findings, Role::LINEARIZABILITY);
     // The verdict uses the replicas even if only `durable` has asked for them.
     let replicas = context.replicas.as_ref();

@@ -219,15 +219,6 @@ fn judge(
             Err(reason) => reasons.push(reason),
         }
     }
-    // A run that ends at an outage has no error of its own to fix.
-    let of_server =
-        reasons.iter().filter(|it| it.is_of_server()).find_map(|it| it.next_step.clone());
-    if let Some(step) = of_server {
-        let general = Some(Cause::HarnessError.next_step(None));
-        for reason in reasons.iter_mut().filter(|it| it.next_step == general) {
-            reason.next_step = Some(step.clone());
-        }
-    }
     reasons.extend(of_limits(data));
     let plan = Some(&data.plan);
     reasons.extend(match data.purpose {
