@@ -74,9 +74,17 @@ pub(crate) struct Decisions {
     /// Whether other rounds have some of the partitions that a CAP verdict requires.
     #[serde(skip_serializing_if = "Not::not")]
     pub lacks_cap_phases: bool,
-    /// The values of `report --expect`. The stored plan lacks them, so a replay must repeat them.
     #[serde(skip)]
-    pub later_expectations: Vec<String>,
+    pub report_flags: Option<ReportFlags>,
+}
+
+/// The flags with which `report` has judged a run. The stored plan lacks them, so a replay must repeat them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ReportFlags {
+    /// They mean the same to `run`.
+    Shared(Vec<String>),
+    /// The arguments of a `report` that must follow the replay.
+    Own(Vec<String>),
 }
 
 /// A limitation of the target for which the workload was changed.

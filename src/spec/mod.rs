@@ -63,7 +63,7 @@ pub(crate) use cap::{FAILOVER_ADVICE, FAILOVER_WAIT, LONGEST_PARTITION, operatio
 pub(crate) use changes::{Change, ChangeKind};
 pub(crate) use check::described_checks;
 pub use check::{CHECKS, Check};
-pub(crate) use decisions::{Adaptation, Decisions};
+pub(crate) use decisions::{Adaptation, Decisions, ReportFlags};
 pub(crate) use kube::{AGENT_IMAGE, API_SERVER, ApiServerSite, PodSelection, PodSite, Undeletable};
 pub(crate) use lifecycle::{LISTENS_WITHIN, Labels, RestartPolicy, STABLE_UPTIME};
 pub(crate) use load::{KeyChoice, Load, PACE_MARK, RATE_MARK, RatePolicy, Routing};

@@ -4,7 +4,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::command::{UserCommand, with_command};
-use super::{Decisions, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted};
+use super::{
+    Decisions, ReportFlags, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted,
+};
 use crate::sandbox::hosts::Hosts;
 use crate::workload::shell::ALLOW_FLAG;
 
@@ -79,7 +81,7 @@ impl RunSpec {
         if is_built_in
             && !self.for_hunt
             && !self.decisions.is_round
-            && self.decisions.later_expectations.is_empty()
+            && self.decisions.report_flags.is_none()
             && self.workload.config.is_empty()
             && self.target.folder.is_none()
             && self.views().iter().all(|view| view.lowered_rate().is_none())
@@ -92,13 +94,15 @@ impl RunSpec {
     /// The command line that repeats the run in this directory, and lets its stored commands run.
     pub fn replay(&self, directory: &str) -> String {
         let mut again = format!("splitbrain run {}", quoted(directory));
-        let expectations = self.decisions.later_expectations.iter();
-        again.extend(expectations.map(|it| format!(" --expect {}", quoted(it))));
-        again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
-        match &self.command {
-            Some(command) => format!("{again} {}", command.as_replay_options()),
-            None => again,
+        if let Some(ReportFlags::Shared(flags)) = &self.decisions.report_flags {
+            again.extend(flags.iter().map(|it| format!(" {}", quoted(it))));
         }
+        again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
+        again.extend(self.command.iter().map(|it| format!(" {}", it.as_replay_options())));
+        if let Some(ReportFlags::Own(words)) = &self.decisions.report_flags {
+            again += &format!("; {}", super::request::command(words));
+        }
+        again
     }
 
     /// Whether it has a command with `--after-recovery`.

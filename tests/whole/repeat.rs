@@ -69,3 +69,19 @@ fn the_replay_of_a_hunt_keeps_its_load_and_fails_until_the_bug_is_fixed() {
     assert!(run(&scene, replay, 1).contains("runs failed"));
     assert!(run(&scene, &format!("{replay} --set bug=none"), 0).contains("runs passed"));
 }
+
+#[test]
+fn the_replay_of_a_report_fails_for_the_same_flags() {
+    let scene = Scene::new();
+    run(&scene, "run w.yaml --set bug=stale-cache --assume AP", 0);
+    let recorded = scene.results().join("w-reference/latest").canonicalize().unwrap();
+    // Only `report` replaces the assumed verdict.
+    for (flags, exits) in [("--expect stale=0", &[1][..]), ("--expect inconclusive", &[0, 1])] {
+        let printed = run(&scene, &format!("report {} {flags}", recorded.display()), 1);
+        let line = printed.lines().find_map(|it| it.strip_prefix("reproduce  ")).expect(&printed);
+        assert_eq!(line.split("; ").count(), exits.len(), "{line}");
+        for (command, exit) in line.split("; ").zip(exits) {
+            run(&scene, command.strip_prefix("splitbrain ").unwrap(), *exit);
+        }
+    }
+}

@@ -19,8 +19,8 @@ use crate::plan::add_expectations;
 use crate::plan::rounds;
 use crate::report::conclude::conclude_views;
 use crate::report::soak;
-use crate::spec::expect::Expectation;
-use crate::spec::{Assumed, FailoverFlags, RunSpec, Tolerance};
+use crate::spec::expect::{self, Expectation};
+use crate::spec::{Assumed, FailoverFlags, Overrides, ReportFlags, RunSpec, Tolerance};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -58,13 +58,35 @@ impl ReportArgs {
     fn tolerance(&self) -> Tolerance {
         Tolerance { assume: self.assume, ..self.diverges.tolerance() }
     }
+
+    fn expects_verdict(&self) -> bool {
+        self.expect.iter().any(|it| matches!(it.parse(), Ok(Expectation::Verdict(_))))
+    }
+
+    /// The flags that can change the outcome.
+    fn flags(&self) -> Vec<String> {
+        let cluster = Overrides { cluster: self.cluster.clone(), ..Overrides::default() };
+        let cluster = cluster.given().map(|(flag, value)| format!("{flag}={value}"));
+        let expected = self.expect.iter().flat_map(|it| ["--expect".into(), it.clone()]);
+        expected.chain(self.tolerance().flags()).chain(cluster).collect()
+    }
+
+    /// `run DIR` cannot replace a verdict, select a workload or describe the cluster.
+    fn for_replay(&self, recorded: &RunSpec, selected: Option<&str>) -> Option<ReportFlags> {
+        let flags = Some(self.flags()).filter(|it| !it.is_empty())?;
+        let has_verdict = recorded.workload.each().iter().any(|it| {
+            it.tolerance.assume.is_some() || expect::verdicts(&it.expect).next().is_some()
+        });
+        if has_verdict && self.expects_verdict() || selected.is_some() || !self.cluster.is_empty() {
+            let run = selected.map_or("latest".into(), |name| format!("latest/workloads/{name}"));
+            return Some(ReportFlags::Own([vec!["report".into(), run], flags].concat()));
+        }
+        Some(ReportFlags::Shared(flags))
+    }
 }
 
 pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
-    let has_options = !arguments.expect.is_empty()
-        || arguments.cuts_per_year.is_some()
-        || !arguments.cluster.is_empty()
-        || !arguments.tolerance().is_empty();
+    let has_options = !arguments.flags().is_empty() || arguments.cuts_per_year.is_some();
     let kinds: &[Kind] =
         if has_options { &[Kind::Run] } else { &[Kind::Run, Kind::Audit, Kind::Hunt] };
     let (run, selected) = recorded::split_workload(&arguments.run);
@@ -129,13 +151,15 @@ fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) 
     }
     let plan =
         folder.spec().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
+    let flags = plan.as_ref().ok().and_then(|it| arguments.for_replay(it, selected));
     let with_options = |mut plan: RunSpec| {
+        plan.decisions.report_flags.clone_from(&flags);
         arguments.cluster.apply(&mut plan.target);
         if selected.is_some() && plan.member.as_deref() != selected {
             return Ok(plan);
         }
         // Any one verdict may match, so the recorded ones would let a run pass without the new one.
-        if arguments.expect.iter().any(|it| matches!(it.parse(), Ok(Expectation::Verdict(_)))) {
+        if arguments.expects_verdict() {
             plan.workload.expect.retain(|it| matches!(it, Expectation::Limit(_)));
             plan.workload.tolerance.assume = None;
         }
@@ -147,7 +171,6 @@ fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) 
             ));
         }
         added?;
-        plan.decisions.later_expectations.clone_from(&arguments.expect);
         Ok(plan)
     };
     let views = plan.map(|it| it.views()).and_then(|views| {
