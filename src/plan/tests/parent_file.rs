@@ -33,6 +33,33 @@ fn a_chain_of_files_equals_the_merged_file() {
     assert_eq!(chain, merged);
 }
 
+/// Files are merged as YAML and built-in recipes as layers, so each is the oracle of the other.
+#[test]
+fn a_copy_of_a_built_in_target_is_extended_like_the_original() {
+    let changes = [
+        "flags: [--own]",
+        "start: 'true; {inherited}'",
+        "environment: { OWN: x }\nfiles: { own.conf: x }\nerrors: [own]",
+        "start: exec db\nready: { command: echo up, contains: up }",
+        "settings: { own: [a, b] }\nwhen: [{ setting: { own: a }, environment: { OWN: x }, flags: [--own] }]",
+    ];
+    let (mut compared, mut different) = (0, Vec::new());
+    for (name, recipe) in registry().targets {
+        for change in changes {
+            let [original, copy] = [*name, "copy.yaml"].map(|parent| {
+                load(&[("t.yaml", &format!("extends: {parent}\n{change}")), ("copy.yaml", recipe)])
+                    .map(|it| format!("{:#?}", (it.nodes, it.settings)))
+            });
+            let Ok(original) = original else { continue };
+            let copy = copy.unwrap_or_else(|errors| errors.to_string().replace('\n', " "));
+            let first = original.lines().zip(copy.lines()).find(|(a, b)| a != b);
+            different.extend(first.map(|lines| format!("{name} with {change:?}: {lines:?}")));
+            compared += 1;
+        }
+    }
+    assert!(compared > 50 && different.is_empty(), "of {compared}:\n{}", different.join("\n"));
+}
+
 #[test]
 fn an_inherited_when_entry_does_not_hide_a_change() {
     let own = "extends: a.yaml\nflags: [--c]\nenvironment: { A: own, B: own }";
