@@ -50,6 +50,7 @@ mod matrix;
 mod members;
 mod names;
 mod network;
+mod next_steps;
 mod node_faults;
 mod nodes;
 mod ordinary;

@@ -31,6 +31,8 @@ const NODES: [&str; 3] = ["n1", "n2", "n3"];
 pub struct Design {
     pub first_leader: usize,
     pub hides_leader: bool,
+    /// Whether the run records who leads.
+    pub is_sampled: bool,
     /// When the majority replaces an isolated leader.
     pub failover: Option<Duration>,
     /// Whether an isolated leader steps down before that.

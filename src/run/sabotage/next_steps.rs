@@ -1,16 +1,19 @@
 //! Applies each next step as it is printed, and runs again.
 
+mod advice;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::backend::{self, SOAK};
-use super::cluster::Design;
+use super::cluster::{Damage, Design};
 use super::gossip::{Gossip, GossipStore};
 use super::process::{Host, Lifecycle, Processes};
 use super::verdicts::{SANDBOX, record};
 use super::{Fault, Sabotage, harness};
-use crate::analysis::{Outcome, Status};
+use crate::analysis::{Outcome, Status, warnings};
 use crate::spec::{RunRequest, Soak};
+use crate::store::Ending;
 use crate::workload::REGISTER;
 
 const CAP: &str = "type: register\nexpect: CP";
@@ -19,6 +22,10 @@ const PARTITION: &str = "{ partition: { isolate: leader }, for: 3s }";
 
 struct Scenario {
     file: String,
+    /// Further lines of the target.
+    target: String,
+    for_hunt: bool,
+    host: Host,
     flags: RunRequest,
     design: Design,
     /// Replaces the store of `design`.
@@ -32,6 +39,9 @@ impl Scenario {
         let failover = Some(Duration::from_secs(1));
         Scenario {
             file: format!("phases:\n- {}\n{fields}", phases.join("\n- ")),
+            target: String::new(),
+            for_hunt: false,
+            host: Host::Idle,
             flags: RunRequest { seed: Some(1), ..RunRequest::default() },
             design: Design { failover, has_fencing: true, ..Design::default() },
             gossip: None,
@@ -39,11 +49,12 @@ impl Scenario {
     }
 
     async fn run(&self) -> Outcome {
-        let target = format!("{SANDBOX}\nrate: 120/s\nfailover-allowance: 2s");
-        let plan =
+        let target = format!("{SANDBOX}\nrate: 120/s\nfailover-allowance: 2s\n{}", self.target);
+        let mut plan =
             backend::load_with(&self.file, &target, self.gossip.is_none(), self.flags.clone());
+        plan.for_hunt = self.for_hunt;
         let Some(gossip) = self.gossip else {
-            return record(&plan, self.design, None, Host::Idle).await.unwrap().outcome();
+            return record(&plan, self.design, None, self.host).await.unwrap().outcome();
         };
         let processes = Processes::new(&plan, Lifecycle::default());
         let store = Arc::new(GossipStore::new(gossip, &processes));
@@ -243,4 +254,33 @@ async fn a_latency_limit_lengthens_only_the_phase_before_the_faults() {
     Scenario::new(&[PARTITION], &format!("{LIGHT}\nexpect: [p99<1s]"))
         .assert_fixed_by(":2: change `healthy: 3s`")
         .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_run_that_ends_at_an_undecided_outage_has_only_the_step_for_that() {
+    let mut scenario = Scenario::new(&[PARTITION], &format!("{LIGHT}\nawait-recovery: true"));
+    (scenario.for_hunt, scenario.host) = (true, Host::Busy);
+    scenario.design.damage = Some(Damage::RetryStorm);
+    let outcome = scenario.run().await;
+    assert!(outcome.headline.contains("ended early"), "{outcome:#?}");
+    assert!(
+        matches!(outcome.next_steps()[..], [step] if step.contains("idle host")),
+        "{outcome:#?}"
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_kill_without_final_reads_has_a_caveat() {
+    for has_settle in [true, false] {
+        let mut plan = harness::plan(&REGISTER, Fault::Kill, "check: [linearizable]");
+        plan.workload.phases.retain(|it| has_settle || !it.is_settle());
+        let warnings = warnings(&harness::run(&plan, &REGISTER, Sabotage::Nothing).await);
+        assert_eq!(warnings.iter().any(|it| it.contains("`settle`")), !has_settle, "{warnings:?}");
+    }
+}
+
+#[test]
+fn a_full_disk_is_no_error_of_the_harness() {
+    let outcome = Outcome::without_history(Ending::LOW_DISK);
+    assert!(outcome.next_step().unwrap().contains("`--results`"), "{outcome:#?}");
 }

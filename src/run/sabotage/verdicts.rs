@@ -53,7 +53,14 @@ pub async fn record(
 ) -> Result<Recording, HarnessFault> {
     let processes = Processes::new(plan, Lifecycle { host, ..Lifecycle::default() });
     let cluster = Arc::new(SimulatedCluster::new(design, existing, plan, &processes));
-    let recording = backend::play(plan, &processes, cluster.clone(), cluster.clone()).await?;
+    let recording = backend::play_sampled(
+        plan,
+        &processes,
+        cluster.clone(),
+        cluster.clone(),
+        design.is_sampled,
+    )
+    .await?;
     assert_eq!(cluster.misrouted(), 0, "{design:?}, {existing:?}");
     let phases = plan.workload.phases.iter().filter(|phase| phase.is_fault());
     for (phase, partition) in phases.zip(recording.folder.partitions().unwrap()) {
