@@ -73,11 +73,18 @@ fn the_replay_of_a_hunt_keeps_its_load_and_fails_until_the_bug_is_fixed() {
 #[test]
 fn the_replay_of_a_report_fails_for_the_same_flags() {
     let scene = Scene::new();
-    run(&scene, "run w.yaml --set bug=stale-cache --assume AP", 0);
-    let recorded = scene.results().join("w-reference/latest").canonicalize().unwrap();
-    // Only `report` replaces the assumed verdict.
-    for (flags, exits) in [("--expect stale=0", &[1][..]), ("--expect inconclusive", &[0, 1])] {
-        let printed = run(&scene, &format!("report {} {flags}", recorded.display()), 1);
+    let member = "{ type: register, keys: 2, clients: 2, rate: 50/s, check: [linearizable] }";
+    let shared = "target: reference\nset: { mode: single }\nphases: [healthy: 2s]";
+    scene.file("two.yaml", &format!("{shared}\nworkloads: {{ a: {member}, b: {member} }}"));
+    run(&scene, "run two.yaml --set bug=stale-cache --assume AP", 0);
+    let recorded = scene.results().join("two-reference/latest").canonicalize().unwrap();
+    // Only `report` replaces the assumed verdict, or selects a workload.
+    for (arguments, exits) in [
+        (" --expect stale=0", &[1][..]),
+        (" --expect inconclusive", &[0, 1]),
+        ("/workloads/b --expect stale=0", &[0, 1]),
+    ] {
+        let printed = run(&scene, &format!("report {}{arguments}", recorded.display()), 1);
         let line = printed.lines().find_map(|it| it.strip_prefix("reproduce  ")).expect(&printed);
         assert_eq!(line.split("; ").count(), exits.len(), "{line}");
         for (command, exit) in line.split("; ").zip(exits) {

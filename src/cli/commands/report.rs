@@ -21,7 +21,7 @@ use crate::report::conclude::conclude_views;
 use crate::report::soak;
 use crate::spec::expect::{self, Expectation};
 use crate::spec::{Assumed, FailoverFlags, Overrides, ReportFlags, RunSpec, Tolerance};
-use crate::store::RunFolder;
+use crate::store::{RunFolder, WORKLOADS, family};
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
@@ -78,7 +78,12 @@ impl ReportArgs {
             it.tolerance.assume.is_some() || expect::verdicts(&it.expect).next().is_some()
         });
         if has_verdict && self.expects_verdict() || selected.is_some() || !self.cluster.is_empty() {
-            let run = selected.map_or("latest".into(), |name| format!("latest/workloads/{name}"));
+            // `latest` alone could be an unrelated run if the replay does not start.
+            let mut run =
+                family("results".as_ref(), &recorded.workload.name, &recorded.target.name)
+                    .join(recorded::LATEST);
+            run.extend(selected.into_iter().flat_map(|name| [WORKLOADS, name]));
+            let run = run.to_string_lossy().into_owned();
             return Some(ReportFlags::Own([vec!["report".into(), run], flags].concat()));
         }
         Some(ReportFlags::Shared(flags))
@@ -87,13 +92,14 @@ impl ReportArgs {
 
 pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
     let has_options = !arguments.flags().is_empty() || arguments.cuts_per_year.is_some();
-    let kinds: &[Kind] =
-        if has_options { &[Kind::Run] } else { &[Kind::Run, Kind::Audit, Kind::Hunt] };
     let (run, selected) = recorded::split_workload(&arguments.run);
-    let directory = match recorded::resolve(run, &arguments.results, kinds) {
-        Ok(directory) => directory,
-        Err(error) => return refuse(error),
-    };
+    let resolve = |kinds: &[Kind]| recorded::resolve(run, &arguments.results, kinds);
+    let newest_run = has_options.then(|| resolve(&[Kind::Run])).filter(Result::is_ok);
+    let directory =
+        match newest_run.unwrap_or_else(|| resolve(&[Kind::Run, Kind::Audit, Kind::Hunt])) {
+            Ok(directory) => directory,
+            Err(error) => return refuse(error),
+        };
     let (kind, shown) = (Kind::of(&directory).unwrap_or(Kind::Run), directory.display());
     let exit = match kind {
         Kind::Run => report_run(&directory, selected, arguments),
