@@ -3,10 +3,12 @@
 use std::ops::Range;
 
 use super::input::Read;
+use crate::faults::restart::Settings;
 use crate::plan::rules::Cluster;
 use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::{Recipe, range};
 use crate::plan::workload::{Draft, own_target};
+use crate::spec::Change;
 
 /// `NAME=VALUE`, and its position.
 pub type Assignment = (String, Range<usize>);
@@ -45,6 +47,19 @@ pub fn choose(
         // The setting reports a value that it does not allow.
         nodes.take_if(|_| !range::allows(values, &count.to_string()));
     }
+}
+
+/// The change if one of the `requested` settings is a size that a fixed `nodes` overrides.
+pub fn overridden(recipe: &Recipe, settings: &Settings, requested: &[String]) -> Option<Change> {
+    let layers = || recipe.when.iter().map(|it| &it.layer).chain([&recipe.base]);
+    let size_of = |set: &str| {
+        let size = NodeCount::Setting(own_target::name(set).into());
+        size.with(settings).filter(|_| layers().any(|it| it.nodes.as_ref() == Some(&size)))
+    };
+    let (set, size) = requested.iter().find_map(|set| Some((set, size_of(set)?)))?;
+    let count = recipe.effective(settings).nodes?.with(settings)?;
+    (count != size)
+        .then(|| own_target::not_applied(set, &format!("the target has `nodes: {count}`")))
 }
 
 pub fn verify(workload: &Read<Draft>, cluster: &Cluster) {

@@ -288,6 +288,7 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
             &settings,
         ));
     }
+    inputs.changes.extend(node_count::overridden(recipe, &settings, &context.request.set));
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
     recipe.validate_nodes(reader, &settings);

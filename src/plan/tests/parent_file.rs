@@ -38,6 +38,7 @@ fn a_chain_of_files_equals_the_merged_file() {
 fn a_copy_of_a_built_in_target_is_extended_like_the_original() {
     let changes = [
         "flags: [--own]",
+        "nodes: 5",
         "start: 'true; {inherited}'",
         "environment: { OWN: x }\nfiles: { own.conf: x }\nerrors: [own]",
         "start: exec db\nready: { command: echo up, contains: up }",

@@ -22,7 +22,7 @@ impl NodeCount {
             reader.refuse_unquoted(node, name);
             return None;
         }
-        if let Some(name) = setting_in(node) {
+        if let Some(name) = NodeCount::setting_in(node) {
             return Some(NodeCount::Setting(name.into()));
         }
         if let Kind::List(items) = &node.kind {
@@ -43,6 +43,10 @@ impl NodeCount {
         Some(NodeCount::Fixed(nodes as usize))
     }
 
+    pub fn setting_in(node: &Node) -> Option<&str> {
+        node.as_text()?.strip_prefix('{')?.strip_suffix('}')
+    }
+
     pub fn with(&self, settings: &Settings) -> Option<usize> {
         match self {
             NodeCount::Fixed(count) => Some(*count),
@@ -53,7 +57,7 @@ impl NodeCount {
     /// Rejects a `nodes` among these fields that names an unsuitable setting.
     pub fn validate(reader: &Reader, fields: &Fields, settings: &BTreeMap<String, Vec<String>>) {
         let Some(node) = fields.get("nodes").map(|entry| &entry.value) else { return };
-        let Some(name) = setting_in(node) else { return };
+        let Some(name) = NodeCount::setting_in(node) else { return };
         match settings.get(name) {
             Some(values) => NodeCount::validate_values(reader, &node.bytes, name, values),
             None => reader.refuse(
@@ -73,10 +77,6 @@ impl NodeCount {
             reader.refuse(bytes, message, format!("whole numbers from 1 to {MOST_NODES}"));
         }
     }
-}
-
-fn setting_in(node: &Node) -> Option<&str> {
-    node.as_text()?.strip_prefix('{')?.strip_suffix('}')
 }
 
 fn parse(value: &str) -> Option<usize> {

@@ -63,7 +63,7 @@ impl Recipe {
 
     /// What counts with these settings: the base with every entry of `when` that applies, later
     /// ones over earlier ones.
-    fn effective(&self, settings: &BTreeMap<String, String>) -> Layer {
+    pub(crate) fn effective(&self, settings: &BTreeMap<String, String>) -> Layer {
         self.effective_on(None, settings)
     }
 

@@ -185,6 +185,20 @@ fn listed(plan: &RunSpec, kind: ChangeKind) -> Vec<String> {
 }
 
 #[test]
+fn a_size_that_the_target_overrides_is_listed() {
+    let fixed = "extends: reference\nnodes: 5\n";
+    for (target, set, count) in [
+        (fixed, "n: 4", 1),
+        (fixed, "n: 5", 0),
+        ("reference", "n: 4", 0),
+        ("reference", "n: 4, mode: single", 1),
+    ] {
+        let plan = plan(&format!("{CALM}set: {{ {set} }}"), target, &[]).unwrap();
+        assert_eq!(listed(&plan, ChangeKind::Setting).len(), count, "{target}: {set}");
+    }
+}
+
+#[test]
 fn another_target_gets_the_settings_that_it_has() {
     let single = format!("{CALM}set: {{ read: serializable, n: 5 }}");
     let several = "phases: [healthy: 3s]\nset: { n: 5, b.read: serializable }\n\

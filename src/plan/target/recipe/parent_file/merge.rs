@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{FIELD, mentions};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
-use crate::plan::target::layer::INHERITED;
+use crate::plan::target::layer::{INHERITED, NodeCount};
 
 /// The driver's section is also merged by key.
 const BY_KEY: [&str; 9] = [
@@ -33,15 +33,34 @@ pub fn targets(own: &mut Node, mut inherited: Node, registry: &Registry) {
         inherited.retain(|it| it.key != "claim" && it.key != "matrix");
         inherited.retain(|it| new_driver.is_none() || !is_of_driver(&it.key));
     }
+    fix_node_count(own, &mut inherited);
     change_when_entries(own, &mut inherited, registry);
     fields(own, inherited, registry);
+}
+
+/// A number in place of `nodes: "{n}"` becomes the value of that setting, on which other fields may depend.
+fn fix_node_count(own: &mut Node, inherited: &mut Node) -> Option<()> {
+    let placeholder = inherited.entry("nodes")?.value.clone();
+    let name = NodeCount::setting_in(&placeholder)?;
+    if own.entry("settings").is_some_and(|it| it.value.entry(name).is_some()) {
+        return None;
+    }
+    let values = value_mut(value_mut(inherited, "settings")?, name)?;
+    let count = value_mut(own, "nodes").filter(|it| matches!(it.kind, Kind::Number(_)))?;
+    *values = count.clone();
+    count.kind = placeholder.kind;
+    Some(())
+}
+
+fn value_mut<'n>(map: &'n mut Node, key: &str) -> Option<&'n mut Node> {
+    let Kind::Map(entries) = &mut map.kind else { return None };
+    entries.iter_mut().find(|it| it.key == key).map(|it| &mut it.value)
 }
 
 /// An inherited entry of `when` overrides the top level, so it would hide the file's own value of a field.
 fn change_when_entries(own: &Node, inherited: &mut Node, registry: &Registry) {
     let extends_built_in = inherited.entry(FIELD.0).is_some();
-    let Kind::Map(top) = &mut inherited.kind else { return };
-    let when = top.iter_mut().find(|it| it.key == "when").map(|it| &mut it.value.kind);
+    let when = value_mut(inherited, "when").map(|it| &mut it.kind);
     let Some(Kind::List(entries)) = when else { return };
     for entry in entries {
         // Such an entry adds to the maps and lists of the top level.
