@@ -77,7 +77,10 @@ impl Recipe {
                 continue;
             };
             if !range::allows(known, value) {
-                let (message, accepted) = range::rejection(name, known, value);
+                let (message, mut accepted) = range::rejection(name, known, value);
+                if matches!(&known[..], [only] if *only == accepted) {
+                    accepted += ", which is all that the target's `settings` allow";
+                }
                 reader.refuse(bytes, message, accepted);
             } else if values.insert(name.to_string(), value.to_string()).is_some() {
                 reader.refuse(
@@ -118,6 +121,12 @@ impl Recipe {
                 set.split_once('=').is_some_and(|(name, _)| cause.contains_key(name.trim()))
             };
             let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
+            let hint = match self.settings.get(name).is_some_and(|it| *it == [&*settings[name]]) {
+                true => {
+                    format!("set `{name}` to {} in the target's `settings`", accepted.join(" or "))
+                }
+                false => format!("use `--set {name}={}`", accepted.join("|")),
+            };
             line.refuse(
                 place.unwrap_or(&arguments.target),
                 format!(
@@ -125,7 +134,7 @@ impl Recipe {
                     assignments(&cause),
                     settings[name]
                 ),
-                format!("use `--set {name}={}`", accepted.join("|")),
+                hint,
             );
         }
     }

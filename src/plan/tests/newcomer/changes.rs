@@ -199,6 +199,15 @@ fn a_size_that_the_target_overrides_is_listed() {
 }
 
 #[test]
+fn an_error_says_that_the_target_has_fixed_a_setting() {
+    let target = "extends: reference\nsettings: { mode: abd }\n";
+    for set in ["bug: stale-cache", "mode: single"] {
+        let errors = plan(&format!("{CALM}set: {{ {set} }}"), target, &[]).expect_err(set);
+        assert!(errors.iter().all(|it| it.accepted.contains("target's `settings`")), "{errors}");
+    }
+}
+
+#[test]
 fn another_target_gets_the_settings_that_it_has() {
     let single = format!("{CALM}set: {{ read: serializable, n: 5 }}");
     let several = "phases: [healthy: 3s]\nset: { n: 5, b.read: serializable }\n\
