@@ -22,7 +22,7 @@ use crate::store::{Ending, Machine, RunFolder, RunRecord};
 use crate::support::exit::Exit;
 use crate::support::logging;
 use crate::support::progress::Progress;
-use crate::support::screen::say;
+use crate::support::screen::{Detail, say};
 use start_hint::with_hint;
 
 /// Bytes of disk space that are held back for the ending and the reports.
@@ -72,6 +72,7 @@ fn try_to_record(
     let progress = match Progress::new(progress_json, &plan.target.name) {
         Progress::Json => Progress::Json,
         bar @ Progress::Bar(_) if verbose == 0 => bar,
+        _ if Detail::current() == Detail::Quiet => Progress::Quiet,
         _ => Progress::Bar(ProgressBar::hidden()),
     };
     // One worker: the clients have threads of their own.

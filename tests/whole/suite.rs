@@ -107,3 +107,12 @@ fn commands_run_one_at_a_time_and_an_interrupt_is_no_pass() {
     assert!(text(&scene.results().join("suite/index.html")).contains("href=\"../a-reference/"));
     scene.assert_nothing_is_left();
 }
+
+#[test]
+fn a_quiet_run_or_suite_prints_only_its_outcome() {
+    let scene = scene_with(&[("a.yaml", WORKLOAD)]);
+    for line in ["run tests -q", "run tests/a.yaml -q"] {
+        let printed = run(&scene, line, 0);
+        assert!(printed.starts_with("PASS") && printed.lines().count() == 1, "{printed}");
+    }
+}
