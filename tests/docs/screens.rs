@@ -43,6 +43,13 @@ fn an_application_fails_in_its_own_requests_and_a_store_names_its_stale_node() {
 }
 
 #[test]
+fn an_unexpected_verdict_is_marked_as_the_violation() {
+    let summary = output("report", &["etcd"], &["--expect", "AP"]);
+    assert_fits(&summary);
+    assert!(summary.contains("✗ CAP"), "{summary}");
+}
+
+#[test]
 #[ignore = "long: make test-all"]
 fn every_sample_fits() {
     let questions = names("tests/docs/runs/questions").map(|it| format!("questions/{it}"));

@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use super::{LINES, Printout, STEP, checks, joined, paragraph, steps};
 use crate::analysis::messages::without_linearizability;
 use crate::analysis::story::EventKind;
-use crate::analysis::{Role, RunData, Status};
+use crate::analysis::{Role, RunData, Source, Status};
 use crate::faults::fault_names::isolates;
 use crate::report::labels::State;
 use crate::report::overview::{self, CheckRow, FaultRow, Overview};
@@ -228,8 +228,13 @@ pub(in crate::report) fn check_rows(
 fn verdict(data: &RunData, overview: &Overview) -> Option<CheckRow> {
     // Linearizability has its own row.
     let (name, detail) = overview::verdict(data, without_linearizability(&data.verdict.reason))?;
+    let is_unexpected = data
+        .outcome
+        .reasons
+        .iter()
+        .any(|it| (it.source, it.status) == (Source::Verdict, Status::Fail));
     (overview.status == Status::Pass || data.outcome.cap.is_some()).then(|| CheckRow {
-        state: State::NotExercised,
+        state: if is_unexpected { State::Refuted } else { State::NotExercised },
         name: name.to_string(),
         detail,
     })
