@@ -72,7 +72,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         }
         HiddenLoss => "use `type: set`, in which no write hides the loss of another",
         HiddenDivergence => "put `settle` directly after that fault",
-        AllowedReordering => "remove `durable` from `check`, or check a stronger model",
+        AllowedReordering => "remove the limit on lost writes, or check a stronger model",
         Anomaly => "check `linearizable` and `convergent`, and fix what they find first",
         NoReplicas => "give the target a `replica-read`, or check `durable` instead of agreement",
         FailedFinalReads => {
