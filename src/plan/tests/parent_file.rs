@@ -46,7 +46,9 @@ fn a_copy_of_a_built_in_target_is_extended_like_the_original() {
     ];
     let (mut compared, mut different) = (0, Vec::new());
     for (name, recipe) in registry().targets {
-        for change in changes {
+        let Ok(plain) = load(&[("t.yaml", &format!("extends: {name}"))]) else { continue };
+        let fixed = format!("settings: {}", serde_json::json!(plain.settings));
+        for change in changes.into_iter().chain([fixed.as_str()]) {
             let [original, copy] = [*name, "copy.yaml"].map(|parent| {
                 load(&[("t.yaml", &format!("extends: {parent}\n{change}")), ("copy.yaml", recipe)])
                     .map(|it| format!("{:#?}", (it.nodes, it.settings)))
@@ -59,6 +61,21 @@ fn a_copy_of_a_built_in_target_is_extended_like_the_original() {
         }
     }
     assert!(compared > 50 && different.is_empty(), "of {compared}:\n{}", different.join("\n"));
+}
+
+#[test]
+fn an_inherited_condition_may_name_a_value_that_is_ruled_out_but_no_unknown_one() {
+    let own = "extends: a.yaml\nsettings: { read: linearizable }";
+    let recipe = "nodes: 1\nstart: exec db\nsettings: { read: [serializable, linearizable] }";
+    for base in ["extends: etcd", recipe] {
+        let load = |value| {
+            let parent =
+                format!("{base}\nwhen: [{{ setting: {{ read: {value} }}, flags: [--old] }}]");
+            load(&[("t.yaml", own), ("a.yaml", &parent)])
+        };
+        assert!(!server(&load("serializable").unwrap().nodes.all()[0]).start.contains("--old"));
+        assert!(load("serialisabel").is_err(), "{base}");
+    }
 }
 
 #[test]

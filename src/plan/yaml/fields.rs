@@ -104,6 +104,12 @@ impl Reader {
         self.mistakes.into_inner()
     }
 
+    /// Of [joined](Self::joined) files, the one that has these bytes and those after it.
+    pub fn files_from(&self, bytes: &Range<usize>) -> impl Iterator<Item = &Arc<Source>> {
+        let next = self.parts.partition_point(|(offset, _)| *offset <= bytes.start);
+        self.parts[next.saturating_sub(1)..].iter().map(|(_, source)| source)
+    }
+
     pub fn place(&self, bytes: &Range<usize>) -> Place {
         let part = self.parts.iter().rfind(|(offset, _)| *offset <= bytes.start);
         let (offset, source) = part.map_or((0, &self.source), |(offset, it)| (*offset, it));

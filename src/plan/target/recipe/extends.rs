@@ -76,11 +76,7 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
     }
     recipe.when.extend(entries.into_iter().map(|entry| When { is_extension: true, ..entry }));
 
-    let Recipe { hunt, settings, .. } = &mut recipe;
-    hunt.stress.retain(|name, values| {
-        values.retain(|value| settings[name].contains(value));
-        !values.is_empty()
-    });
+    recipe.hunt.restrict_to(&recipe.settings);
     // These describe the unchanged system.
     (recipe.claim, recipe.matrix, recipe.labels) = Default::default();
     let inherited = std::mem::take(&mut recipe.needs);

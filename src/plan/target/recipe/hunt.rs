@@ -54,6 +54,16 @@ pub struct Exclusion {
 
 type Settings = BTreeMap<String, Vec<String>>;
 
+impl HuntSection {
+    /// Removes the stress values that an extending file has ruled out.
+    pub fn restrict_to(&mut self, settings: &Settings) {
+        self.stress.retain(|name, values| {
+            values.retain(|value| super::range::allows(&settings[name], value));
+            !values.is_empty()
+        });
+    }
+}
+
 pub fn read(reader: &Reader, entry: &Entry, settings: &Settings) -> HuntSection {
     let Some(fields) = reader.fields(&entry.value, &entry.key_bytes, &SECTION) else {
         return HuntSection::default();
@@ -67,7 +77,10 @@ pub fn read(reader: &Reader, entry: &Entry, settings: &Settings) -> HuntSection 
         .get("truncate")
         .map(|entry| texts(reader, &entry.value, "truncate", fields.example("truncate")));
     let truncate = patterns.into_iter().flatten().map(|(pattern, _)| pattern).collect();
-    HuntSection { stress: stress.unwrap_or_default(), exclude: exclude.collect(), truncate }
+    let mut section =
+        HuntSection { stress: stress.unwrap_or_default(), exclude: exclude.collect(), truncate };
+    section.restrict_to(settings);
+    section
 }
 
 fn exclusion(reader: &Reader, item: &Node, settings: &Settings) -> Option<Exclusion> {

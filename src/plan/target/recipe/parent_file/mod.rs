@@ -13,13 +13,15 @@ use super::warnings::mentions;
 use crate::document::encoding::decode;
 use crate::document::mistakes::Mistake;
 use crate::document::source::{Place, Source};
-use crate::document::{Kind, Node};
+use crate::document::{Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::compose;
+use crate::plan::yaml::fields::Reader;
+use crate::spec::{TargetRef, TargetSource};
 use crate::support::names::misspelt;
 
 /// Merges the files that `root` extends into it, and returns them, the nearest first. Their positions continue
-/// those of `source`, as [`Reader::joined`](crate::plan::yaml::fields::Reader::joined) expects.
+/// those of `source`, as [`Reader::joined`] expects.
 pub fn inherit(
     root: &mut Node,
     source: &Arc<Source>,
@@ -36,6 +38,20 @@ pub fn extended_files(file: &Path, registry: &Registry) -> Vec<PathBuf> {
         inherit(&mut compose::parse_target(&source).ok()?, &source, registry).ok()
     });
     parents.iter().flatten().flat_map(|it| fs::canonicalize(&it.name)).collect()
+}
+
+/// The values that the setting `entry` had in the file that names it, before an extending file replaced them.
+pub(super) fn original_values(reader: &Reader, entry: &Entry) -> Option<Vec<String>> {
+    let declared = |source: &Arc<Source>| {
+        let root = compose::parse_target(source).ok()?;
+        super::settings::read(&Reader::new(source), root.entry("settings")?).remove(&entry.key)
+    };
+    let files = || reader.files_from(&entry.key_bytes);
+    files().find_map(declared).or_else(|| {
+        let root = compose::parse_target(files().last()?).ok()?;
+        let name = TargetRef::new(root.entry(FIELD.0)?.value.as_text()?, TargetSource::Recipe).base;
+        declared(&Source::built_in("target", &name, splitbrain_targets::target(&name)?.recipe))
+    })
 }
 
 /// `root` is the tree of the last file in `chain`.
