@@ -188,7 +188,7 @@ fn settle_in(alive: OwnedFd) -> Result<Pid, Refusal> {
 fn hung_up(pipe: &File) -> bool {
     let mut polled = [PollFd::new(pipe.as_fd(), PollFlags::POLLIN)];
     // Nothing is ever written after the process id, so any event is the hang-up.
-    poll(&mut polled, PollTimeout::ZERO) != Ok(0)
+    !matches!(poll(&mut polled, PollTimeout::ZERO), Ok(0) | Err(nix::Error::EINTR))
 }
 
 fn make_mounts() -> Result<(), Refusal> {

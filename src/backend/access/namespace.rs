@@ -108,14 +108,17 @@ fn open_process(process: u32) -> Result<OwnedFd, Errno> {
 /// Whether the process of that handle has not ended: then there is something to read.
 fn runs(handle: &OwnedFd) -> bool {
     let mut polled = [PollFd::new(handle.as_fd(), PollFlags::POLLIN)];
-    poll(&mut polled, PollTimeout::ZERO) == Ok(0)
+    // A signal such as SIGCHLD interrupts even a call that does not wait, but only if nothing is ready.
+    matches!(poll(&mut polled, PollTimeout::ZERO), Ok(0) | Err(Errno::EINTR))
 }
 
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::time::Duration;
 
     use tokio::process::Command;
+    use tokio::signal::unix::{SignalKind, signal};
 
     use super::*;
 
@@ -141,6 +144,26 @@ mod tests {
             error.to_string(),
             format!("cannot reach n1 (process 7): process {process} no longer exists")
         );
+    }
+
+    #[tokio::test]
+    async fn a_signal_is_not_taken_for_an_exit() {
+        let _handler = signal(SignalKind::child()).unwrap();
+        let machine = NamespaceMachine::new("n1".to_string(), std::process::id());
+        // SAFETY: it has no preconditions.
+        let own = unsafe { libc::pthread_self() };
+        std::thread::scope(|scope| {
+            let sender = scope.spawn(|| {
+                for _ in 0..2000 {
+                    // SAFETY: the thread outlives this scope.
+                    unsafe { libc::pthread_kill(own, libc::SIGCHLD) };
+                    std::thread::sleep(Duration::from_micros(20));
+                }
+            });
+            while !sender.is_finished() {
+                assert!(machine.is_alive());
+            }
+        });
     }
 
     #[test]
