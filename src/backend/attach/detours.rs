@@ -29,6 +29,8 @@ struct Outside {
     is_alike: bool,
     local: End,
     peer: End,
+    /// The port at which other connections to `peer` arrive, if that is a virtual address.
+    target_port: Option<u16>,
     sent: Bytes,
     received: Bytes,
 }
@@ -39,8 +41,8 @@ type Bytes = (u64, u64);
 /// The connections of one node.
 struct Connections {
     outside: Vec<Outside>,
-    /// The other ends of those with nodes.
-    peers: Vec<End>,
+    /// The other end of each connection with a node, and the local port.
+    peers: Vec<(End, Option<u16>)>,
 }
 
 /// Two nodes that have an end each of one connection.
@@ -89,10 +91,17 @@ pub async fn refuse(
 
 /// A connection to a virtual address, such as a cluster IP, arrives from the sender's own address. Partitions
 /// block it, and it must not be matched with a client's connection that has carried as much.
+///
+/// After a partition, only the sender may still have its end. The other connections to that address then show
+/// which port it leads to.
 fn without_virtual_addresses(nodes: Vec<Connections>) -> Vec<Vec<Outside>> {
-    let arrived = Vec::from_iter(nodes.iter().flat_map(|it| it.peers.iter().copied()));
+    let arrived = BTreeMap::from_iter(nodes.iter().flat_map(|it| it.peers.iter().copied()));
+    let opened = nodes.iter().flat_map(|it| &it.outside).filter(|it| it.is_opener);
+    let target_ports =
+        BTreeMap::from_iter(opened.filter_map(|it| Some((it.peer, (*arrived.get(&it.local)?)?))));
     let others = |mut node: Connections| {
-        node.outside.retain(|it| !it.is_opener || !arrived.contains(&it.local));
+        node.outside.retain(|it| !it.is_opener || !arrived.contains_key(&it.local));
+        node.outside.iter_mut().for_each(|it| it.target_port = target_ports.get(&it.peer).copied());
         node.outside
     };
     nodes.into_iter().map(others).collect()
@@ -121,7 +130,7 @@ async fn look(machine: &dyn Machine, known: &BTreeSet<IpAddr>) -> Result<Connect
 fn connections(output: &str, known: &BTreeSet<IpAddr>) -> Result<Connections, String> {
     let outside = parse(output, |ip| ip.is_loopback() || known.contains(&ip))?;
     let inside = parse(output, |ip| !known.contains(&ip))?;
-    Ok(Connections { outside, peers: inside.iter().map(|it| it.peer).collect() })
+    Ok(Connections { outside, peers: inside.iter().map(|it| (it.peer, it.local.port)).collect() })
 }
 
 /// The connections with addresses that are not known. An error is a line that cannot be read.
@@ -145,6 +154,7 @@ fn parse(said: &str, is_known: impl Fn(IpAddr) -> bool) -> Result<Vec<Outside>, 
             is_alike: listening.contains(&socket.peer.port),
             local: socket.local,
             peer: socket.peer,
+            target_port: None,
             // What was sent again counts as sent once more, and who opened it had a SYN acknowledged.
             sent: (
                 counter(carried, "bytes_acked:").saturating_sub(1),
@@ -167,7 +177,7 @@ fn still_there((first, last): (Vec<Outside>, &Vec<Outside>)) -> Vec<Outside> {
         let same = |new: &&Outside| (new.local, new.peer) == (old.local, old.peer);
         let new = last.iter().find(same)?;
         let (sent, received) = ((old.sent.0, new.sent.1), (old.received.0, new.received.1));
-        Some(Outside { sent, received, ..old })
+        Some(Outside { sent, received, target_port: old.target_port.or(new.target_port), ..old })
     };
     first.into_iter().filter_map(until).collect()
 }
@@ -199,6 +209,7 @@ fn ends(nodes: &[Vec<Outside>], opened: bool) -> impl Iterator<Item = (usize, &O
 fn is_one(opener: &Outside, acceptor: &Outside) -> bool {
     let meet = |sent: Bytes, received: Bytes| sent.0 <= received.1 && received.0 <= sent.1;
     opener.sent.1 + opener.received.1 >= BYTES_MIN
+        && opener.target_port.is_none_or(|port| acceptor.local.port == Some(port))
         && meet(opener.sent, acceptor.received)
         && meet(acceptor.sent, opener.received)
 }
@@ -217,6 +228,22 @@ mod tests {
             without_virtual_addresses(nodes.into())[0].len()
         };
         assert_eq!(["10.0.0.1:4000", "10.0.0.1:4001", "10.0.0.9:4000"].map(remaining), [0, 1, 1]);
+    }
+
+    #[test]
+    fn a_half_open_connection_to_a_virtual_address_is_not_matched_with_a_client() {
+        let known = BTreeSet::from(["10.0.0.1", "10.0.0.2"].map(|it| it.parse().unwrap()));
+        let sender = "tcp ESTAB 0 0 10.0.0.1:4000 10.96.0.2:70\n\
+                      tcp ESTAB 0 0 10.0.0.1:4001 10.96.0.2:70\n\t bytes_sent:99";
+        let is_detour = |port: u16| {
+            let receiver = format!(
+                "tcp LISTEN 0 9 *:{port} *:*\ntcp ESTAB 0 0 10.0.0.2:71 10.0.0.1:4000\n\
+                 tcp ESTAB 0 0 10.0.0.2:{port} 10.0.0.9:5000\n\t bytes_received:99"
+            );
+            let nodes = [sender, &receiver].map(|output| connections(output, &known).unwrap());
+            find(&without_virtual_addresses(nodes.into())).is_some()
+        };
+        assert_eq!([71, 80].map(is_detour), [true, false]);
     }
 
     /// 172.30.0.2 talks to 172.30.0.3 through a proxy at their gateway's port 7002, which is what a
