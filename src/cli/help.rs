@@ -60,7 +60,7 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
             "allow-shell",
         ],
     ),
-    ("Checks", &["expect", "assume", "diverges", "fail-fast", "for-hunt"]),
+    ("Checks", &["expect", "replace-verdict", "assume", "diverges", "fail-fast", "for-hunt"]),
     ("Parallel runs", &["times", "at-once", "plan", "image", "parts", "part", "collect"]),
     ("Output", &["results", "json", "show-requests", "cuts-per-year", "rules", "commands"]),
 ];

@@ -79,6 +79,9 @@ pub struct RunOptions {
     /// Excuse what this verdict implies (AP, mixed or neither), without requiring it
     #[arg(long, value_name = "VERDICT")]
     pub(crate) assume: Option<Assumed>,
+    /// In a replay, require the verdict of --expect instead of also accepting the recorded one
+    #[arg(long)]
+    pub(crate) replace_verdict: bool,
     #[command(flatten)]
     pub(crate) diverges: DivergesOption,
     /// Stop at the first violation of a consistency check or when COMMAND fails, heal, and check the

@@ -74,17 +74,19 @@ pub(crate) struct Decisions {
     /// Whether other rounds have some of the partitions that a CAP verdict requires.
     #[serde(skip_serializing_if = "Not::not")]
     pub lacks_cap_phases: bool,
+    /// The flags of a replay have changed how the plan is judged, so its request no longer describes it.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub has_new_criteria: bool,
     #[serde(skip)]
     pub report_flags: Option<ReportFlags>,
 }
 
 /// The flags with which `report` has judged a run. The stored plan lacks them, so a replay must repeat them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ReportFlags {
-    /// They mean the same to `run`.
-    Shared(Vec<String>),
-    /// The arguments of a `report` that must follow the replay.
-    Own(Vec<String>),
+pub(crate) struct ReportFlags {
+    /// The one of several workloads that they apply to, or else all.
+    pub workload: Option<String>,
+    pub flags: Vec<String>,
 }
 
 /// A limitation of the target for which the workload was changed.

@@ -4,9 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::command::{UserCommand, with_command};
-use super::{
-    Decisions, ReportFlags, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in, quoted,
-};
+use super::{Decisions, ReportFlags, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in};
 use crate::sandbox::hosts::Hosts;
 use crate::workload::shell::ALLOW_FLAG;
 
@@ -81,6 +79,7 @@ impl RunSpec {
         if is_built_in
             && !self.for_hunt
             && !self.decisions.is_round
+            && !self.decisions.has_new_criteria
             && self.decisions.report_flags.is_none()
             && self.workload.config.is_empty()
             && self.target.folder.is_none()
@@ -93,15 +92,14 @@ impl RunSpec {
 
     /// The command line that repeats the run in this directory, and lets its stored commands run.
     pub fn replay(&self, directory: &str) -> String {
-        let mut again = format!("splitbrain run {}", quoted(directory));
-        if let Some(ReportFlags::Shared(flags)) = &self.decisions.report_flags {
-            again.extend(flags.iter().map(|it| format!(" {}", quoted(it))));
+        let mut words = vec!["run".to_string(), directory.into()];
+        if let Some(ReportFlags { workload, flags }) = &self.decisions.report_flags {
+            words[1].extend(workload.iter().map(|name| format!("/workloads/{name}")));
+            words.extend_from_slice(flags);
         }
+        let mut again = super::request::command(&words);
         again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
         again.extend(self.command.iter().map(|it| format!(" {}", it.as_replay_options())));
-        if let Some(ReportFlags::Own(words)) = &self.decisions.report_flags {
-            again += &format!("; {}", super::request::command(words));
-        }
         again
     }
 

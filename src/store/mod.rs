@@ -415,7 +415,7 @@ pub(crate) fn write_atomically(directory: &Path, name: &str, content: &[u8]) -> 
 }
 
 /// The directory with all runs of a workload against a target.
-pub(crate) fn family(results: &Path, workload: &str, target: &str) -> PathBuf {
+fn family(results: &Path, workload: &str, target: &str) -> PathBuf {
     results.join(format!("{workload}-{}", target.replace('/', "-")))
 }
 

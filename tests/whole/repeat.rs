@@ -78,17 +78,26 @@ fn the_replay_of_a_report_fails_for_the_same_flags() {
     scene.file("two.yaml", &format!("{shared}\nworkloads: {{ a: {member}, b: {member} }}"));
     run(&scene, "run two.yaml --set bug=stale-cache --assume AP", 0);
     let recorded = scene.results().join("two-reference/latest").canonicalize().unwrap();
-    // Only `report` replaces the assumed verdict, or selects a workload.
-    for (arguments, exits) in [
-        (" --expect stale=0", &[1][..]),
-        (" --expect inconclusive", &[0, 1]),
-        ("/workloads/b --expect stale=0", &[0, 1]),
+    let recorded = recorded.display();
+    let failures = |directory: &str| {
+        let summary: Value =
+            serde_json::from_str(&text(&scene.path().join(directory).join("summary.json")))
+                .unwrap();
+        let reasons = summary["outcome"]["reasons"].as_array().unwrap();
+        Vec::from_iter(reasons.iter().map(|it| it["name"].to_string()))
+    };
+    for arguments in [
+        " --expect stale=0",
+        " --expect inconclusive --failover=false",
+        "/workloads/b --expect stale=0",
     ] {
-        let printed = run(&scene, &format!("report {}{arguments}", recorded.display()), 1);
-        let line = printed.lines().find_map(|it| it.strip_prefix("reproduce  ")).expect(&printed);
-        assert_eq!(line.split("; ").count(), exits.len(), "{line}");
-        for (command, exit) in line.split("; ").zip(exits) {
-            run(&scene, command.strip_prefix("splitbrain ").unwrap(), *exit);
-        }
+        let printed = run(&scene, &format!("report {recorded}{arguments}"), 1);
+        let line = printed.lines().find_map(|it| it.strip_prefix("reproduce  splitbrain "));
+        run(&scene, line.expect(&printed), 1);
+        assert_eq!(failures("results/two-reference/latest"), failures(&recorded.to_string()));
     }
+    for arguments in ["/workloads/b", "/workloads/c --expect stale=0", " --replace-verdict"] {
+        run(&scene, &format!("run {recorded}{arguments}"), 254);
+    }
+    run(&scene, "run two.yaml --expect inconclusive --replace-verdict", 254);
 }

@@ -5,19 +5,21 @@ use std::{fs, io};
 
 use splitbrain_checkers::partition::Partition;
 
+use super::criteria::Criteria;
 use super::loading::{Planned, registry, with_registry};
+use super::recorded::split_workload;
 use super::refuse;
 use crate::faults::Spelling;
 use crate::faults::fault_names::record_name;
-use crate::plan::{WORKLOADS, add_expectations, load_target_spec, plan_file, repeat_recorded};
-use crate::spec::{NodeRole, NodeSpec, RunRequest, RunSpec};
+use crate::plan::{WORKLOADS, load_target_spec, plan_file, repeat_recorded};
+use crate::spec::{FailoverFlags, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
 /// The `plan.yaml` of the recorded run that is named in a workload's place, if one is: by its folder
 /// or by that file.
 pub fn recorded(workload: &str) -> Option<PathBuf> {
-    let path = Path::new(workload);
+    let (path, _) = split_workload(workload.as_ref());
     if WORKLOADS.iter().any(|(name, _)| *name == workload) {
         return None;
     }
@@ -37,7 +39,7 @@ pub fn recorded(workload: &str) -> Option<PathBuf> {
 
 /// The plan that does the same as the run with this `plan.yaml`; what does not fit has been said on
 /// standard error.
-pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
+pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Result<Planned, Exit> {
     let shown = file.display();
     let folder = file.parent().unwrap_or(Path::new("."));
     if !file.is_file() {
@@ -61,9 +63,22 @@ pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
     plan.keep_rates(RunSpec::adapts_rate);
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     repeat_recorded(&mut plan, &cuts);
-    plan.request.tolerance.override_with(&request.tolerance);
-    plan.workload.tolerate(&request.tolerance).map_err(refuse)?;
-    with_registry(|_| add_expectations(&mut plan, &request.expect))?;
+    let criteria = Criteria {
+        expect: &request.expect,
+        replaces_verdict,
+        tolerance: request.tolerance.clone(),
+        cluster: &request.overrides.cluster,
+        workload: split_workload(request.workload.as_ref()).1,
+    };
+    criteria.apply(&mut plan)?;
+    let has_flags = !criteria.flags().is_empty();
+    if let Some(name) = criteria.workload.filter(|_| !has_flags) {
+        let folder = folder.display();
+        return Err(refuse(format!(
+            "`{name}` cannot be replayed alone. To replay all workloads, pass {folder}"
+        )));
+    }
+    plan.decisions.has_new_criteria |= has_flags;
     plan.request.target = plan.recorded_target();
     if plan.target.is_attached() {
         find_nodes_again(&mut plan).map_err(refuse)?;
@@ -82,7 +97,8 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         ("--time", time.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
-    given.extend(request.overrides.given().map(|(it, _)| it.flag()));
+    let overrides = Overrides { cluster: FailoverFlags::default(), ..request.overrides.clone() };
+    given.extend(overrides.given().map(|(it, _)| it.flag()));
     if !(target.is_empty()
         || *target == plan.request.target
         || target.to_string() == plan.target.name)
@@ -168,7 +184,7 @@ mod tests {
         let workload = workload.to_string_lossy().into_owned();
         let mut request = RunRequest { workload, ..RunRequest::default() };
         change(&mut request);
-        planned(&recorded(&request.workload).expect("a recorded run"), &request)
+        planned(&recorded(&request.workload).expect("a recorded run"), &request, false)
     }
 
     #[test]
@@ -204,6 +220,18 @@ mod tests {
         assert!(replan(folder.path(), |_| {}).is_err());
         assert_eq!(recorded("register"), None);
         assert_eq!(recorded("/dev/null"), None);
+    }
+
+    #[test]
+    fn a_replay_with_new_criteria_is_reproduced_from_its_own_directory() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join(PLAN), RECORDED).unwrap();
+        let plan = |change: fn(&mut RunRequest)| replan(folder.path(), change).unwrap().plan;
+        let declared = plan(|it| it.overrides.cluster.failover = Some(false));
+        assert_eq!(declared.target.traits.failover, Some(false));
+        let plans = [plan(|_| {}), plan(|it| it.expect = vec!["stale=0".into()]), declared];
+        let is_from_directory = plans.map(|it| it.again("DIR".as_ref()) == "splitbrain run DIR");
+        assert_eq!(is_from_directory, [false, true, true]);
     }
 
     #[test]

@@ -11,6 +11,7 @@ use splitbrain_injectors::{clock, disk};
 use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 
+use super::criteria::{REPLACE_VERDICT, has_verdict};
 use super::{again, command, discover, images, refuse};
 use crate::backend::access::docker;
 use crate::backend::attach;
@@ -71,8 +72,14 @@ pub(super) fn planned_by(
     let request = &mut request.clone();
     options.overrides().apply(request);
     request.tolerance = Tolerance { assume: options.assume, ..options.diverges.tolerance() };
-    if let Some(file) = again::recorded(&request.workload) {
-        let mut planned = again::planned(&file, request)?;
+    let recorded = again::recorded(&request.workload);
+    if options.replace_verdict && !(recorded.is_some() && has_verdict(&request.expect)) {
+        return Err(refuse(format!(
+            "`{REPLACE_VERDICT}` requires a run directory and a verdict, as in `run DIR --expect CP {REPLACE_VERDICT}`"
+        )));
+    }
+    if let Some(file) = recorded {
+        let mut planned = again::planned(&file, request, options.replace_verdict)?;
         command::replace(&mut planned.plan, options);
         if planned.plan.has_members() && planned.plan.command.is_some() {
             return Err(refuse(

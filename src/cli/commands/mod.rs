@@ -13,6 +13,7 @@ pub mod compare;
 mod consent;
 pub mod control;
 pub mod cost;
+mod criteria;
 pub mod demo;
 mod discover;
 pub mod disk;

@@ -8,20 +8,18 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 
-use super::loading::with_registry;
+use super::criteria::{Criteria, has_verdict};
 use super::recorded::{self, Kind};
 use super::run::print_conclusion;
 use super::{audit, fault, hunt, refuse};
 use crate::campaign::audit::Scorecard;
 use crate::cli::DivergesOption;
 pub use crate::cli::compat::commands::report;
-use crate::plan::add_expectations;
 use crate::plan::rounds;
 use crate::report::conclude::conclude_views;
 use crate::report::soak;
-use crate::spec::expect::{self, Expectation};
-use crate::spec::{Assumed, FailoverFlags, Overrides, ReportFlags, RunSpec, Tolerance};
-use crate::store::{RunFolder, WORKLOADS, family};
+use crate::spec::{Assumed, FailoverFlags, ReportFlags, RunSpec, Tolerance};
+use crate::store::RunFolder;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 
@@ -54,45 +52,16 @@ pub(crate) struct ReportArgs {
     pub results: PathBuf,
 }
 
-impl ReportArgs {
-    fn tolerance(&self) -> Tolerance {
-        Tolerance { assume: self.assume, ..self.diverges.tolerance() }
-    }
-
-    fn expects_verdict(&self) -> bool {
-        self.expect.iter().any(|it| matches!(it.parse(), Ok(Expectation::Verdict(_))))
-    }
-
-    /// The flags that can change the outcome.
-    fn flags(&self) -> Vec<String> {
-        let cluster = Overrides { cluster: self.cluster.clone(), ..Overrides::default() };
-        let cluster = cluster.given().map(|(flag, value)| format!("{flag}={value}"));
-        let expected = self.expect.iter().flat_map(|it| ["--expect".into(), it.clone()]);
-        expected.chain(self.tolerance().flags()).chain(cluster).collect()
-    }
-
-    /// `run DIR` cannot replace a verdict, select a workload or describe the cluster.
-    fn for_replay(&self, recorded: &RunSpec, selected: Option<&str>) -> Option<ReportFlags> {
-        let flags = Some(self.flags()).filter(|it| !it.is_empty())?;
-        let has_verdict = recorded.workload.each().iter().any(|it| {
-            it.tolerance.assume.is_some() || expect::verdicts(&it.expect).next().is_some()
-        });
-        if has_verdict && self.expects_verdict() || selected.is_some() || !self.cluster.is_empty() {
-            // `latest` alone could be an unrelated run if the replay does not start.
-            let mut run =
-                family("results".as_ref(), &recorded.workload.name, &recorded.target.name)
-                    .join(recorded::LATEST);
-            run.extend(selected.into_iter().flat_map(|name| [WORKLOADS, name]));
-            let run = run.to_string_lossy().into_owned();
-            return Some(ReportFlags::Own([vec!["report".into(), run], flags].concat()));
-        }
-        Some(ReportFlags::Shared(flags))
-    }
-}
-
 pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
-    let has_options = !arguments.flags().is_empty() || arguments.cuts_per_year.is_some();
-    let (run, selected) = recorded::split_workload(&arguments.run);
+    let (run, workload) = recorded::split_workload(&arguments.run);
+    let criteria = Criteria {
+        expect: &arguments.expect,
+        replaces_verdict: has_verdict(&arguments.expect),
+        tolerance: Tolerance { assume: arguments.assume, ..arguments.diverges.tolerance() },
+        cluster: &arguments.cluster,
+        workload,
+    };
+    let has_options = !criteria.flags().is_empty() || arguments.cuts_per_year.is_some();
     let resolve = |kinds: &[Kind]| recorded::resolve(run, &arguments.results, kinds);
     let newest_run = has_options.then(|| resolve(&[Kind::Run])).filter(Result::is_ok);
     let directory =
@@ -102,7 +71,7 @@ pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
         };
     let (kind, shown) = (Kind::of(&directory).unwrap_or(Kind::Run), directory.display());
     let exit = match kind {
-        Kind::Run => report_run(&directory, selected, arguments),
+        Kind::Run => report_run(&directory, &criteria, arguments.cuts_per_year),
         _ if has_options => refuse(format!(
             "{shown} is {}. `--expect`, `--assume`, `--diverges`, `--failover`, `--applications` and \
              `--cuts-per-year` require one of the runs in it",
@@ -146,8 +115,7 @@ fn open(page: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// The options apply to the `selected` workload, or else to all.
-fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) -> Exit {
+fn report_run(directory: &Path, criteria: &Criteria, cuts_per_year: Option<u32>) -> Exit {
     let folder = match RunFolder::open(directory) {
         Ok(folder) => folder,
         Err(error) => return refuse(format!("{}: {error}", directory.display())),
@@ -155,41 +123,19 @@ fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) 
     if !folder.has_history() {
         return refuse(format!("{}: nothing was recorded", folder.path().display()));
     }
-    let plan =
-        folder.spec().map_err(|error| refuse(format!("{}: {error}", folder.path().display())));
-    let flags = plan.as_ref().ok().and_then(|it| arguments.for_replay(it, selected));
-    let with_options = |mut plan: RunSpec| {
-        plan.decisions.report_flags.clone_from(&flags);
-        arguments.cluster.apply(&mut plan.target);
-        if selected.is_some() && plan.member.as_deref() != selected {
-            return Ok(plan);
-        }
-        // Any one verdict may match, so the recorded ones would let a run pass without the new one.
-        if arguments.expects_verdict() {
-            plan.workload.expect.retain(|it| matches!(it, Expectation::Limit(_)));
-            plan.workload.tolerance.assume = None;
-        }
-        plan.workload.tolerate(&arguments.tolerance()).map_err(refuse)?;
-        let added = with_registry(|_| add_expectations(&mut plan, &arguments.expect));
-        if let (Err(_), Some(name), None) = (&added, &plan.member, selected) {
-            say(format!(
-                "splitbrain: in the workload `{name}`. DIR/workloads/NAME selects another"
-            ));
-        }
-        added?;
-        Ok(plan)
+    let mut plan = match folder.spec() {
+        Ok(plan) => plan,
+        Err(error) => return refuse(format!("{}: {error}", folder.path().display())),
     };
-    let views = plan.map(|it| it.views()).and_then(|views| {
-        recorded::require_workload(&views, selected).map_err(refuse)?;
-        views.into_iter().map(with_options).collect()
-    });
-    let views: Vec<RunSpec> = match views {
-        Ok(views) => views,
-        Err(exit) => return exit,
-    };
-    let changes_rounds =
-        views[0].decisions.soak.is_some() && folder.spec().is_ok_and(|it| it.views() != views);
-    let concluded = if changes_rounds {
+    if let Err(exit) = criteria.apply(&mut plan) {
+        return exit;
+    }
+    let flags = Some(criteria.flags()).filter(|it| !it.is_empty());
+    let flags =
+        flags.map(|flags| ReportFlags { workload: criteria.workload.map(Into::into), flags });
+    let mut views = plan.views();
+    views.iter_mut().for_each(|it| it.decisions.report_flags.clone_from(&flags));
+    let concluded = if views[0].decisions.soak.is_some() && flags.is_some() {
         let apply = |round: &mut [RunSpec]| {
             round
                 .iter_mut()
@@ -202,7 +148,7 @@ fn report_run(directory: &Path, selected: Option<&str>, arguments: &ReportArgs) 
     };
     match concluded {
         Ok(conclusion) => {
-            print_conclusion(&conclusion, arguments.cuts_per_year);
+            print_conclusion(&conclusion, cuts_per_year);
             conclusion.exit()
         }
         Err(error) => fault(format!("{}: {error:#}", folder.path().display())),

@@ -7,7 +7,7 @@ use std::{fs, io};
 use clap::Args;
 
 use crate::cli::commands::loading::registry;
-use crate::cli::commands::recorded::{LATEST, has_generated_name};
+use crate::cli::commands::recorded::{LATEST, has_generated_name, split_workload};
 use crate::cli::commands::{again, refuse};
 use crate::plan::{Kind, kind_of_file};
 use crate::spec::built_in;
@@ -64,7 +64,7 @@ fn has_recording(directory: &Path) -> bool {
 }
 
 fn is_suite_directory(argument: &str) -> bool {
-    let real = fs::canonicalize(argument);
+    let real = fs::canonicalize(split_workload(argument.as_ref()).0);
     !is_built_in(argument) && real.is_ok_and(|it| it.is_dir() && !has_recording(&it))
 }
 
