@@ -1,7 +1,6 @@
 //! Opens the workload or target that a request names, and applies `--attach`, `--compose`, `--kube` or `--node`.
 
 use std::ops::Range;
-use std::sync::Arc;
 
 use splitbrain_targets::shell;
 
@@ -13,7 +12,8 @@ use crate::document::{self, Node};
 use crate::plan::arguments::{Arguments, COMMAND_LINE};
 use crate::plan::registry::Registry;
 use crate::plan::target::maelstrom::use_program;
-use crate::plan::target::recipe::{self, Recipe, parent_file};
+use crate::plan::target::recipe::parent_file::{self, Parents};
+use crate::plan::target::recipe::{self, Recipe};
 use crate::plan::target::{attached, compose, login};
 use crate::plan::yaml::fields::{EXTENSION, Reader};
 use crate::spec::{NodeSpec, RunRequest, TargetRef, TargetSource};
@@ -24,7 +24,7 @@ pub struct Opened {
     found: Found,
     root: Node,
     /// The files that a target extends. `root` has their fields.
-    parents: Vec<Arc<Source>>,
+    parents: Parents,
     pub kind: Kind,
 }
 
@@ -59,7 +59,7 @@ pub fn open(
     let kind = found.kind.or_else(|| Kind::of(&root, registry)).unwrap_or(kind);
     let parents = match (kind, found.kind) {
         (Kind::Target, None) => parent_file::inherit(&mut root, &found.source, registry),
-        _ => Ok(Vec::new()),
+        _ => Ok(Parents::default()),
     };
     let parents = parents.map_err(|mistake| mistakes.push(*mistake)).ok()?;
     if let document::Kind::Map(entries) = &mut root.kind {
@@ -83,7 +83,12 @@ pub fn open_target(
     let (text, base, _) = as_line(target);
     let source = Source::new(COMMAND_LINE, text);
     let found = Found { name: target.base.clone(), kind: Some(kind), folder: None, source };
-    Some(Opened { found, root: attached::driver_only(target, &base), parents: Vec::new(), kind })
+    Some(Opened {
+        found,
+        root: attached::driver_only(target, &base),
+        parents: Parents::default(),
+        kind,
+    })
 }
 
 /// The arguments that select a target, with the positions of its name and of its source flag's value.
@@ -103,7 +108,7 @@ impl Opened {
         let source = Source::new("inject", text);
         let root = document::parse(&source).expect("it is YAML");
         let found = Found { name: "inject".into(), kind: None, folder: None, source };
-        Opened { found, root, parents: Vec::new(), kind: Kind::Workload }
+        Opened { found, root, parents: Parents::default(), kind: Kind::Workload }
     }
 
     /// Gives a target without a driver that of shell commands, so that its nodes get clients.
@@ -139,7 +144,7 @@ impl Opened {
     }
 
     pub fn read<T>(self, read: impl FnOnce(&Reader, &Node, &str) -> T) -> Read<T> {
-        let reader = Reader::joined(&self.found.source, &self.parents);
+        let reader = self.parents.reader(&self.found.source);
         let value = read(&reader, &self.root, &self.found.name);
         Read { reader, value }
     }

@@ -126,6 +126,7 @@ fn services_are_merged_by_field() {
 #[test]
 fn an_error_points_into_the_file_that_has_it() {
     let settings = "extends: etcd\nsettings: { colour: [a, b] }";
+    let counted = "start: exec db\nnodes: '{n}'\nsettings: { n: [3, 5] }";
     for (own, parent, file, line, message) in [
         ("", "extends: etcd\n\nnodez: 3", "a.yaml", 3, "unknown field `nodez`"),
         ("nodez: 3", "extends: etcd", "t.yaml", 2, "unknown field `nodez`"),
@@ -136,6 +137,15 @@ fn an_error_points_into_the_file_that_has_it() {
         ("", "phases: []", "t.yaml", 1, "not a target"),
         ("", "services: { a: { image: a } }", "t.yaml", 1, "Compose file"),
         ("settings: { color: b }", settings, "t.yaml", 2, "neither inherited"),
+        ("nodes: 5\nsettings: { n: 3 }", "extends: etcd", "t.yaml", 2, "cannot be combined"),
+        ("nodes: 5\nsettings: { n: 3 }", counted, "t.yaml", 2, "cannot be combined"),
+        (
+            "settings: { n: 3 }\nwhen: [{ setting: { n: 5 }, flags: [-a] }]",
+            counted,
+            "t.yaml",
+            3,
+            "unknown value",
+        ),
     ] {
         let own = format!("extends: a.yaml\n{own}");
         let errors = load(&[("t.yaml", &own), ("a.yaml", parent)]).unwrap_err();

@@ -3,6 +3,7 @@
 //! A [`Reader`] goes on after a mistake, so that all mistakes of a file are found at once.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,6 +45,7 @@ pub struct Reader {
     pub source: Arc<Source>,
     /// The files that make up a [joined](Reader::joined) source, each with its offset.
     parts: Vec<(usize, Arc<Source>)>,
+    inherited: RefCell<BTreeMap<String, Vec<String>>>,
     mistakes: RefCell<Vec<Mistake>>,
     examples: RefCell<Examples>,
 }
@@ -62,6 +64,7 @@ impl Reader {
         Reader {
             source: Arc::clone(source),
             parts: Vec::new(),
+            inherited: RefCell::default(),
             mistakes: RefCell::default(),
             examples: RefCell::default(),
         }
@@ -104,10 +107,22 @@ impl Reader {
         self.mistakes.into_inner()
     }
 
-    /// Of [joined](Self::joined) files, the one that has these bytes and those after it.
-    pub fn files_from(&self, bytes: &Range<usize>) -> impl Iterator<Item = &Arc<Source>> {
-        let next = self.parts.partition_point(|(offset, _)| *offset <= bytes.start);
-        self.parts[next.saturating_sub(1)..].iter().map(|(_, source)| source)
+    /// Notes the values that an extended target allows for each setting.
+    pub fn inherit_values(&self, settings: &BTreeMap<String, Vec<String>>) {
+        for (name, values) in settings {
+            self.inherited.borrow_mut().entry(name.clone()).or_default().extend_from_slice(values);
+        }
+    }
+
+    /// The values of the setting `entry` that an extended file may name, even if the first file rules them out.
+    pub fn inherited_values(&self, entry: &Entry) -> Vec<String> {
+        let is_inherited = self.parts.get(1).is_some_and(|it| it.0 <= entry.key_bytes.start);
+        self.inherited
+            .borrow()
+            .get(&entry.key)
+            .filter(|_| is_inherited)
+            .cloned()
+            .unwrap_or_default()
     }
 
     pub fn place(&self, bytes: &Range<usize>) -> Place {

@@ -433,6 +433,14 @@ fn watches_get_compactions() {
 }
 
 #[test]
+fn an_extended_target_keeps_the_stress_values_that_it_allows() {
+    let own = file(
+        "extends: etcd\nsettings: { snapshot-count: [default, 500 to 5000], election-timeout: 1000 }",
+    );
+    assert_eq!(json!(space("hunt", path(&own), &[]).stress), json!({ "snapshot-count": ["1000"] }));
+}
+
+#[test]
 fn what_the_user_chose_does_not_vary() {
     let stress = |set| cases("hunt", "etcd", set, 12).into_iter().flat_map(|case| case.stress);
     assert!(stress("").any(|it| it.starts_with("snapshot-count=")));

@@ -2,7 +2,8 @@
 
 use super::programs::{self, calls, without_version};
 use super::{Recipe, When, driver, lists, section, settings, warnings};
-use crate::document::source::Source;
+use crate::document::mistakes::Mistake;
+use crate::document::source::{Place, Source};
 use crate::document::{self, Entry, Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::layer::{self, INHERITED, Layer, NodeCount};
@@ -32,6 +33,7 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
         reader.refuse(&entry.key_bytes, message, accepted);
     }
     reject_version_number(reader, fields);
+    reader.inherit_values(&recipe.settings);
     merge_settings(reader, fields, &mut recipe);
     merge_driver(reader, fields, registry, &mut recipe);
     login::join(reader, fields, registry, &mut recipe);
@@ -164,6 +166,12 @@ fn correct_values(reader: &Reader, setting: &Entry, values: &mut [String], known
     }
 }
 
+/// For a file with both `nodes` and the setting that gives the inherited number of nodes.
+pub(super) fn two_node_counts(place: Place, setting: &str) -> Mistake {
+    let message = format!("`nodes` cannot be combined with the setting `{setting}`");
+    Mistake { place, message, accepted: "remove one of them".into() }
+}
+
 fn merge_settings(reader: &Reader, fields: &Fields, recipe: &mut Recipe) {
     let Some(entry) = fields.get("settings") else { return };
     let mut own = settings::read(reader, entry);
@@ -183,8 +191,7 @@ fn merge_settings(reader: &Reader, fields: &Fields, recipe: &mut Recipe) {
         if recipe.base.nodes == Some(NodeCount::Setting(name.clone())) {
             NodeCount::validate_values(reader, bytes, &name, &values);
             if let Some(nodes) = fields.get("nodes").filter(|it| it.value.as_text().is_none()) {
-                let message = format!("`nodes` cannot be combined with the setting `{name}`");
-                reader.refuse(&nodes.key_bytes, message, "remove one of them");
+                reader.note(two_node_counts(reader.place(&nodes.key_bytes), &name));
             }
         }
         let counts_nodes = |it: &When| it.settings.contains_key(&name) && it.layer.nodes.is_some();

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use super::parent_file::original_values;
 use super::range;
 use crate::document::{Entry, Kind, Node};
 use crate::plan::target::template::is_reserved;
@@ -134,9 +133,7 @@ fn selection(
                 .collect(),
         };
         for (value, bytes) in &values {
-            if !is_valid(known, value)
-                && !original_values(reader, entry).is_some_and(|it| is_valid(&it, value))
-            {
+            if !is_valid(known, value) && !is_valid(&reader.inherited_values(entry), value) {
                 let (message, accepted) = range::rejection(&entry.key, known, value);
                 reader.refuse(bytes, message, accepted);
             }

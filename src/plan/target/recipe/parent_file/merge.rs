@@ -42,9 +42,6 @@ pub fn targets(own: &mut Node, mut inherited: Node, registry: &Registry) {
 fn fix_node_count(own: &mut Node, inherited: &mut Node) -> Option<()> {
     let placeholder = inherited.entry("nodes")?.value.clone();
     let name = NodeCount::setting_in(&placeholder)?;
-    if own.entry("settings").is_some_and(|it| it.value.entry(name).is_some()) {
-        return None;
-    }
     let values = value_mut(value_mut(inherited, "settings")?, name)?;
     let count = value_mut(own, "nodes").filter(|it| matches!(it.kind, Kind::Number(_)))?;
     *values = count.clone();

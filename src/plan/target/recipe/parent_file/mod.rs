@@ -8,28 +8,46 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::extends::FIELD;
+use super::extends::{FIELD, two_node_counts};
+use super::settings::{self, Condition};
 use super::warnings::mentions;
 use crate::document::encoding::decode;
 use crate::document::mistakes::Mistake;
 use crate::document::source::{Place, Source};
-use crate::document::{Entry, Kind, Node};
+use crate::document::{Kind, Node};
 use crate::plan::registry::Registry;
 use crate::plan::target::compose;
+use crate::plan::target::layer::NodeCount;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{TargetRef, TargetSource};
 use crate::support::names::misspelt;
 
-/// Merges the files that `root` extends into it, and returns them, the nearest first. Their positions continue
-/// those of `source`, as [`Reader::joined`] expects.
+/// The files that a target extends.
+#[derive(Clone, Default)]
+pub struct Parents {
+    /// The nearest comes first.
+    files: Vec<Arc<Source>>,
+    /// As each file declares them.
+    settings: Vec<Condition>,
+}
+
+impl Parents {
+    /// The reader for the merged tree of `source`.
+    pub fn reader(&self, source: &Arc<Source>) -> Reader {
+        let reader = Reader::joined(source, &self.files);
+        self.settings.iter().for_each(|it| reader.inherit_values(it));
+        reader
+    }
+}
+
+/// Merges the files that `root` extends into it. Their positions continue those of `source`.
 pub fn inherit(
     root: &mut Node,
     source: &Arc<Source>,
     registry: &Registry,
-) -> Result<Vec<Arc<Source>>, Box<Mistake>> {
+) -> Result<Parents, Box<Mistake>> {
     let mut chain = vec![Arc::clone(source)];
-    merge_parent(root, &mut chain, registry)?;
-    Ok(chain.split_off(1))
+    let settings = merge_parent(root, &mut chain, registry)?;
+    Ok(Parents { files: chain.split_off(1), settings })
 }
 
 /// The real paths of the files that a target file extends. Empty if it is invalid.
@@ -37,36 +55,22 @@ pub fn extended_files(file: &Path, registry: &Registry) -> Vec<PathBuf> {
     let parents = read(file).ok().and_then(|source| {
         inherit(&mut compose::parse_target(&source).ok()?, &source, registry).ok()
     });
-    parents.iter().flatten().flat_map(|it| fs::canonicalize(&it.name)).collect()
+    parents.iter().flat_map(|it| &it.files).flat_map(|it| fs::canonicalize(&it.name)).collect()
 }
 
-/// The values that the setting `entry` had in the file that names it, before an extending file replaced them.
-pub(super) fn original_values(reader: &Reader, entry: &Entry) -> Option<Vec<String>> {
-    let declared = |source: &Arc<Source>| {
-        let root = compose::parse_target(source).ok()?;
-        super::settings::read(&Reader::new(source), root.entry("settings")?).remove(&entry.key)
-    };
-    let files = || reader.files_from(&entry.key_bytes);
-    files().find_map(declared).or_else(|| {
-        let root = compose::parse_target(files().last()?).ok()?;
-        let name = TargetRef::new(root.entry(FIELD.0)?.value.as_text()?, TargetSource::Recipe).base;
-        declared(&Source::built_in("target", &name, splitbrain_targets::target(&name)?.recipe))
-    })
-}
-
-/// `root` is the tree of the last file in `chain`.
+/// `root` is the tree of the last file in `chain`. Returns the settings of the files that it extends.
 fn merge_parent(
     root: &mut Node,
     chain: &mut Vec<Arc<Source>>,
     registry: &Registry,
-) -> Result<(), Box<Mistake>> {
+) -> Result<Vec<Condition>, Box<Mistake>> {
     let source = Arc::clone(&chain[chain.len() - 1]);
-    let Some(value) = root.entry(FIELD.0).map(|it| it.value.clone()) else { return Ok(()) };
-    let Some(written) = value.as_text() else { return Ok(()) };
+    let Some(value) = root.entry(FIELD.0).map(|it| it.value.clone()) else { return Ok(Vec::new()) };
+    let Some(written) = value.as_text() else { return Ok(Vec::new()) };
     let path = Path::new(&source.name).with_file_name(written);
     let is_file = written.ends_with(".yaml") || written.ends_with(".yml") || path.is_file();
     if !is_file || registry.targets.iter().any(|(name, _)| *name == written) {
-        return Ok(());
+        return Ok(Vec::new());
     }
     let error = |why: &str, hint: &str| {
         let place = Place::new(&source, value.bytes.clone());
@@ -86,21 +90,38 @@ fn merge_parent(
     if inherited.as_map().is_none() || inherited.entry("phases").is_some() {
         return Err(error("it is not a target", "a target file or a built-in target"));
     }
+    let declared = inherited.entry("settings").map(|it| settings::read(&Reader::new(&parent), it));
     chain.push(parent);
-    merge_parent(&mut inherited, chain, registry)?;
+    let mut settings = merge_parent(&mut inherited, chain, registry)?;
+    settings.extend(declared);
+    reject_two_node_counts(root, &inherited, &source)?;
     reject_misspelt_settings(root, &inherited, &source)?;
     paths::rebase(&mut inherited, written.as_ref()).map_err(|why| {
         error(why, "use a symbolic link to the directory, named with letters, digits and `._-`")
     })?;
     shift(&mut inherited, source.text.len() + 1);
     merge::targets(root, inherited, registry);
-    Ok(())
+    Ok(settings)
 }
 
 fn read(path: &Path) -> Result<Arc<Source>, String> {
     let bytes = fs::read(path).map_err(|error| error.to_string())?;
     let text = decode(&bytes).map_err(|_| "the file is not valid UTF-8")?;
     Ok(Source::new(path.to_string_lossy(), text))
+}
+
+fn reject_two_node_counts(
+    own: &Node,
+    inherited: &Node,
+    source: &Arc<Source>,
+) -> Result<(), Box<Mistake>> {
+    if let Some(name) = inherited.entry("nodes").and_then(|it| NodeCount::setting_in(&it.value))
+        && let Some(nodes) = own.entry("nodes").filter(|it| it.value.as_text().is_none())
+        && own.entry("settings").is_some_and(|it| it.value.entry(name).is_some())
+    {
+        return Err(Box::new(two_node_counts(Place::new(source, nodes.key_bytes.clone()), name)));
+    }
+    Ok(())
 }
 
 /// The default of the inherited setting would be tested instead.
