@@ -58,11 +58,22 @@ pub fn covers(items: &[String], item: &str) -> bool {
     bounds(item).unwrap_or([item; 2]).iter().all(|value| allows(items, value))
 }
 
+/// Whether the items allow only one value.
+pub fn is_fixed(items: &[String]) -> bool {
+    matches!(items, [only] if !is_range(only))
+}
+
 /// The message and the hint for a value that the items do not allow.
 pub fn rejection(setting: &str, items: &[String], value: &str) -> (String, String) {
     let ranges: Vec<String> = items.iter().filter(|item| is_range(item)).cloned().collect();
     if ranges.is_empty() {
         let message = format!("unknown value `{value}` for the setting `{setting}`");
+        if is_fixed(items) {
+            return (
+                message,
+                format!("{}, which is all that the target's `settings` allow", items[0]),
+            );
+        }
         return (message, instead_of(value, items.iter().map(String::as_str)));
     }
     let distinct = items.iter().map(String::as_str).filter(|item| !allows(&ranges, item));

@@ -77,10 +77,7 @@ impl Recipe {
                 continue;
             };
             if !range::allows(known, value) {
-                let (message, mut accepted) = range::rejection(name, known, value);
-                if matches!(&known[..], [only] if *only == accepted) {
-                    accepted += ", which is all that the target's `settings` allow";
-                }
+                let (message, accepted) = range::rejection(name, known, value);
                 reader.refuse(bytes, message, accepted);
             } else if values.insert(name.to_string(), value.to_string()).is_some() {
                 reader.refuse(
@@ -121,7 +118,7 @@ impl Recipe {
                 set.split_once('=').is_some_and(|(name, _)| cause.contains_key(name.trim()))
             };
             let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
-            let hint = match self.settings.get(name).is_some_and(|it| *it == [&*settings[name]]) {
+            let hint = match self.settings.get(name).is_some_and(|it| range::is_fixed(it)) {
                 true => {
                     format!("set `{name}` to {} in the target's `settings`", accepted.join(" or "))
                 }
