@@ -6,6 +6,7 @@ use splitbrain_checkers::history::Function;
 use super::{Member, RunSpec};
 use crate::config::Omission;
 use crate::support::text;
+use crate::workload::emulated_size_limit;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Change {
@@ -64,6 +65,20 @@ impl Change {
 }
 
 impl RunSpec {
+    pub fn is_emulated(&self) -> bool {
+        let data_type = self.workload.data_type;
+        self.workload.clients > 0 && data_type.on_cas.is_some() && !self.target.types.has(data_type)
+    }
+
+    /// The `writes-per-key` in effect. The keys of an emulated type are replaced only by size.
+    pub fn writes_per_key(&self) -> Option<u32> {
+        let (data_type, requested) = (self.workload.data_type, self.workload.writes_per_key);
+        if !self.is_emulated() {
+            return requested;
+        }
+        emulated_size_limit(data_type, requested).filter(|_| !self.may_ignore_keys())
+    }
+
     /// The changes of one workload that are known before the run.
     pub fn changes(&self) -> Vec<Change> {
         let mut all = self.decisions.changes.clone();
@@ -89,7 +104,7 @@ impl RunSpec {
 
     fn emulation(&self) -> Option<String> {
         let (data_type, target) = (self.workload.data_type, &self.target);
-        if self.workload.clients == 0 || data_type.on_cas.is_none() || target.types.has(data_type) {
+        if !self.is_emulated() {
             return None;
         }
         let write =

@@ -9,6 +9,7 @@ use std::fmt;
 use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Name, Value};
 
+use super::WorkloadType;
 use crate::support::screen::say;
 
 /// The `writes-per-key` that stands for `auto`: keys retire when a fault begins or ends.
@@ -311,8 +312,17 @@ impl Keys {
     }
 }
 
+/// After how many updates an emulated object retires, if it grows.
+pub(crate) fn emulated_size_limit(
+    data_type: &'static dyn WorkloadType,
+    writes_per_key: Option<u32>,
+) -> Option<u32> {
+    let grows = data_type.stores_data() && !data_type.has_bounded_size();
+    grows.then(|| SIZE_LIMIT.max(requested_size(writes_per_key)))
+}
+
 /// The number in a `writes-per-key`, or else 0.
-pub(super) fn requested_size(writes_per_key: Option<u32>) -> u32 {
+fn requested_size(writes_per_key: Option<u32>) -> u32 {
     writes_per_key.filter(|it| *it != AUTO_WRITES_PER_KEY).unwrap_or(0)
 }
 

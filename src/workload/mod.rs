@@ -61,8 +61,8 @@ use splitbrain_targets::driver::{Driver, Request};
 
 pub(crate) use background::{BackgroundClient, BackgroundProcess};
 pub use create::Create;
-pub(crate) use keys::SIZE_LIMIT;
 pub use keys::{AUTO_WRITES_PER_KEY, Heard, Keys};
+pub(crate) use keys::{SIZE_LIMIT, emulated_size_limit};
 pub use lock::HOLD;
 use native::Native;
 pub use objects::Objects;

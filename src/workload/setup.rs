@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Cluster, Driver};
 use splitbrain_targets::tables::KEY_PREFIX;
 
-use super::keys::{SIZE_LIMIT, requested_size};
+use super::keys::emulated_size_limit;
 use super::on_cas::OnCas;
 use super::script::Script;
 use super::{Create, Heard, Keys, Objects, Transaction, WorkloadType};
@@ -99,18 +99,13 @@ impl Setup<'_> {
 
     /// The setup of a type whose objects are stored under keys.
     pub async fn create_keys(&self) -> Result<Prepared, SetupFailure> {
+        let size_limit = emulated_size_limit(self.data_type, self.writes_per_key)
+            .filter(|_| !self.may_ignore_keys);
         Ok(Prepared {
             database: self.database.clone(),
-            objects: self.objects("k", self.spare_keys, self.emulated_size_limit()).await?,
+            objects: self.objects("k", self.spare_keys, size_limit).await?,
             warm_up_objects: self.objects("warm-up-", 0, None).await?.for_warm_up(),
         })
-    }
-
-    /// After how many updates an emulated object retires, if it grows.
-    fn emulated_size_limit(&self) -> Option<u32> {
-        let grows = self.data_type.stores_data() && !self.data_type.has_bounded_size();
-        (grows && !self.may_ignore_keys)
-            .then(|| SIZE_LIMIT.max(requested_size(self.writes_per_key)))
     }
 
     /// An object that is built on compare-and-set has to be written first, empty. A fault could lose that write, so

@@ -73,8 +73,9 @@ impl Original {
         let numbers = [("seed", self.seed, plan.seed), ("nodes", self.nodes, nodes)];
         let numbers = numbers
             .map(|(name, old, new)| (name, old.map(|it| it.to_string()), Some(new.to_string())));
-        let values =
-            FIELDS.map(|(name, value)| (name, value(&self.workload), value(&plan.workload)));
+        let applied =
+            WorkloadSpec { writes_per_key: plan.writes_per_key(), ..plan.workload.clone() };
+        let values = FIELDS.map(|(name, value)| (name, value(&self.workload), value(&applied)));
         let fields =
             values.into_iter().chain(numbers).filter(|it| self.has(it.0)).filter_map(|field| {
                 match field {

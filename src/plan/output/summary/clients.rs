@@ -55,8 +55,9 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
         })
         .collect();
     page.line("operations", &shares.join(", "));
-    let WorkloadSpec { data_type, keys, writes_per_key, .. } = workload;
-    for (label, text) in data_type.describe_objects(*keys, *writes_per_key, workload.script()) {
+    let WorkloadSpec { data_type, keys, .. } = workload;
+    for (label, text) in data_type.describe_objects(*keys, plan.writes_per_key(), workload.script())
+    {
         page.line(label, &text);
     }
     if let Some(shell) = &workload.shell {

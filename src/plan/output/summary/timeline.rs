@@ -28,7 +28,7 @@ fn may_leave_many_keys(plan: &RunSpec) -> bool {
     let round = plan.decisions.soak.map_or(whole, |it| it.first_round(plan).min(whole));
     let operations = workload.most_operations(plan.target.nodes.serving().len());
     let operations = (operations as f64 * round.div_duration_f64(whole)) as u64;
-    let retired = match workload.writes_per_key {
+    let retired = match plan.writes_per_key() {
         _ if plan.decisions.writes_once => operations,
         Some(AUTO_WRITES_PER_KEY) => operations / u64::from(AUTO_OVERWRITES),
         Some(writes) => operations / u64::from(writes.max(1)),

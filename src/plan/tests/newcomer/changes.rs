@@ -185,6 +185,20 @@ fn listed(plan: &RunSpec, kind: ChangeKind) -> Vec<String> {
 }
 
 #[test]
+fn an_emulated_type_lists_the_key_replacement_that_it_cannot_apply() {
+    for (data_type, writes, change) in [
+        ("register", "10", None),
+        ("set", "900", None),
+        ("set", "10", Some("`writes-per-key` is 250 instead of 10")),
+        ("counter", "auto", Some("`writes-per-key` has no effect in this run")),
+    ] {
+        let workload = format!("{}writes-per-key: {writes}", CALM.replace("register", data_type));
+        let changes = listed(&plan(&workload, "reference", &[]).unwrap(), ChangeKind::Field);
+        assert_eq!(changes, change.as_slice(), "{workload}");
+    }
+}
+
+#[test]
 fn a_size_that_the_target_overrides_is_listed() {
     let fixed = "extends: reference\nnodes: 5\n";
     for (target, set, count) in [
