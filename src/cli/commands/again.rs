@@ -230,7 +230,10 @@ mod tests {
         let declared = plan(|it| it.overrides.cluster.failover = Some(false));
         assert_eq!(declared.target.traits.failover, Some(false));
         let plans = [plan(|_| {}), plan(|it| it.expect = vec!["stale=0".into()]), declared];
-        let is_from_directory = plans.map(|it| it.again("DIR".as_ref()) == "splitbrain run DIR");
+        let is_from_directory = plans.map(|mut it| {
+            it.request.workload = "register".into();
+            it.again("DIR".as_ref()) == "splitbrain run DIR"
+        });
         assert_eq!(is_from_directory, [false, true, true]);
     }
 
