@@ -281,12 +281,17 @@ fn a_drawn_power_cut_finds_a_missing_sync() {
         format!("--set bug=acknowledge-before-fsync --for 3m --no-shrink --exclude {others}");
     let printed = hunt(&options, results.path(), 1);
     assert!(printed.contains("FAIL") && printed.contains("reproduce  "), "{printed}");
-    let page = printed.lines().find_map(|line| line.strip_prefix("hunt page  ")).expect(&printed);
-    let page = fs::read_to_string(page).unwrap();
+    let path = printed.lines().find_map(|line| line.strip_prefix("hunt page  ")).expect(&printed);
+    let page = fs::read_to_string(path).unwrap();
     assert!(page.contains("/report.html") && page.contains("found.yaml --seed"), "{page}");
     for noise in ["--fail-fast stopped", "not covered", "hunt hunt"] {
         assert!(!page.contains(noise), "{noise}");
     }
+    let mut report = splitbrain();
+    report.arg("report").arg(Path::new(path).parent().unwrap()).args(["--expect", "lost=0"]);
+    let report = report.output().unwrap();
+    let error = String::from_utf8_lossy(&report.stderr);
+    assert!(report.status.code() == Some(254) && error.contains("is a hunt"), "{report:?}");
     let plan =
         splitbrain().arg("plan").arg(results.path().join("hunt/found.yaml")).output().unwrap();
     assert!(plan.status.success() && said(&plan).contains("power"), "{}", said(&plan));

@@ -42,7 +42,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         ShortRecovery => "add a longer `healthy` phase after the last fault",
         ShortSettle => "end the workload's `phases` with a longer `settle`",
         FewOperations { .. } => "lengthen the phases, or raise `--rate`",
-        NoFault => "add a fault to `phases`, or use `--fault`",
+        NoFault => "add a fault to `phases`",
         NoCapPartition => {
             "make `partition: { isolate: one }` the first fault, in a phase of its own"
         }
@@ -52,7 +52,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
 
         FailingRequests => "find out why requests fail with `splitbrain driver-test`",
         RejectedWrites => "fix that error; if it is a conflict, use more `keys` or lower `--rate`",
-        LargeObjects => "keep the objects small with a lower `writes-per-key` or `value-size`",
+        LargeObjects => "keep the objects small with more `keys` or a lower `value-size`",
         UnseenWrites => "check with `splitbrain driver-test` that reads return what was written",
         MissingOperations => {
             "use a `type` and `operations` with the reads and writes that it needs"
@@ -71,8 +71,8 @@ pub(super) fn of(cause: &Cause) -> &'static str {
              fewer `clients` or more `keys`"
         }
         HiddenLoss => "use `type: set`, in which no write hides the loss of another",
-        HiddenDivergence => "put `settle` directly after that fault",
-        AllowedReordering => "remove the limit on lost writes, or check a stronger model",
+        HiddenDivergence => "put `settle` directly after that fault, and use several `keys`",
+        AllowedReordering => "remove `durable` from `check`, or check a stronger model",
         Anomaly => "check `linearizable` and `convergent`, and fix what they find first",
         NoReplicas => "give the target a `replica-read`, or check `durable` instead of agreement",
         FailedFinalReads => {
@@ -85,7 +85,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         UnclearElection => "count the elections in the logs in nodes/, or run again",
         EmptyScope => "restrict the limit to nodes and operations that the faults leave in service",
         CoarsePolls => "run again on an idle host, or raise the limit above the measured time",
-        UnsteadyLatency => "run again on an idle host, with longer delay steps",
+        UnsteadyLatency => "run again on an idle host",
 
         UnhealthyNode => "read the node's log; if it recovers slowly, raise `ready.within`",
         DamagedNode => "look for the cause in the node's log, in the run's nodes/ directory",
@@ -121,7 +121,7 @@ fn of_fault(reason: &Unverified) -> &'static str {
             "check the target's `admin` command, and run it without other faults"
         }
         FinishedJob => "label that service `splitbrain.job`, so that `one` does not select it",
-        NoLockHolder => "raise the workload's `hold`, or pause the clients of all nodes",
+        NoLockHolder => "use more `keys` or a shorter `hold`, or pause the clients of all nodes",
         NotRejoined { .. } => of(&UnhealthyNode),
     }
 }

@@ -45,7 +45,9 @@ pub(super) fn of(cause: &Cause, plan: &RunSpec) -> Option<String> {
         Cause::StickyClients if plan.target.nodes.serving().len() > 1 => {
             Some(format!("{}, or add a fault that fails requests", flag("--routing per-request")))
         }
-        Cause::HiddenLoss if workload.writes_per_key != Some(AUTO_WRITES_PER_KEY) => {
+        Cause::HiddenLoss
+            if workload.writes_per_key != Some(AUTO_WRITES_PER_KEY) && !plan.is_emulated() =>
+        {
             Some(in_file(plan, "set `writes-per-key: auto`"))
         }
         Cause::MissingCheck(check) => {

@@ -139,3 +139,23 @@ fn a_killed_run_leaves_no_secret_in_its_logs() {
     assert!(text(&run.run().join("command.log")).ends_with("TOKEN=***\n"));
     assert_eq!(user.shell("grep -r hush results/ || true"), "");
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_fault_hits_a_finished_job_until_that_has_its_label() {
+    let user = User::with_tiny_image();
+    let phases = "phases: [healthy: 1s, { repeat: 12, phases: [{ pause: one, for: 200ms }, healthy: 200ms] }]";
+    let test = "until [ -e $SPLITBRAIN_DONE ]; do curl -s -m 1 --noproxy '*' localhost:8080/status; sleep 0.1; done";
+    for (label, exit) in [("", 2), ("splitbrain.job=true", 0)] {
+        let compose =
+            format!("{COMPOSE}  seed: {{ image: ./tiny.tar, command: ls, labels: [{label}] }}");
+        for (name, content) in [("compose.yaml", &*compose), ("w.yaml", phases), ("test.sh", test)]
+        {
+            fs::write(user.home.join(name), content).unwrap();
+        }
+        let line = "splitbrain run w.yaml --target compose.yaml --seed 1 -- sh test.sh";
+        let output = user.command(line).output().unwrap();
+        let has_step = String::from_utf8_lossy(&output.stdout).contains("label that service");
+        assert_eq!((output.status.code(), has_step), (Some(exit), exit == 2), "{output:?}");
+    }
+}

@@ -89,6 +89,7 @@ fn a_shared_volume_loses_the_writes_of_the_nodes_without_power() {
         ("[n1, worker]", "b", "! -s a -a ! -s b", 0),
         ("n1", "b", "-s a -a ! -s b", 0),
         ("n1", "a", "-s a", 2),
+        ("[n1, worker]", "a", "! -s a", 0),
     ] {
         let cut = format!("{{ power-cut: {nodes}, for: 100ms }}");
         let written =
@@ -97,6 +98,7 @@ fn a_shared_volume_loses_the_writes_of_the_nodes_without_power() {
         let run =
             user.run(&["healthy: 1s", write, &written, &cut, "healthy: 1s", &after], "", exit);
         assert!(run.stdout().contains("/uploads"), "{}", run.stdout());
+        assert_eq!(run.stdout().contains("all its writers in one fault"), exit == 2);
     }
 }
 

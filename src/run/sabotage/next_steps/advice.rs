@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::Scenario;
 use crate::analysis::Status;
+use crate::run::sabotage::cluster::Refusal;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -26,6 +27,7 @@ enum Store {
     Cp,
     NoFailover,
     Slow,
+    LeaderOnly,
     UnobservedLeader,
 }
 
@@ -38,6 +40,7 @@ impl Case {
             Store::Cp => {}
             Store::NoFailover => it.design.failover = None,
             Store::Slow => it.design.service_time = Duration::from_millis(5),
+            Store::LeaderOnly => it.design.refusal = Some(Refusal::ReplicaReads),
             Store::UnobservedLeader => it.design.is_sampled = false,
         }
         it

@@ -79,3 +79,14 @@
     check: [durable]
     phases: [healthy: 1ms, { kill: all, for: 1s }, healthy: 9s, settle: 5s]
   edit: ["1ms", "3s"]
+
+- step: "check `durable` instead of agreement"
+  store: leader-only
+  workload: |
+    type: register
+    clients: 1
+    rate: 20/s
+    check: [convergent]
+    expect: [agreed<10s]
+    phases: [healthy: 3s, { partition: { isolate: n2 }, for: 3s }, healthy: 2s, settle: 10s]
+  edit: ["[convergent]\nexpect: [agreed<10s]", "[durable]"]

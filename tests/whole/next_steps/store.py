@@ -1,0 +1,67 @@
+"""Registers in the memory of n1, to which the other nodes forward. See store.yaml."""
+
+import json
+import re
+import sys
+import time
+from contextlib import closing
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from threading import Lock
+from typing import Any
+
+FLAW, NODE = sys.argv[1:]
+lock = Lock()
+values: dict[str, object] = {}
+last_attempt: dict[str, float] = {}
+
+
+def write(key: str, body: dict[str, Any]) -> int:
+    rest = time.monotonic() - last_attempt.get(key, 0)
+    last_attempt[key] = time.monotonic()
+    if FLAW == "size-limit" and len(str(body["value"])) > 300:
+        return 413
+    if FLAW == "key-limit" and re.search(r"k\d\d+$", key):
+        return 413
+    if FLAW == "conflicts" and "expected" in body and rest < 0.3:
+        return 423
+    if "expected" in body and values.get(key) != body["expected"]:
+        return 409
+    values[key] = body["value"]
+    return 200
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def execute(self, body: bytes) -> tuple[int, bytes]:
+        if self.path == "/":
+            return 200, b""
+        if NODE != "n1":
+            with closing(HTTPConnection("n1", 8000)) as leader:
+                leader.request(self.command, self.path, body)
+                response = leader.getresponse()
+                return response.status, response.read()
+        with lock:
+            if FLAW == "slow":
+                time.sleep(0.02)
+            if body:
+                return write(self.path, json.loads(body)), b""
+            if self.path not in values:
+                return 404, b""
+            return 200, json.dumps({"value": values[self.path]}).encode()
+
+    def do_GET(self) -> None:
+        status, body = self.execute(self.rfile.read(int(self.headers["Content-Length"] or 0)))
+        self.send_response_only(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_PUT(self) -> None:
+        self.do_GET()
+
+
+ThreadingHTTPServer.request_queue_size = 128
+ThreadingHTTPServer(("", 8000), Handler).serve_forever()
