@@ -48,6 +48,10 @@ pub struct Keys {
     writes_once: bool,
     /// Values count up from here.
     base: u32,
+    /// Offers count up from here.
+    offer_base: u32,
+    /// Of any key.
+    highest_offer: u32,
     heard: Option<Heard>,
     /// The keys that exist but are not in use. `None` if any new name will do.
     spare: Option<Vec<Name>>,
@@ -85,6 +89,8 @@ impl Keys {
             is_auto: updates == Some(AUTO_WRITES_PER_KEY),
             writes_once: false,
             base: 0,
+            offer_base: 0,
+            highest_offer: 0,
             heard,
             spare: None,
             replacements: 0,
@@ -109,6 +115,8 @@ impl Keys {
             is_auto: false,
             writes_once: false,
             base: 0,
+            offer_base: 0,
+            highest_offer: 0,
             heard: None,
             spare: Some(Vec::new()),
             replacements: 0,
@@ -266,7 +274,15 @@ impl Keys {
     pub fn offer(&mut self, slot: usize, wanted_by: u32, random: &mut dyn RngCore) -> u32 {
         self.update(slot);
         let newest = self.updates(slot).div_ceil(wanted_by);
-        if random.random_bool(0.5) { newest } else { random.random_range(1..=newest) }
+        self.highest_offer = self.highest_offer.max(newest);
+        self.offer_base
+            + if random.random_bool(0.5) { newest } else { random.random_range(1..=newest) }
+    }
+
+    /// For one more update of a retired key. Its earlier offers may be taken, so it gets a new one.
+    pub(super) fn revive(&mut self, name: &Name) -> Keys {
+        self.highest_offer += 1;
+        Keys { offer_base: self.highest_offer - 1, ..Keys::fixed(vec![name.clone()]) }
     }
 
     /// Puts a fresh key into the slot if its key has taken all its updates; whether it did.

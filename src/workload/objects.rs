@@ -231,7 +231,7 @@ impl Objects {
         if let Some(slot) = slot {
             return self.request(f, slot, random);
         }
-        let mut keys = Keys::fixed(vec![key.clone()]);
+        let mut keys = self.lock().revive(key);
         keys.count_from(WARM_UP_BASE);
         let asked = Asked { f, slot: 0, transaction: &self.transaction };
         self.announced((self.data_type.request)(&mut keys, &asked, random))

@@ -176,3 +176,18 @@ async fn the_lease_of_a_lock_outlasts_a_long_hold() {
     let second = (specification.apply)(&serde_json::from_str(&held).unwrap(), &acquire, &caller);
     assert!(matches!(second, Effect::Refuse));
 }
+
+#[test]
+fn a_probe_of_a_retired_key_asks_for_nothing_that_may_be_taken() {
+    for data_type in ["stock", "names"].map(|it| find(it).unwrap()) {
+        let keys = Keys::new("k", 1, Some(100), None);
+        let objects = Objects::of(data_type, keys, &Transaction::default());
+        let (f, random) = (&data_type.functions().next().unwrap(), &mut rand::rng());
+        let mut sent = Vec::from_iter((0..120).map(|_| objects.request(f, 0, random)));
+        for _ in 0..10 {
+            let probe = objects.request_for(&"k1".into(), f, random);
+            assert!(*probe.key == *"k1" && !sent.contains(&probe), "{probe:?}");
+            sent.push(probe);
+        }
+    }
+}
