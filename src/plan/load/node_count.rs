@@ -49,17 +49,16 @@ pub fn choose(
     }
 }
 
-/// The change if one of the `requested` settings is a size that a fixed `nodes` overrides.
+/// The change if `nodes` overrides a size that is `requested`, or that the target has fixed.
 pub fn overridden(recipe: &Recipe, settings: &Settings, requested: &[String]) -> Option<Change> {
-    let layers = || recipe.when.iter().map(|it| &it.layer).chain([&recipe.base]);
-    let size_of = |set: &str| {
-        let size = NodeCount::Setting(own_target::name(set).into());
-        size.with(settings).filter(|_| layers().any(|it| it.nodes.as_ref() == Some(&size)))
+    let is_chosen = |name: &str| {
+        requested.iter().any(|set| own_target::name(set) == name)
+            || recipe.settings.get(name).is_some_and(|it| range::is_fixed(it))
     };
-    let (set, size) = requested.iter().find_map(|set| Some((set, size_of(set)?)))?;
-    let count = recipe.effective(settings).nodes?.with(settings)?;
-    (count != size)
-        .then(|| own_target::not_applied(set, &format!("the target has `nodes: {count}`")))
+    let mut real = recipe.with_real_size(settings).into_iter();
+    let (name, count) = real.find(|(name, value)| settings[name] != *value && is_chosen(name))?;
+    let set = format!("{name}={}", settings[&name]);
+    Some(own_target::not_applied(&set, &format!("the target has `nodes: {count}`")))
 }
 
 pub fn verify(workload: &Read<Draft>, cluster: &Cluster) {

@@ -212,3 +212,12 @@ fn quorums_and_replica_counts_follow_the_number_of_nodes() {
         assert!(plan.contains(expected), "{name} lacks {expected}");
     }
 }
+
+#[test]
+fn a_required_size_is_compared_with_the_number_of_nodes() {
+    let load = |nodes, quorum| {
+        load_file(&format!("extends: reference\nnodes: {nodes}"), "", &["mode=quorum", quorum])
+    };
+    assert!(load(5, "w=4").is_ok());
+    assert!(load(2, "w=3").unwrap_err().contains("n=2: use 3 to 7 nodes: change `nodes`"));
+}

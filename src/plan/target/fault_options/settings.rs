@@ -132,9 +132,10 @@ impl<'a> History<'a> {
         old: &Settings,
         new: &Settings,
     ) -> Result<TargetSpec, InvalidOption> {
-        if let Some((cause, name, accepted)) = self.recipe.conflicts(new).into_iter().next() {
+        let real = self.recipe.with_real_size(new);
+        if let Some((cause, name, accepted)) = self.recipe.conflicts(&real).into_iter().next() {
             let message =
-                format!("{} cannot be combined with {name}={}", assignments(&cause), new[name]);
+                format!("{} cannot be combined with {name}={}", assignments(&cause), real[name]);
             return Err(invalid(message, format!("use {name}={}", accepted.join("|"))));
         }
         let resolve = |settings: &Settings| {

@@ -204,6 +204,7 @@ fn a_size_that_the_target_overrides_is_listed() {
     for (target, set, count) in [
         (fixed, "n: 4", 1),
         (fixed, "n: 5", 0),
+        ("extends: reference\nnodes: 5\nsettings: { n: 7 }", "mode: abd", 1),
         ("reference", "n: 4", 0),
         ("reference", "n: 4, mode: single", 1),
     ] {
