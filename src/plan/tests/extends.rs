@@ -145,6 +145,7 @@ fn doubtful_changes_get_a_warning() {
     for (text, expected) in [
         ("extends: redis\nnodes: 5", "values of `n` are 6, 8, 10"),
         ("extends: etcd\nsettings: { colour: red }", "`colour` is neither inherited nor used"),
+        ("extends: etcd\nsettings: { snapshot-count: 5 }", "`snapshot-count=5` matches no entry"),
         ("extends: etcd\nerrors: ['a|b']", "not a regular expression"),
     ] {
         let warnings = extended(text, &[]).stack.warnings;

@@ -154,3 +154,19 @@ fn an_error_points_into_the_file_that_has_it() {
         assert!(is_placed && first.message.contains(message), "{errors}");
     }
 }
+
+#[test]
+fn a_new_value_that_no_condition_has_gets_a_warning() {
+    let base = "nodes: 1\nstart: exec db\nsettings: { m: [x, y] }\nwhen: [{ setting: { m: y }, flags: [-y] }]";
+    for (own, count) in
+        [("", 1), ("flags: ['{m}']", 0), ("when: [{ setting: { m: z }, flags: [-z] }]", 0)]
+    {
+        let own = format!("extends: b.yaml\n{own}");
+        let files = [
+            ("t.yaml", &*own),
+            ("b.yaml", "extends: a.yaml\nsettings: { m: z }"),
+            ("a.yaml", base),
+        ];
+        assert_eq!(load(&files).unwrap().stack.warnings.len(), count, "{own}");
+    }
+}

@@ -45,7 +45,8 @@ pub struct Reader {
     pub source: Arc<Source>,
     /// The files that make up a [joined](Reader::joined) source, each with its offset.
     parts: Vec<(usize, Arc<Source>)>,
-    inherited: RefCell<BTreeMap<String, Vec<String>>>,
+    /// The settings of each extended target, the nearest first.
+    inherited: RefCell<Vec<BTreeMap<String, Vec<String>>>>,
     mistakes: RefCell<Vec<Mistake>>,
     examples: RefCell<Examples>,
 }
@@ -107,22 +108,19 @@ impl Reader {
         self.mistakes.into_inner()
     }
 
-    /// Notes the values that an extended target allows for each setting.
+    /// Notes the settings of the next extended target.
     pub fn inherit_values(&self, settings: &BTreeMap<String, Vec<String>>) {
-        for (name, values) in settings {
-            self.inherited.borrow_mut().entry(name.clone()).or_default().extend_from_slice(values);
-        }
+        self.inherited.borrow_mut().push(settings.clone());
     }
 
-    /// The values of the setting `entry` that an extended file may name, even if the first file rules them out.
-    pub fn inherited_values(&self, entry: &Entry) -> Vec<String> {
-        let is_inherited = self.parts.get(1).is_some_and(|it| it.0 <= entry.key_bytes.start);
-        self.inherited
-            .borrow()
-            .get(&entry.key)
-            .filter(|_| is_inherited)
-            .cloned()
-            .unwrap_or_default()
+    /// The values of a setting in each extended target that declares it, the nearest first.
+    pub fn inherited_values(&self, setting: &str) -> Vec<Vec<String>> {
+        self.inherited.borrow().iter().filter_map(|it| it.get(setting).cloned()).collect()
+    }
+
+    /// Whether these bytes are in an extended file.
+    pub fn is_inherited(&self, bytes: &Range<usize>) -> bool {
+        self.parts.get(1).is_some_and(|(offset, _)| *offset <= bytes.start)
     }
 
     pub fn place(&self, bytes: &Range<usize>) -> Place {

@@ -166,6 +166,35 @@ fn correct_values(reader: &Reader, setting: &Entry, values: &mut [String], known
     }
 }
 
+/// A warning for each new value of a setting that takes effect through `when`, if no entry has that value.
+pub(super) fn unhandled_values(reader: &Reader, recipe: &Recipe) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (name, values) in &recipe.settings {
+        let Some(original) = reader.inherited_values(name).pop() else { continue };
+        let conditions = Vec::from_iter(recipe.when.iter().filter_map(|it| it.settings.get(name)));
+        let mut always = recipe
+            .when
+            .iter()
+            .filter(|it| it.settings.is_empty())
+            .map(|it| &it.layer)
+            .chain([&recipe.base]);
+        if conditions.is_empty() || always.any(|it| it.start_needs(name)) {
+            continue;
+        }
+        let is_handled = |value: &str| {
+            conditions.iter().chain([&&original]).any(|it| super::range::covers(it, value))
+        };
+        warnings.extend(values.iter().filter(|it| !is_handled(it)).map(|value| {
+            format!(
+                "`{name}={value}` matches no entry of `when`, so it may have no effect. Add one, or use an \
+                 inherited value: {}",
+                original.join(", ")
+            )
+        }));
+    }
+    warnings
+}
+
 /// For a file with both `nodes` and the setting that gives the inherited number of nodes.
 pub(super) fn two_node_counts(place: Place, setting: &str) -> Mistake {
     let message = format!("`nodes` cannot be combined with the setting `{setting}`");

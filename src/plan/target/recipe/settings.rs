@@ -132,8 +132,13 @@ fn selection(
                 .into_iter()
                 .collect(),
         };
+        // An extended file may name a value that the extending one has ruled out.
+        let mut valid = known.clone();
+        if reader.is_inherited(&entry.key_bytes) {
+            valid.extend(reader.inherited_values(&entry.key).concat());
+        }
         for (value, bytes) in &values {
-            if !is_valid(known, value) && !is_valid(&reader.inherited_values(entry), value) {
+            if !is_valid(&valid, value) {
                 let (message, accepted) = range::rejection(&entry.key, known, value);
                 reader.refuse(bytes, message, accepted);
             }

@@ -92,8 +92,8 @@ fn merge_parent(
     }
     let declared = inherited.entry("settings").map(|it| settings::read(&Reader::new(&parent), it));
     chain.push(parent);
-    let mut settings = merge_parent(&mut inherited, chain, registry)?;
-    settings.extend(declared);
+    let settings =
+        declared.into_iter().chain(merge_parent(&mut inherited, chain, registry)?).collect();
     reject_two_node_counts(root, &inherited, &source)?;
     reject_misspelt_settings(root, &inherited, &source)?;
     paths::rebase(&mut inherited, written.as_ref()).map_err(|why| {
