@@ -18,6 +18,7 @@ use crate::analysis::RunData;
 use crate::analysis::unknown::Cause;
 use crate::analysis::window::is_silenced;
 use crate::spec::expect::{Figure, LatencyWindow};
+use crate::support::text;
 
 /// The worst of the nodes and classes. `percent` is 50, 95 or 99.
 pub(super) fn latency(
@@ -35,13 +36,9 @@ pub(super) fn latency(
         return Err(Cause::EmptyScope
             .doubt("the faults stopped or paused every node that this limit covers"));
     }
-    let named = match window {
-        LatencyWindow::BeforeFaults if run.partitions.is_empty() => LatencyWindow::WholeRun,
-        window => window,
-    };
     let each = cells.filter_map(|row| {
         let spans = spans(run, scope, window, row);
-        (!spans.is_empty()).then(|| within(run, row, &spans, named, percent, delays))
+        (!spans.is_empty()).then(|| within(run, row, &spans, window, percent, delays))
     });
     worst(each, std::cmp::Ordering::Greater)
 }
@@ -113,6 +110,10 @@ fn within(
     percent: usize,
     delays: &Delays,
 ) -> Answer {
+    let named = match window {
+        LatencyWindow::BeforeFaults if run.partitions.is_empty() => LatencyWindow::WholeRun,
+        window => window,
+    };
     let spans = Periods::from_iter(spans.iter().cloned());
     let is_counted = |it: &&Operation| {
         it.node.as_ref() == Some(node)
@@ -131,8 +132,14 @@ fn within(
             }
             _ => Cause::FewOperations { found, needed },
         };
-        let message = format!("{node} answered {found} {class} {window}: too few operations");
-        return Err(cause.doubt(message));
+        let mut place = format!("{node} answered {found} of {needed} required {class} {named}");
+        if window == LatencyWindow::BeforeFaults {
+            place += &format!(
+                ", not counting the last {}",
+                text::duration(run.availability.latency_bound)
+            );
+        }
+        return Err(cause.doubt(format!("{place}: too few operations")));
     }
     if run.plan.workload.script().is_some() {
         samples = without_pairs(samples);
@@ -147,7 +154,7 @@ fn within(
     let time = samples[..rank].iter().map(|it| it.latency).max().unwrap_or_default();
     let open = (rank + timeouts > all)
         .then(|| Cause::Timeouts.doubt(format!("{timeouts} of {all} {class} at {node} timed out")));
-    Ok(Measured { amount: time.into(), place: format!("{class} at {node} {window}"), open })
+    Ok(Measured { amount: time.into(), place: format!("{class} at {node} {named}"), open })
 }
 
 #[cfg(test)]
