@@ -43,11 +43,11 @@
   target: "{ extends: store.yaml, settings: { flaw: conflicts } }"
   workload: |
     keys: 1
-    operations: { read: 10, write: 10, cas: 1 }
-    rate: 100/s
+    operations: { read: 2, write: 4, cas: 1 }
+    rate: 150/s
     writes-per-key: 5000
     phases: [healthy: 10s]
-  edits: ["keys: 1": "keys: 50", $RUN: $RUN --rate 5 --time 60s]
+  edits: ["keys: 1": "keys: 50", $RUN: $RUN --rate 5 --time 40s]
 
 - step: the `settle` time that the check lacks
   workload: |
@@ -68,7 +68,7 @@
   edits: ["settle: 1s": "settle: 30s"]
 
 - step: raise the limit above the measured time
-  target: "{ extends: reference, settings: { mode: gossip-lww } }"
+  target: "{ extends: store.yaml, nodes: 2 }"
   workload: |
     operations: { read: 1, write: 1 }
     check: [eventual]

@@ -13,18 +13,24 @@ from typing import Any
 FLAW, NODE = sys.argv[1:]
 lock = Lock()
 values: dict[str, object] = {}
-last_attempt: dict[str, float] = {}
+attempts: dict[str, list[float]] = {}
+
+
+def has_conflict(key: str, is_cas: bool) -> bool:
+    """A compare-and-set is aborted if its key has several writes just before or after it."""
+    start, margin = time.monotonic(), 0.2
+    attempts.setdefault(key, []).append(start)
+    if not is_cas:
+        return False
+    time.sleep(margin)
+    return sum(other > start - margin for other in attempts[key]) > 4
 
 
 def write(key: str, body: dict[str, Any]) -> int:
-    rest = time.monotonic() - last_attempt.get(key, 0)
-    last_attempt[key] = time.monotonic()
     if FLAW == "size-limit" and len(str(body["value"])) > 300:
         return 413
     if FLAW == "key-limit" and re.search(r"k\d\d+$", key):
         return 413
-    if FLAW == "conflicts" and "expected" in body and rest < 0.3:
-        return 423
     if "expected" in body and values.get(key) != body["expected"]:
         return 409
     values[key] = body["value"]
@@ -43,6 +49,8 @@ class Handler(BaseHTTPRequestHandler):
                 leader.request(self.command, self.path, body)
                 response = leader.getresponse()
                 return response.status, response.read()
+        if FLAW == "conflicts" and body and has_conflict(self.path, b"expected" in body):
+            return 423, b""
         with lock:
             if FLAW == "slow":
                 time.sleep(0.02)
