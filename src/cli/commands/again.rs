@@ -78,6 +78,9 @@ pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Res
             "`{name}` cannot be replayed alone. To replay all workloads, pass {folder}"
         )));
     }
+    if criteria.workload.is_none() {
+        plan.request.tolerance.override_with(&request.tolerance);
+    }
     plan.decisions.has_new_criteria |= has_flags;
     plan.request.target = plan.recorded_target();
     if plan.target.is_attached() {
@@ -214,6 +217,9 @@ mod tests {
         // A workload may be called so too, and what another program calls so is neither.
         file(PLAN, "type: register\n");
         assert_eq!(recorded(&plan.to_string_lossy()), None);
+        fs::create_dir(folder.path().join("workloads")).unwrap();
+        let own = file("workloads/own.yaml", "type: register\n");
+        assert_eq!(recorded(&own.to_string_lossy()), None);
         file(PLAN, "steps: []\n");
         assert!(replan(&plan, |_| {}).is_err());
         fs::remove_file(&plan).unwrap();

@@ -108,7 +108,7 @@ pub(super) fn has_generated_name(directory: &Path) -> bool {
 /// The run and the name if the path is `DIR/workloads/NAME`, or else the path.
 pub(super) fn split_workload(path: &Path) -> (&Path, Option<&str>) {
     let run = path.parent().filter(|it| it.ends_with(WORKLOADS)).and_then(Path::parent);
-    match run.filter(|it| it.join(PLAN).is_file()) {
+    match run.filter(|it| it.join(PLAN).is_file() && !path.is_file()) {
         Some(run) => (run, path.file_name().and_then(|it| it.to_str())),
         None => (path, None),
     }
