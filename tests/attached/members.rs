@@ -109,7 +109,7 @@ fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
     for text in [reasons(&run), page] {
         assert!(text.contains(third) && text.contains(&advice), "{}", run.story());
     }
-    let advised = shell.run(&workload, &advice);
+    let advised = shell.run(&workload, &format!("{advice} --yes"));
     assert_eq!(advised.exit, 0, "{}", advised.story());
 
     shell.rejects(&format!("run register -t etcd --attach {second} --discover"), "`--yes`");
