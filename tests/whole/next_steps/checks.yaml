@@ -77,7 +77,7 @@
   edits: [<1ms: <5s]
 
 - step: check `linearizable` and `convergent`
-  target: "{ extends: reference, settings: { mode: gossip-lww, bug: skip-replication-to-last } }"
+  target: "{ extends: store.yaml, nodes: 2, settings: { flaw: no-replication } }"
   workload: |
     operations: { read: 1, write: 1 }
     check: [durable]

@@ -44,7 +44,7 @@ class Handler(BaseHTTPRequestHandler):
     def execute(self, body: bytes) -> tuple[int, bytes]:
         if self.path == "/":
             return 200, b""
-        if NODE != "n1":
+        if NODE != "n1" and FLAW != "no-replication":
             with closing(HTTPConnection("n1", 8000)) as leader:
                 leader.request(self.command, self.path, body)
                 response = leader.getresponse()

@@ -2,7 +2,7 @@ driver: http
 nodes: 1
 primary: false
 names: true
-settings: { flaw: [none, size-limit, key-limit, conflicts, slow] }
+settings: { flaw: [none, size-limit, key-limit, conflicts, no-replication, slow] }
 start: exec python3 {target-dir}/store.py {flaw} {node}
 ready: { http: "http://{ip}:8000/" }
 http:
