@@ -57,10 +57,7 @@ impl NamedTarget<'_> {
             return Some("`--set` overrides it".into());
         }
         let chosen = self.recipe.choose([(&errors, &all[..]), (&errors, &of_line[..])]);
-        let conflicts = self.recipe.conflicts(&chosen);
-        let has_conflict = conflicts
-            .iter()
-            .any(|(cause, other, _)| cause.contains_key(&own_name) || **other == own_name);
+        let has_conflict = self.recipe.conflicts(&chosen).iter().any(|it| it.involves(&own_name));
         has_conflict.then(|| "it conflicts with this target's version or other settings".into())
     }
 }

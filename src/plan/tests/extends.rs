@@ -222,3 +222,13 @@ fn a_required_size_is_compared_with_the_number_of_nodes() {
     assert!(load(5, "w=4").is_ok());
     assert!(load(2, "w=3").unwrap_err().contains("n=2: use 3 to 7 nodes: change `nodes`"));
 }
+
+#[test]
+fn the_hint_for_a_required_size_names_the_setting_that_changes_it() {
+    for (more, size) in [("", "n"), ("settings: { size: [3, 5] }\nnodes: '{size}'", "size")] {
+        let target = format!("extends: reference\n{more}");
+        let error = load_file(&target, "", &["mode=quorum", "w=4"]).unwrap_err();
+        assert!(error.contains(&format!("`--set {size}=VALUE` with a value of 4 to 7")), "{error}");
+        load_file(&target, "", &["mode=quorum", "w=4", &format!("{size}=5")]).unwrap();
+    }
+}

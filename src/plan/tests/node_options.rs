@@ -105,6 +105,7 @@ fn invalid_options_are_rejected() {
         ("restart: { node: n1, set: { release: 1 } }", "unknown setting `release`"),
         ("restart: { node: n1, set: { version: 3 } }", "unknown value `3`"),
         ("restart: { node: n1, set: { sync: never } }", "cannot be combined with version=2.9"),
+        ("restart: { node: n1, set: { sync: never } }", "use `set: { version: 2.10 }`"),
         ("restart: { node: n1, set: { mode: single } }", "it changes the number of nodes"),
         ("restart: { node: n1, set: { read: serializable } }", "does not change how a node"),
         ("run: { command: 'true', undo: 'ping {ip2}' }", "unknown placeholder `{ip2}` in `undo`"),

@@ -132,11 +132,9 @@ impl<'a> History<'a> {
         old: &Settings,
         new: &Settings,
     ) -> Result<TargetSpec, InvalidOption> {
-        let real = self.recipe.with_real_size(new);
-        if let Some((cause, name, accepted)) = self.recipe.conflicts(&real).into_iter().next() {
-            let message =
-                format!("{} cannot be combined with {name}={}", assignments(&cause), real[name]);
-            return Err(invalid(message, format!("use {name}={}", accepted.join("|"))));
+        if let Some(conflict) = self.recipe.conflicts(new).first() {
+            let hint = conflict.hint(|name, value| format!("set: {{ {name}: {value} }}"));
+            return Err(invalid(conflict.to_string(), hint));
         }
         let resolve = |settings: &Settings| {
             let incomplete = || format!("the target is incomplete with {}", assignments(settings));

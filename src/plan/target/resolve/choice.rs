@@ -1,17 +1,13 @@
-//! Chooses the values of a recipe's settings, and rejects combinations that the recipe excludes.
+//! Chooses the values of a recipe's settings.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::document::mistakes::Mistake;
-use crate::faults::restart::Settings;
-use crate::plan::arguments::Arguments;
-use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::{Condition, Recipe, range};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{READ_REPLICA, REPLICA_READS};
 use crate::support::names::{canonical, instead_of};
-use crate::support::text::assignments;
 
 /// Settings as a command line has them: `name=value` with the place of each.
 pub type Chosen = [(String, Range<usize>)];
@@ -105,80 +101,6 @@ impl Recipe {
             .map(|(name, values)| format!("{name}={}", values.join("|")))
             .collect::<Vec<_>>()
             .join(", ")
-    }
-
-    /// Refuses settings that the recipe says do not go together, at the `--set` that is to blame.
-    pub(crate) fn refuse_combinations(
-        &self,
-        line: &Reader,
-        arguments: &Arguments,
-        settings: &BTreeMap<String, String>,
-    ) {
-        let settings = &self.with_real_size(settings);
-        for (cause, name, accepted) in self.conflicts(settings) {
-            let is_cause = |(set, _): &&(String, Range<usize>)| {
-                set.split_once('=').is_some_and(|(name, _)| cause.contains_key(name.trim()))
-            };
-            let place = arguments.named.set.iter().find(is_cause).map(|(_, bytes)| bytes);
-            let is_fixed = self.settings.get(name).is_some_and(|it| range::is_fixed(it));
-            let any = accepted.join(" or ");
-            let hint = if self.is_size(name) {
-                format!(
-                    "use {any} nodes: change `nodes` or `{name}` if your target has it, or else use `--set {name}=N`"
-                )
-            } else if is_fixed {
-                format!("set `{name}` to {any} in the target's `settings`")
-            } else if accepted.iter().any(|it| range::is_range(it)) {
-                format!("use `--set {name}=VALUE` with a value of {any}")
-            } else {
-                format!("use `--set {name}={}`", accepted.join("|"))
-            };
-            line.refuse(
-                place.unwrap_or(&arguments.target),
-                format!(
-                    "{} cannot be combined with {name}={}",
-                    assignments(&cause),
-                    settings[name]
-                ),
-                hint,
-            );
-        }
-    }
-
-    /// Whether the setting gives the number of nodes, unless a fixed `nodes` overrides it.
-    pub fn is_size(&self, name: &str) -> bool {
-        let mut layers = self.when.iter().map(|it| &it.layer).chain([&self.base]);
-        layers.any(|it| matches!(&it.nodes, Some(NodeCount::Setting(size)) if size == name))
-    }
-
-    /// With the resulting number of nodes as the value of that setting.
-    pub fn with_real_size(&self, settings: &Settings) -> Settings {
-        let mut real = settings.clone();
-        if let Some(NodeCount::Fixed(count)) = self.effective(settings).nodes {
-            real.iter_mut()
-                .filter(|it| self.is_size(it.0))
-                .for_each(|it| *it.1 = count.to_string());
-        }
-        real
-    }
-
-    /// Each violated `requires`: the settings that impose it, the offending one, and its allowed values.
-    pub fn conflicts(&self, settings: &Settings) -> Vec<(Settings, &String, &[String])> {
-        let mut conflicts = Vec::new();
-        let entries = self.when.iter().filter(|entry| holds(&entry.settings, settings));
-        let of_settings = entries.map(|entry| {
-            let mut cause = settings.clone();
-            cause.retain(|name, _| entry.settings.contains_key(name));
-            (cause, &entry.requires)
-        });
-        for (cause, requires) in of_settings.chain(self.versions.requirements()) {
-            for (name, accepted) in requires {
-                if settings.get(name).is_some_and(|value| !range::allows(accepted, value)) {
-                    conflicts.push((cause.clone(), name, &accepted[..]));
-                }
-            }
-        }
-        conflicts
     }
 }
 

@@ -2,6 +2,7 @@
 //! before the run.
 
 mod choice;
+mod conflicts;
 mod hooks;
 mod nodes;
 mod placeholders;

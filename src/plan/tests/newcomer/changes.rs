@@ -201,7 +201,11 @@ fn an_emulated_type_lists_the_key_replacement_that_it_cannot_apply() {
 #[test]
 fn a_size_that_the_target_overrides_is_listed() {
     let fixed = "extends: reference\nnodes: 5\n";
+    let renamed = "extends: etcd\nsettings: { size: [5, 7] }\nnodes: '{size}'\n";
     for (target, set, count) in [
+        (renamed, "n: 3", 1),
+        (renamed, "n: 5", 0),
+        (renamed, "size: 7", 0),
         (fixed, "n: 4", 1),
         (fixed, "n: 5", 0),
         ("extends: reference\nnodes: 5\nsettings: { n: 7 }", "mode: abd", 1),
@@ -210,6 +214,15 @@ fn a_size_that_the_target_overrides_is_listed() {
     ] {
         let plan = plan(&format!("{CALM}set: {{ {set} }}"), target, &[]).unwrap();
         assert_eq!(listed(&plan, ChangeKind::Setting).len(), count, "{target}: {set}");
+    }
+}
+
+#[test]
+fn another_target_gets_a_setting_if_it_has_the_nodes_for_it() {
+    let workload = format!("target: reference\n{CALM}set: {{ w: 4, mode: quorum }}");
+    for (nodes, is_applied) in [(5, true), (3, false)] {
+        let plan = plan(&workload, &format!("extends: reference\nnodes: {nodes}"), &[]).unwrap();
+        assert_eq!(listed(&plan, ChangeKind::Setting).is_empty(), is_applied, "{nodes}");
     }
 }
 

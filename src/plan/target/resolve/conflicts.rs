@@ -1,0 +1,131 @@
+//! Combinations of settings that a recipe's `requires` excludes.
+
+use std::fmt;
+
+use super::choice::holds;
+use crate::faults::restart::Settings;
+use crate::plan::arguments::Arguments;
+use crate::plan::target::layer::NodeCount;
+use crate::plan::target::recipe::{Recipe, range};
+use crate::plan::yaml::fields::Reader;
+use crate::support::text::assignments;
+
+/// A violated `requires`.
+pub struct Conflict<'a> {
+    /// The settings that impose the requirement.
+    cause: Settings,
+    name: &'a str,
+    value: String,
+    accepted: &'a [String],
+    remedy: Remedy,
+}
+
+/// Where the offending value can be changed.
+enum Remedy {
+    /// By choosing a value of this setting.
+    Setting(String),
+    TargetSettings,
+    TargetNodes,
+}
+
+impl Conflict<'_> {
+    pub fn involves(&self, setting: &str) -> bool {
+        self.name == setting || self.cause.contains_key(setting)
+    }
+
+    /// `assignment` formats a setting's name and value as the user would write them.
+    pub fn hint(&self, assignment: fn(&str, &str) -> String) -> String {
+        let any = self.accepted.join(" or ");
+        match (&self.remedy, self.accepted) {
+            (Remedy::TargetNodes, _) => {
+                format!(
+                    "use {any} nodes: change `nodes` in the target, or the setting that it names"
+                )
+            }
+            (Remedy::TargetSettings, _) => {
+                format!("set `{}` to {any} in the target's `settings`", self.name)
+            }
+            (Remedy::Setting(name), [only]) if !range::is_range(only) => {
+                format!("use `{}`", assignment(name, only))
+            }
+            (Remedy::Setting(name), _) => {
+                format!("use `{}` with a value of {any}", assignment(name, "VALUE"))
+            }
+        }
+    }
+}
+
+impl fmt::Display for Conflict<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Conflict { cause, name, value, .. } = self;
+        write!(f, "{} cannot be combined with {name}={value}", assignments(cause))
+    }
+}
+
+impl Recipe {
+    /// Reports each conflict at the `--set` that causes it, or else at the target.
+    pub(crate) fn refuse_combinations(
+        &self,
+        line: &Reader,
+        arguments: &Arguments,
+        settings: &Settings,
+    ) {
+        for conflict in self.conflicts(settings) {
+            let cause = arguments.named.set.iter().find(|(set, _)| {
+                set.split_once('=')
+                    .is_some_and(|(name, _)| conflict.cause.contains_key(name.trim()))
+            });
+            line.refuse(
+                cause.map_or(&arguments.target, |(_, bytes)| bytes),
+                conflict.to_string(),
+                conflict.hint(|name, value| format!("--set {name}={value}")),
+            );
+        }
+    }
+
+    /// A requirement for the size is compared with the resulting number of nodes.
+    pub fn conflicts(&self, chosen: &Settings) -> Vec<Conflict<'_>> {
+        let (settings, mut conflicts) = (self.with_real_size(chosen), Vec::new());
+        let entries = self.when.iter().filter(|entry| holds(&entry.settings, &settings));
+        let of_settings = entries.map(|entry| {
+            let mut cause = settings.clone();
+            cause.retain(|name, _| entry.settings.contains_key(name));
+            (cause, &entry.requires)
+        });
+        for (cause, requires) in of_settings.chain(self.versions.requirements()) {
+            conflicts.extend(requires.iter().filter_map(|(name, accepted)| {
+                let value = settings.get(name).filter(|it| !range::allows(accepted, it))?.clone();
+                let remedy = self.remedy(name, chosen);
+                Some(Conflict { cause: cause.clone(), name, value, accepted, remedy })
+            }));
+        }
+        conflicts
+    }
+
+    fn remedy(&self, name: &str, chosen: &Settings) -> Remedy {
+        let is_fixed = |name: &str| self.settings.get(name).is_some_and(|it| range::is_fixed(it));
+        match self.effective(chosen).nodes.filter(|_| self.is_size(name)) {
+            Some(NodeCount::Setting(size)) if !is_fixed(&size) => Remedy::Setting(size),
+            Some(_) => Remedy::TargetNodes,
+            None if is_fixed(name) => Remedy::TargetSettings,
+            None => Remedy::Setting(name.into()),
+        }
+    }
+
+    /// Whether some `nodes` names the setting. Another `nodes` may override that one.
+    fn is_size(&self, name: &str) -> bool {
+        let mut layers = self.when.iter().map(|it| &it.layer).chain([&self.base]);
+        layers.any(|it| matches!(&it.nodes, Some(NodeCount::Setting(size)) if size == name))
+    }
+
+    /// The settings, with the resulting number of nodes as the value of each size.
+    pub fn with_real_size(&self, settings: &Settings) -> Settings {
+        let mut real = settings.clone();
+        if let Some(count) = self.effective(settings).nodes.and_then(|it| it.with(settings)) {
+            real.iter_mut()
+                .filter(|it| self.is_size(it.0))
+                .for_each(|it| *it.1 = count.to_string());
+        }
+        real
+    }
+}
