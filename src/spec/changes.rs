@@ -66,8 +66,7 @@ impl Change {
 
 impl RunSpec {
     pub fn is_emulated(&self) -> bool {
-        let data_type = self.workload.data_type;
-        self.workload.clients > 0 && data_type.on_cas.is_some() && !self.target.types.has(data_type)
+        self.workload.clients > 0 && self.target.types.emulates(self.workload.data_type)
     }
 
     /// The `writes-per-key` in effect. The keys of an emulated type are replaced only by size.

@@ -34,6 +34,9 @@ pub(crate) struct ClientProfile {
 }
 
 impl Member {
+    /// The subdirectory of a run that has a directory for each member.
+    pub const DIRECTORY: &str = "workloads";
+
     pub const LONGEST_NAME: usize = 32;
 
     /// A name is also that of a directory, and a prefix in `--set NAME.SETTING=VALUE`.

@@ -20,6 +20,11 @@ impl NativeTypes {
         data_type.is_of_registers() || self.find(data_type).is_some()
     }
 
+    /// Whether the type is built on the driver's registers.
+    pub fn emulates(&self, data_type: &DataType) -> bool {
+        data_type.on_cas.is_some() && !self.has(data_type)
+    }
+
     pub fn is_grow_only(&self, data_type: &DataType) -> bool {
         self.find(data_type).is_some_and(|native| native.is_grow_only)
     }

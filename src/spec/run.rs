@@ -4,7 +4,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::command::{UserCommand, with_command};
-use super::{Decisions, ReportFlags, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in};
+use super::{
+    Decisions, Member, ReportFlags, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in,
+};
 use crate::sandbox::hosts::Hosts;
 use crate::workload::shell::ALLOW_FLAG;
 
@@ -94,7 +96,7 @@ impl RunSpec {
     pub fn replay(&self, directory: &str) -> String {
         let mut words = vec!["run".to_string(), directory.into()];
         if let Some(ReportFlags { workload, flags }) = &self.decisions.report_flags {
-            words[1].extend(workload.iter().map(|name| format!("/workloads/{name}")));
+            words[1].extend(workload.iter().map(|name| format!("/{}/{name}", Member::DIRECTORY)));
             words.extend_from_slice(flags);
         }
         let mut again = super::request::command(&words);

@@ -6,9 +6,9 @@ use super::{
     BADGE, COMPRESSED_HISTORY, COST, DRIVER_LOGS, FINDINGS, HISTORY, JUNIT, LEDGER, OLD_KEYS,
     PROBES, RECOVERY, REPORT, REQUESTS, RunFolder, SUMMARY, VERDICT,
 };
-use crate::spec::RunSpec;
+use crate::spec::{Member, RunSpec};
 
-pub(crate) const WORKLOADS: &str = "workloads";
+pub(crate) const WORKLOADS: &str = Member::DIRECTORY;
 const OWN_FILES: [&str; 15] = [
     COMPRESSED_HISTORY,
     LEDGER,

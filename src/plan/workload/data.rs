@@ -133,7 +133,7 @@ fn padding_problem(workload: &WorkloadSpec, target: &TargetSpec) -> Option<(Stri
         let accepted = format!("at most {}", bytes::format(MOST_IN_VARIABLE));
         return Some(("`value-size` is too large for a command's environment".into(), accepted));
     }
-    (data_type.on_cas.is_some() && !target.types.has(data_type)).then(|| {
+    target.types.emulates(data_type).then(|| {
         let message = format!("`value-size` requires a native {name}, which {} lacks", target.name);
         (message, format!("use {instead}, or `type: register`"))
     })
