@@ -68,6 +68,10 @@ enum Sabotage {
     ConflictsForEver,
     /// Writes to the workload's keys get a conflict for ever. Other keys work.
     LeaksLocks,
+    /// As `LeaksLocks`, for the key of the last write before the heal.
+    LeaksOneLock,
+    /// As `LeaksOneLock`, until shortly before the clients stop.
+    DelaysOneUnlock,
     /// `cas`, `dequeue`, `remove` and `delete` get a conflict for ever. Other writes work.
     StopsOneKind,
     FreezesAReplica,

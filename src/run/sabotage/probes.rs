@@ -3,12 +3,13 @@
 use std::fs;
 
 use super::Fault;
-use super::Sabotage::{ConflictsForEver, LeaksLocks, Nothing};
+use super::Sabotage::{ConflictsForEver, DelaysOneUnlock, LeaksLocks, LeaksOneLock, Nothing};
 use super::harness::{plan, record};
 use crate::analysis::{Status, judge_run};
 use crate::report::conclude::conclude;
 use crate::store::PROBES;
 use crate::store::probes::Fact;
+use crate::store::recovery::Stalled;
 use crate::workload::{DataType, REGISTER};
 
 #[tokio::test(start_paused = true)]
@@ -74,4 +75,30 @@ async fn the_story_dates_a_missed_deadline_at_the_last_probe() {
     let story = judge_run(&run.folder, plan).unwrap().0.diagnosis.story;
     let step = story.steps.iter().find(|it| it.event.text.contains("did not recover")).unwrap();
     assert_eq!(step.event.time, ended);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_retired_key_fails_the_run_only_if_it_still_rejects_writes() {
+    for (name, write) in [("stock", "take"), ("names", "claim")] {
+        let data_type = DataType::find(name).unwrap();
+        let plan = plan(data_type, Fault::Pause, "keys: 1\nwrites-per-key: 80");
+        for (sabotage, status) in [(DelaysOneUnlock, Status::Pass), (LeaksOneLock, Status::Fail)] {
+            let run = record(&plan, data_type, sabotage).await;
+            let data = judge_run(&run.folder, plan.clone()).unwrap().0;
+            let mut writes = data.history.operations.iter().filter(|it| it.f.as_str() == write);
+            let last = writes.next_back().unwrap();
+            let locked =
+                writes.rfind(|it| it.error.as_ref().is_some_and(|it| it.contains("409"))).unwrap();
+            assert_ne!(locked.key, last.key, "{name}: the key has not retired");
+
+            assert_eq!(data.outcome.status, status, "{name}: {:?}", data.outcome);
+            let stalls = run.folder.recovery().unwrap().unwrap().stalls;
+            let expected =
+                (status == Status::Fail).then(|| Stalled::Key(locked.key.clone().unwrap()));
+            assert_eq!(
+                Vec::from_iter(stalls.into_iter().map(|it| it.subject)),
+                expected.as_slice()
+            );
+        }
+    }
 }

@@ -112,6 +112,7 @@ struct State {
     healed: Time,
     /// The rows at the time of the fault.
     frozen: Rows,
+    locked: Option<Name>,
     has_healed: bool,
     has_invented: bool,
 }
@@ -160,19 +161,23 @@ impl Store {
     }
 
     /// The end of the fault, at which most sabotages begin.
-    fn heal(&self, State { rows, updates, frozen, has_healed, .. }: &mut State) {
+    fn heal(&self, State { rows, updates, frozen, locked, has_healed, .. }: &mut State) {
         (*frozen, *has_healed) = (rows.clone(), true);
         match self.sabotage {
             Sabotage::LosesEverything => rows.values.clear(),
             Sabotage::LosesFirstRound => rows.values.retain(|key, _| !key.starts_with("r1-")),
             Sabotage::LosesTail => updates.iter().rev().take(TAIL).for_each(|it| rows.undo(it)),
             Sabotage::LosesOneWrite => rows.undo(last_write(updates)),
+            Sabotage::LeaksOneLock | Sabotage::DelaysOneUnlock => {
+                *locked = last_write(updates).before.keys().next().cloned();
+            }
             _ => {}
         }
     }
 
     fn refuses(&self, state: &State, request: &Request) -> bool {
         let is_of_workload = |key: &Name| key.split('-').any(|it| it.starts_with('k'));
+        let is_locked = state.locked.as_ref() == Some(&request.key);
         service_of(request) == Some(Service::Writes)
             && match self.sabotage {
                 Sabotage::RejectsWrites => true,
@@ -180,6 +185,8 @@ impl Store {
                 Sabotage::LeaksLocks => {
                     state.has_healed && written_keys(request).any(is_of_workload)
                 }
+                Sabotage::LeaksOneLock => is_locked,
+                Sabotage::DelaysOneUnlock => is_locked && state.requests.is_some(),
                 Sabotage::StopsOneKind => state.has_healed && is_secondary(&request.f),
                 _ => false,
             }
