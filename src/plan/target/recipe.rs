@@ -117,6 +117,8 @@ pub struct Recipe {
     pub when: Vec<When>,
     /// Name and values of each setting, the default first. Later ones may be [ranges](range).
     pub settings: BTreeMap<String, Vec<String>>,
+    /// The settings that give the number of nodes in an extended file.
+    pub(crate) inherited_sizes: Vec<String>,
     /// Further settings of the driver, which have a value only if `--set` gives one.
     pub optional_settings: BTreeMap<String, Vec<String>>,
     pub lists: BTreeMap<String, List>,

@@ -116,6 +116,7 @@ impl Recipe {
     fn is_size(&self, name: &str) -> bool {
         let mut layers = self.when.iter().map(|it| &it.layer).chain([&self.base]);
         layers.any(|it| matches!(&it.nodes, Some(NodeCount::Setting(size)) if size == name))
+            || self.inherited_sizes.iter().any(|size| size == name)
     }
 
     /// The settings, with the resulting number of nodes as the value of each size.

@@ -11,6 +11,7 @@ use crate::plan::load::kinds::Kind;
 use crate::plan::output::schema::schema;
 use crate::plan::summary::printed;
 use crate::plan::workload::{LABELS, members};
+use crate::spec::built_in::TARGETS;
 use crate::spec::{ChangeKind, RunRequest, RunSpec};
 use crate::tier;
 
@@ -215,6 +216,31 @@ fn a_size_that_the_target_overrides_is_listed() {
         let plan = plan(&format!("{CALM}set: {{ {set} }}"), target, &[]).unwrap();
         assert_eq!(listed(&plan, ChangeKind::Setting).len(), count, "{target}: {set}");
     }
+}
+
+#[test]
+fn a_requested_size_is_applied_listed_or_rejected_whatever_the_target_extends() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut overridden = 0;
+    // One has its `nodes: "{n}"` at the top level, the other under `when`.
+    for (name, recipe) in TARGETS.iter().filter(|it| ["etcd", "reference"].contains(&it.0)) {
+        let copy = directory.path().join("copy.yaml");
+        std::fs::write(&copy, recipe).unwrap();
+        for change in ["nodes: 5", "settings: { size: [5, 7] }\nnodes: '{size}'"] {
+            for n in [3, 5] {
+                let [original, copied] = [*name, copy.to_str().unwrap()].map(|parent| {
+                    let target = format!("extends: {parent}\n{change}");
+                    let plan = plan(&format!("{CALM}set: {{ n: {n} }}"), &target, &[]).ok()?;
+                    let is_listed = !listed(&plan, ChangeKind::Setting).is_empty();
+                    assert_eq!(is_listed, plan.target.nodes.all().len() != n, "{target}: {n}");
+                    Some(is_listed)
+                });
+                assert_eq!(original, copied, "{name} with {change}: {n}");
+                overridden += usize::from(original == Some(true));
+            }
+        }
+    }
+    assert_eq!(overridden, 3);
 }
 
 #[test]

@@ -28,6 +28,8 @@ pub struct Parents {
     files: Vec<Arc<Source>>,
     /// As each file declares them.
     settings: Vec<Condition>,
+    /// The settings that their `nodes` fields name. The merged tree may have lost those fields.
+    pub sizes: Vec<String>,
 }
 
 impl Parents {
@@ -45,9 +47,10 @@ pub fn inherit(
     source: &Arc<Source>,
     registry: &Registry,
 ) -> Result<Parents, Box<Mistake>> {
-    let mut chain = vec![Arc::clone(source)];
-    let settings = merge_parent(root, &mut chain, registry)?;
-    Ok(Parents { files: chain.split_off(1), settings })
+    let mut chain = Parents { files: vec![Arc::clone(source)], ..Parents::default() };
+    merge_parent(root, &mut chain, registry)?;
+    chain.files.remove(0);
+    Ok(chain)
 }
 
 /// The real paths of the files that a target file extends. Empty if it is invalid.
@@ -58,19 +61,19 @@ pub fn extended_files(file: &Path, registry: &Registry) -> Vec<PathBuf> {
     parents.iter().flat_map(|it| &it.files).flat_map(|it| fs::canonicalize(&it.name)).collect()
 }
 
-/// `root` is the tree of the last file in `chain`. Returns the settings of the files that it extends.
+/// `root` is the tree of the last file in `chain`, to which this adds the files that it extends.
 fn merge_parent(
     root: &mut Node,
-    chain: &mut Vec<Arc<Source>>,
+    chain: &mut Parents,
     registry: &Registry,
-) -> Result<Vec<Condition>, Box<Mistake>> {
-    let source = Arc::clone(&chain[chain.len() - 1]);
-    let Some(value) = root.entry(FIELD.0).map(|it| it.value.clone()) else { return Ok(Vec::new()) };
-    let Some(written) = value.as_text() else { return Ok(Vec::new()) };
+) -> Result<(), Box<Mistake>> {
+    let source = Arc::clone(&chain.files[chain.files.len() - 1]);
+    let Some(value) = root.entry(FIELD.0).map(|it| it.value.clone()) else { return Ok(()) };
+    let Some(written) = value.as_text() else { return Ok(()) };
     let path = Path::new(&source.name).with_file_name(written);
     let is_file = written.ends_with(".yaml") || written.ends_with(".yml") || path.is_file();
     if !is_file || registry.targets.iter().any(|(name, _)| *name == written) {
-        return Ok(Vec::new());
+        return Ok(());
     }
     let error = |why: &str, hint: &str| {
         let place = Place::new(&source, value.bytes.clone());
@@ -78,8 +81,8 @@ fn merge_parent(
         Box::new(Mistake { place, message, accepted: hint.into() })
     };
     let parent = read(&path).map_err(|why| error(&why, "a path relative to this file"))?;
-    if chain.iter().any(|it| fs::canonicalize(&it.name).ok() == path.canonicalize().ok()) {
-        let names = Vec::from_iter(chain.iter().chain([&parent]).map(|it| it.name.as_str()));
+    if chain.files.iter().any(|it| fs::canonicalize(&it.name).ok() == path.canonicalize().ok()) {
+        let names = Vec::from_iter(chain.files.iter().chain([&parent]).map(|it| it.name.as_str()));
         let why = format!("the files form a cycle: {}", names.join(" -> "));
         return Err(error(&why, "remove one `extends`"));
     }
@@ -91,9 +94,10 @@ fn merge_parent(
         return Err(error("it is not a target", "a target file or a built-in target"));
     }
     let declared = inherited.entry("settings").map(|it| settings::read(&Reader::new(&parent), it));
-    chain.push(parent);
-    let settings =
-        declared.into_iter().chain(merge_parent(&mut inherited, chain, registry)?).collect();
+    chain.files.push(parent);
+    chain.settings.extend(declared);
+    chain.sizes.extend(sizes(&inherited).map(String::from));
+    merge_parent(&mut inherited, chain, registry)?;
     reject_two_node_counts(root, &inherited, &source)?;
     reject_misspelt_settings(root, &inherited, &source)?;
     paths::rebase(&mut inherited, written.as_ref()).map_err(|why| {
@@ -101,7 +105,12 @@ fn merge_parent(
     })?;
     shift(&mut inherited, source.text.len() + 1);
     merge::targets(root, inherited, registry);
-    Ok(settings)
+    Ok(())
+}
+
+fn sizes(root: &Node) -> impl Iterator<Item = &str> {
+    let entries = root.entry("when").into_iter().flat_map(|it| it.value.one_or_many());
+    entries.chain([root]).filter_map(|it| NodeCount::setting_in(&it.entry("nodes")?.value))
 }
 
 fn read(path: &Path) -> Result<Arc<Source>, String> {
