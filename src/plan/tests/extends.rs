@@ -224,11 +224,23 @@ fn a_required_size_is_compared_with_the_number_of_nodes() {
 }
 
 #[test]
-fn the_hint_for_a_required_size_names_the_setting_that_changes_it() {
-    for (more, size) in [("", "n"), ("settings: { size: [3, 5] }\nnodes: '{size}'", "size")] {
+fn the_advised_setting_resolves_a_conflict() {
+    for (more, cause, advised) in [
+        ("", "w=4", "n=4"),
+        ("settings: { n: [2, 3] }", "w=3", "n=3"),
+        ("settings: { n: [3, 6 to 7] }", "w=4", "n=6"),
+        ("settings: { size: [3, 5] }\nnodes: '{size}'", "w=4", "size=5"),
+    ] {
         let target = format!("extends: reference\n{more}");
-        let error = load_file(&target, "", &["mode=quorum", "w=4"]).unwrap_err();
-        assert!(error.contains(&format!("`--set {size}=VALUE` with a value of 4 to 7")), "{error}");
-        load_file(&target, "", &["mode=quorum", "w=4", &format!("{size}=5")]).unwrap();
+        let error = load_file(&target, "", &["mode=quorum", cause]).unwrap_err();
+        assert!(error.contains(&format!("use `--set {advised}`")), "{more}: {error}");
+        load_file(&target, "", &["mode=quorum", cause, advised]).unwrap();
     }
+}
+
+#[test]
+fn a_value_that_the_target_excludes_is_not_advised() {
+    let target = "extends: reference\nsettings: { mode: [abd, quorum] }";
+    let error = load_file(target, "", &["bug=stale-cache"]).unwrap_err();
+    assert!(error.contains("in the target's `settings`"), "{error}");
 }

@@ -87,7 +87,7 @@ impl Recipe {
         values
     }
 
-    fn offered_settings(&self) -> Condition {
+    pub(super) fn offered_settings(&self) -> Condition {
         self.optional_settings.clone().into_iter().chain(self.settings.clone()).collect()
     }
 

@@ -22,8 +22,8 @@ pub struct Conflict<'a> {
 
 /// Where the offending value can be changed.
 enum Remedy {
-    /// By choosing a value of this setting.
-    Setting(String),
+    /// A name and a value that satisfy the requirement.
+    Setting(String, String),
     TargetSettings,
     TargetNodes,
 }
@@ -36,20 +36,24 @@ impl Conflict<'_> {
     /// `assignment` formats a setting's name and value as the user would write them.
     pub fn hint(&self, assignment: fn(&str, &str) -> String) -> String {
         let any = self.accepted.join(" or ");
-        match (&self.remedy, self.accepted) {
-            (Remedy::TargetNodes, _) => {
+        match &self.remedy {
+            Remedy::TargetNodes => {
                 format!(
                     "use {any} nodes: change `nodes` in the target, or the setting that it names"
                 )
             }
-            (Remedy::TargetSettings, _) => {
+            Remedy::TargetSettings => {
                 format!("set `{}` to {any} in the target's `settings`", self.name)
             }
-            (Remedy::Setting(name), [only]) if !range::is_range(only) => {
-                format!("use `{}`", assignment(name, only))
+            Remedy::Setting(name, value) if range::is_fixed(self.accepted) => {
+                format!("use `{}`", assignment(name, value))
             }
-            (Remedy::Setting(name), _) => {
-                format!("use `{}` with a value of {any}", assignment(name, "VALUE"))
+            Remedy::Setting(name, value) => {
+                format!(
+                    "use `{}`, for example: `{}` must be {any}",
+                    assignment(name, value),
+                    self.name
+                )
             }
         }
     }
@@ -95,21 +99,33 @@ impl Recipe {
         for (cause, requires) in of_settings.chain(self.versions.requirements()) {
             conflicts.extend(requires.iter().filter_map(|(name, accepted)| {
                 let value = settings.get(name).filter(|it| !range::allows(accepted, it))?.clone();
-                let remedy = self.remedy(name, chosen);
+                let remedy = self.remedy(name, accepted, chosen);
                 Some(Conflict { cause: cause.clone(), name, value, accepted, remedy })
             }));
         }
         conflicts
     }
 
-    fn remedy(&self, name: &str, chosen: &Settings) -> Remedy {
-        let is_fixed = |name: &str| self.settings.get(name).is_some_and(|it| range::is_fixed(it));
-        match self.effective(chosen).nodes.filter(|_| self.is_size(name)) {
-            Some(NodeCount::Setting(size)) if !is_fixed(&size) => Remedy::Setting(size),
-            Some(_) => Remedy::TargetNodes,
-            None if is_fixed(name) => Remedy::TargetSettings,
-            None => Remedy::Setting(name.into()),
+    /// Tries the values out, because `when` entries decide which setting gives the size.
+    fn remedy(&self, name: &str, accepted: &[String], chosen: &Settings) -> Remedy {
+        let offered = self.offered_settings();
+        for (setting, known) in offered.iter().filter(|it| it.0 == name || self.is_size(it.0)) {
+            let satisfies = |value: &&str| {
+                let mut changed = chosen.clone();
+                changed.insert(setting.clone(), value.to_string());
+                range::allows(known, value)
+                    && range::allows(accepted, &self.with_real_size(&changed)[name])
+            };
+            // If two ranges overlap, one of them contains the lower bound of the other.
+            let mut values = accepted
+                .iter()
+                .chain(known)
+                .map(|it| range::bounds(it).map_or(&**it, |[least, _]| least));
+            if let Some(value) = values.find(satisfies) {
+                return Remedy::Setting(setting.clone(), value.into());
+            }
         }
+        if self.is_size(name) { Remedy::TargetNodes } else { Remedy::TargetSettings }
     }
 
     /// Whether some `nodes` names the setting. Another `nodes` may override that one.
