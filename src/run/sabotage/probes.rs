@@ -92,13 +92,13 @@ async fn a_retired_key_fails_the_run_only_if_it_still_rejects_writes() {
             assert_ne!(locked.key, last.key, "{name}: the key has not retired");
 
             assert_eq!(data.outcome.status, status, "{name}: {:?}", data.outcome);
-            let stalls = run.folder.recovery().unwrap().unwrap().stalls;
-            let expected =
-                (status == Status::Fail).then(|| Stalled::Key(locked.key.clone().unwrap()));
-            assert_eq!(
-                Vec::from_iter(stalls.into_iter().map(|it| it.subject)),
-                expected.as_slice()
-            );
+            let key = Stalled::Key(locked.key.clone().unwrap());
+            let has_failed =
+                run.folder.probes().unwrap().into_iter().rev().find_map(|it| match it {
+                    Fact::Suspect(subject, _, error) if subject == key => Some(error.is_some()),
+                    _ => None,
+                });
+            assert_eq!(has_failed, Some(status == Status::Fail), "{name}: the key's last probe");
         }
     }
 }
