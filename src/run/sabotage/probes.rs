@@ -10,6 +10,7 @@ use crate::report::conclude::conclude;
 use crate::store::PROBES;
 use crate::store::probes::Fact;
 use crate::store::recovery::Stalled;
+use crate::workload::final_reads::settle_start;
 use crate::workload::{DataType, REGISTER};
 
 #[tokio::test(start_paused = true)]
@@ -79,13 +80,14 @@ async fn the_story_dates_a_missed_deadline_at_the_last_probe() {
 
 #[tokio::test(start_paused = true)]
 async fn a_retired_key_fails_the_run_only_if_it_still_rejects_writes() {
-    for (name, write) in [("stock", "take"), ("names", "claim")] {
+    for name in ["stock", "names"] {
         let data_type = DataType::find(name).unwrap();
         let plan = plan(data_type, Fault::Pause, "keys: 1\nwrites-per-key: 80");
         for (sabotage, status) in [(DelaysOneUnlock, Status::Pass), (LeaksOneLock, Status::Fail)] {
             let run = record(&plan, data_type, sabotage).await;
             let data = judge_run(&run.folder, plan.clone()).unwrap().0;
-            let mut writes = data.history.operations.iter().filter(|it| it.f.as_str() == write);
+            let settle = settle_start(&data.history);
+            let mut writes = data.history.operations.iter().filter(|it| it.invoke < settle);
             let last = writes.next_back().unwrap();
             let locked =
                 writes.rfind(|it| it.error.as_ref().is_some_and(|it| it.contains("409"))).unwrap();
