@@ -33,6 +33,7 @@
 
 pub(super) mod available;
 pub(crate) mod command;
+mod contention;
 pub(crate) mod convergent;
 mod crash_free;
 pub(crate) mod durable;

@@ -10,8 +10,8 @@ use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::{Level, Model};
 
 use super::{
-    CheckDef, CheckResult, Context, Evidence, Label, Listing, ModelKind, Rank, Role, final_state,
-    linearizable,
+    CheckDef, CheckResult, Context, Evidence, Label, Listing, ModelKind, Rank, Role, contention,
+    final_state, linearizable,
 };
 use crate::analysis::overlaps::Overlaps;
 use crate::analysis::{Recorded, check, invented};
@@ -20,6 +20,7 @@ use crate::spec::{Check, RunSpec};
 /// One entry for each checker and each isolation level.
 pub(super) static MODELS: LazyLock<Vec<CheckDef>> = LazyLock::new(|| {
     let mut entries = Vec::from(final_state::entries());
+    entries.extend(contention::entries());
     entries.push(CheckDef { run: run_invariants, ..of_checker(&INVARIANTS) });
     for def in registry::CHECKERS.iter().map(of_checker).chain(Level::all().map(of_level)) {
         // A run decides `eventual` by its replicas.

@@ -69,6 +69,7 @@ pub(crate) enum Cause {
     FailingRequests,
     RejectedWrites,
     UnseenWrites,
+    NoContention,
     LargeObjects,
     MissingOperations,
     StickyClients,

@@ -14,7 +14,7 @@ use super::{Fault, Sabotage, harness};
 use crate::analysis::{Outcome, Status, warnings};
 use crate::spec::{RunRequest, Soak};
 use crate::store::Ending;
-use crate::workload::REGISTER;
+use crate::workload::{DataType, REGISTER};
 
 const CAP: &str = "type: register\nexpect: CP";
 const LIGHT: &str = "type: register\nclients: 1\nrate: 20/s\ncheck: [linearizable]";
@@ -283,4 +283,25 @@ async fn a_kill_without_final_reads_has_a_caveat() {
 fn a_full_disk_is_no_error_of_the_harness() {
     let outcome = Outcome::without_history(Ending::LOW_DISK);
     assert!(outcome.next_step().unwrap().contains("`--results`"), "{outcome:#?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn names_and_stock_are_unknown_until_the_clients_compete() {
+    for (name, writes, status) in [
+        ("names", "1", Status::Unknown),
+        ("names", "2", Status::Pass),
+        ("names", "auto", Status::Pass),
+        ("stock", "5", Status::Unknown),
+        ("stock", "6", Status::Pass),
+        ("stock", "auto", Status::Pass),
+    ] {
+        let data_type = DataType::find(name).unwrap();
+        let plan =
+            harness::plan(data_type, Fault::Pause, &format!("keys: 1\nwrites-per-key: {writes}"));
+        let outcome = harness::run(&plan, data_type, Sabotage::Nothing).await.outcome;
+        let has_step = outcome.next_step().is_some_and(|it| it.contains("`writes-per-key: auto`"));
+        assert_eq!((outcome.status, has_step), (status, status == Status::Unknown), "{outcome:?}");
+        let broken = harness::run(&plan, data_type, Sabotage::DiscardsWrites).await.outcome;
+        assert_eq!(broken.status, Status::Fail, "{name}, {writes}");
+    }
 }
