@@ -31,7 +31,7 @@ impl Totals {
                 count(violations, "missing, resurrected, unexpected or duplicate element")
             }
             "text" => format!("at least {} wrong or missing", count(violations, "character")),
-            "stock" => format!("{} oversold", count(violations, "item")),
+            "stock" => format!("{} oversold", count(violations, "unit")),
             _ if keys > 1 => format!("{} of {}", thousands(invalid_keys), count(keys, "key")),
             _ => violations_in(violations, operations),
         }

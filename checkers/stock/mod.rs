@@ -124,7 +124,7 @@ mod tests {
         let finding = run(&format!("{lines} \n 6 take@k 5 40..50"), 2.into());
         let witness = finding.validity.witness().unwrap();
         assert_eq!(witness.sentence, "Oversold k-5: 3 taken from a stock of 2.");
-        assert_eq!(finding.summary, "1 item oversold");
+        assert_eq!(finding.summary, "1 unit oversold");
         assert_eq!((witness.operations.len(), finding.violations), (3, 1));
     }
 

@@ -114,7 +114,8 @@ fn check(history: &History, _: &Options<'_>) -> Finding {
         Ok(details) => (judge(history, &details), details),
     };
     let operations = history.operations.len();
-    let ids = count(details.acknowledged, "id");
+    let repeats: usize = details.duplicates.iter().map(|it| it.times - 1).sum();
+    let ids = count(details.acknowledged - repeats, "id");
     let summary = match &validity {
         Validity::Unknown { reason } => reason.clone(),
         Validity::Valid => format!("{ids}, no duplicates"),
@@ -198,7 +199,7 @@ mod tests {
              in total)."
         );
         assert_eq!((witness.operations.len(), finding.violations), (2, 1));
-        assert_eq!(finding.summary, "1 of 4 ids issued more than once");
+        assert_eq!(finding.summary, "1 of 2 ids issued more than once");
     }
 
     #[test]
