@@ -22,6 +22,19 @@ fn set_example(workload: &Read<Draft>, size: &str) {
     workload.value.entry("nodes").into_iter().for_each(|it| workload.reader.set_example(it, size));
 }
 
+fn setting(recipe: &Recipe) -> &str {
+    match &recipe.base.nodes {
+        Some(NodeCount::Setting(name)) => name,
+        _ => "n",
+    }
+}
+
+/// The workload's `nodes` as a setting.
+pub fn assignment(workload: &Draft, recipe: &Recipe) -> Option<Assignment> {
+    let (count, bytes) = workload.nodes.clone()?;
+    Some((format!("{}={count}", setting(recipe)), bytes))
+}
+
 /// Adds the size to the workload's `own` settings. The command line overrides it.
 pub fn choose(
     workload: &mut Read<Draft>,
@@ -29,23 +42,21 @@ pub fn choose(
     of_line: &[Assignment],
     own: &mut Vec<Assignment>,
 ) {
-    let name = match &recipe.base.nodes {
-        Some(NodeCount::Setting(name)) => name,
-        _ => "n",
-    };
+    let name = setting(recipe);
     if let Some(default) = recipe.settings.get(name).and_then(|values| values.first()) {
         set_example(workload, default);
     }
-    let nodes = &mut workload.value.nodes;
-    let Some(((count, bytes), values)) = nodes.clone().zip(recipe.settings.get(name)) else {
+    let Some((size, values)) = assignment(&workload.value, recipe).zip(recipe.settings.get(name))
+    else {
         return;
     };
+    let nodes = &mut workload.value.nodes;
     if assigns(of_line, name) {
         *nodes = None;
     } else if !assigns(own, name) {
-        own.push((format!("{name}={count}"), bytes));
+        own.push(size);
         // The setting reports a value that it does not allow.
-        nodes.take_if(|_| !range::allows(values, &count.to_string()));
+        nodes.take_if(|(count, _)| !range::allows(values, &count.to_string()));
     }
 }
 

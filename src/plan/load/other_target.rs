@@ -16,6 +16,8 @@ pub struct NamedTarget<'a> {
     /// Whether the workload names another. Otherwise an unknown setting is an error.
     pub is_other: bool,
     pub of_line: &'a [Assignment],
+    /// The other settings in effect, which the filtered ones override and may require.
+    pub shared: &'a [Assignment],
     /// The names of the file's workloads.
     pub members: &'a [String],
 }
@@ -52,11 +54,11 @@ impl NamedTarget<'_> {
                 None => "this target has no such setting".into(),
             });
         };
-        let (all, of_line) = (unplaced(all), unplaced(self.of_line));
+        let [shared, all, of_line] = [self.shared, all, self.of_line].map(unplaced);
         if self.recipe.assigned([(&errors, &of_line[..])]).contains_key(&own_name) {
             return Some("`--set` overrides it".into());
         }
-        let chosen = self.recipe.choose([(&errors, &all[..]), (&errors, &of_line[..])]);
+        let chosen = self.recipe.choose([&shared, &all, &of_line].map(|it| (&errors, &it[..])));
         let has_conflict = self.recipe.conflicts(&chosen).iter().any(|it| it.involves(&own_name));
         has_conflict.then(|| "it conflicts with this target's version or other settings".into())
     }

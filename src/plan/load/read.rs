@@ -182,10 +182,14 @@ pub fn files<'a>(
     if let Some(recipe) = recipe.as_ref().filter(|_| names_target) {
         let members = selected.as_ref().map(|it| it.all.clone()).unwrap_or_default();
         let (recipe, of_line) = (&recipe.value.1, &arguments.named.set);
-        let target = NamedTarget { recipe, is_other: is_replaced, of_line, members: &members };
+        let size = workload.as_ref().and_then(|it| node_count::assignment(&it.value, recipe));
+        let shared = size.as_slice();
+        let target =
+            NamedTarget { recipe, is_other: is_replaced, of_line, shared, members: &members };
         changes.extend(target.filter(&mut own.set));
         // A workload's own settings take precedence over the shared ones.
-        let target = NamedTarget { of_line: &[], ..target };
+        let shared = &[shared, &own.set, of_line].concat();
+        let target = NamedTarget { of_line: &[], shared, ..target };
         changes.extend(selected.iter_mut().flat_map(|it| target.filter(&mut it.set)));
     }
     if let Some((workload, recipe)) = workload.as_mut().zip(recipe.as_mut()) {

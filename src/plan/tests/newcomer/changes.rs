@@ -253,6 +253,20 @@ fn another_target_gets_a_setting_if_it_has_the_nodes_for_it() {
 }
 
 #[test]
+fn another_target_gets_a_setting_whose_requirement_the_file_meets() {
+    let guarded = "extends: etcd\nwhen: [{ setting: { read: serializable }, requires: { n: 5 } }]";
+    let several = "phases: [healthy: 3s]\nworkloads:\n  \
+                   a: { type: register, set: { read: serializable } }\n  b: { type: register }\n";
+    for workload in [&format!("{CALM}set: {{ read: serializable }}\n"), several] {
+        let shared = (workload == several).then_some(("set: { n: 5 }", 0));
+        for (size, unapplied) in [("nodes: 5", 0), ("nodes: 3", 1)].into_iter().chain(shared) {
+            let plan = plan(&format!("target: etcd\n{workload}{size}"), guarded, &[]).unwrap();
+            assert_eq!(listed(&plan, ChangeKind::Setting).len(), unapplied, "{workload}{size}");
+        }
+    }
+}
+
+#[test]
 fn an_error_says_that_the_target_has_fixed_a_setting() {
     let target = "extends: reference\nsettings: { mode: abd }\n";
     for set in ["bug: stale-cache", "mode: single"] {
