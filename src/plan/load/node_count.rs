@@ -78,6 +78,6 @@ pub fn verify(workload: &Read<Draft>, cluster: &Cluster) {
     {
         let message =
             format!("`nodes` is {count}, but {} has {}", cluster.description, nodes.len());
-        workload.reader.refuse(bytes, message, "remove it, or change the target's `nodes`");
+        workload.reader.refuse(bytes, message, format!("remove it, or {}", NodeCount::HINT));
     }
 }

@@ -170,3 +170,13 @@ fn a_new_value_that_no_condition_has_gets_a_warning() {
         assert_eq!(load(&files).unwrap().stack.warnings.len(), count, "{own}");
     }
 }
+
+#[test]
+fn a_number_of_nodes_becomes_the_value_of_the_inherited_size() {
+    for parent in ["extends: etcd", "extends: etcd\nsettings: { n: 2 }", "extends: reference"] {
+        let own = "extends: a.yaml\nnodes: 5\nenvironment: { SIZE: '{n}' }";
+        let target = load(&[("t.yaml", own), ("a.yaml", parent)]).unwrap();
+        let nodes = target.nodes.all();
+        assert_eq!((nodes.len(), &*server(&nodes[0]).environment["SIZE"]), (5, "5"), "{parent}");
+    }
+}

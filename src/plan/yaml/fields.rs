@@ -120,7 +120,12 @@ impl Reader {
 
     /// Whether these bytes are in an extended file.
     pub fn is_inherited(&self, bytes: &Range<usize>) -> bool {
-        self.parts.get(1).is_some_and(|(offset, _)| *offset <= bytes.start)
+        self.depth(bytes) > 0
+    }
+
+    /// How many `extends` lead to the file with these bytes.
+    pub fn depth(&self, bytes: &Range<usize>) -> usize {
+        self.parts.iter().rposition(|(offset, _)| *offset <= bytes.start).unwrap_or_default()
     }
 
     pub fn place(&self, bytes: &Range<usize>) -> Place {

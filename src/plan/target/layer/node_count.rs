@@ -17,6 +17,8 @@ pub enum NodeCount {
 }
 
 impl NodeCount {
+    pub const HINT: &str = "change `nodes` in the target, or the setting that it names";
+
     pub fn read(reader: &Reader, node: &Node) -> Option<NodeCount> {
         if let Some(name) = node.placeholder() {
             reader.refuse_unquoted(node, name);

@@ -219,7 +219,9 @@ fn merge_settings(reader: &Reader, fields: &Fields, recipe: &mut Recipe) {
         }
         if recipe.base.nodes == Some(NodeCount::Setting(name.clone())) {
             NodeCount::validate_values(reader, bytes, &name, &values);
-            if let Some(nodes) = fields.get("nodes").filter(|it| it.value.as_text().is_none()) {
+            if let Some(nodes) = fields.get("nodes").filter(|it| it.value.as_text().is_none())
+                && reader.depth(&nodes.key_bytes) >= reader.depth(bytes)
+            {
                 reader.note(two_node_counts(reader.place(&nodes.key_bytes), &name));
             }
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::document::mistakes::Mistake;
+use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::{Condition, Recipe, range};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{READ_REPLICA, REPLICA_READS};
@@ -23,12 +24,19 @@ impl Recipe {
         &self,
         chosen: impl IntoIterator<Item = (&'a Reader, &'a Chosen)>,
     ) -> BTreeMap<String, String> {
-        let mut values = self.assigned(chosen);
+        let assigned = self.assigned(chosen);
+        let mut values = assigned.clone();
         for (name, known) in &self.settings {
             if let Some(default) = known.first() {
                 values.entry(name.clone()).or_insert_with(|| default.clone());
             }
         }
+        // `when` entries and commands may depend on a size that another `nodes` overrides.
+        let mut defaults = self.with_real_size(&values);
+        defaults.retain(|name, value| {
+            !assigned.contains_key(name) && range::allows(&self.settings[name], value)
+        });
+        values.extend(defaults);
         values
     }
 
@@ -74,7 +82,10 @@ impl Recipe {
                 continue;
             };
             if !range::allows(known, value) {
-                let (message, accepted) = range::rejection(name, known, value);
+                let (message, mut accepted) = range::rejection(name, known, value);
+                if self.is_size(name) && range::is_fixed(known) {
+                    accepted = format!("remove it, or {}", NodeCount::HINT);
+                }
                 reader.refuse(bytes, message, accepted);
             } else if values.insert(name.to_string(), value.to_string()).is_some() {
                 reader.refuse(

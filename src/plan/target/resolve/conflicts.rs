@@ -38,9 +38,7 @@ impl Conflict<'_> {
         let any = self.accepted.join(" or ");
         match &self.remedy {
             Remedy::TargetNodes => {
-                format!(
-                    "use {any} nodes: change `nodes` in the target, or the setting that it names"
-                )
+                format!("use {any} nodes: {}", NodeCount::HINT)
             }
             Remedy::TargetSettings => {
                 format!("set `{}` to {any} in the target's `settings`", self.name)
@@ -129,7 +127,7 @@ impl Recipe {
     }
 
     /// Whether some `nodes` names the setting. Another `nodes` may override that one.
-    fn is_size(&self, name: &str) -> bool {
+    pub(super) fn is_size(&self, name: &str) -> bool {
         let mut layers = self.when.iter().map(|it| &it.layer).chain([&self.base]);
         layers.any(|it| matches!(&it.nodes, Some(NodeCount::Setting(size)) if size == name))
             || self.inherited_sizes.iter().any(|size| size == name)
