@@ -15,6 +15,7 @@ settings:
   election-timeout: ["1000", "500", 500 to 10000]  # milliseconds
   timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
   learners: ["0", "1"]           # 1: the last node is a learner, which does not vote
+bootstrap-settings: [learners]
 when:
   - { setting: { election-timeout: 2001 to 4000 }, failover-allowance: 12s }
   - { setting: { election-timeout: 4001 to 10000 }, failover-allowance: 30s }

@@ -16,6 +16,7 @@ settings:
   replicas: [all, "3"]                # brokers that store each topic
   timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
   features: [default, none]           # none: no feature of `kafka-storage format`, such as eligible leader replicas
+bootstrap-settings: [features]
 when:
   - { setting: { replicas: "3" }, requires: { n: 5 to 9 } }
   - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 45s }

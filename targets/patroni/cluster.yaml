@@ -10,6 +10,7 @@ settings:
   isolation: [read-committed, repeatable-read, serializable]
   n: [3, 4, 5, 7, 2 to 9]                # nodes
   timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
+bootstrap-settings: [synchronous-mode]
 when:
   - { setting: { timers: vendor }, sysctl: {} }
 claim:

@@ -15,6 +15,7 @@ settings:
   n: [3, 4, 5, 7, 2 to 9]                                              # nodes
   timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
   upstream: [primary, previous]  # previous: cascading replication; each standby streams from the node before it
+bootstrap-settings: [upstream]
 when:
   - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 65s }
   - { setting: { upstream: previous }, requires: { replication: async } }

@@ -45,7 +45,7 @@ pub const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 27] = [
+pub const OTHERS: [Field; 28] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -74,6 +74,7 @@ pub const OTHERS: [Field; 27] = [
         "[{ set: { read: serializable }, expect: mixed }]",
         Shape::List(&Shape::Fields(&matrix::ROW)),
     ),
+    settings::BOOTSTRAP,
     versions::FIELD,
     config::FIELD,
     config::OPTIONS,
@@ -117,6 +118,8 @@ pub struct Recipe {
     pub when: Vec<When>,
     /// Name and values of each setting, the default first. Later ones may be [ranges](range).
     pub settings: BTreeMap<String, Vec<String>>,
+    /// The settings that a server ignores once it has data.
+    pub(crate) bootstrap_settings: Vec<String>,
     /// The settings that give the number of nodes in an extended file.
     pub(crate) inherited_sizes: Vec<String>,
     /// Further settings of the driver, which have a value only if `--set` gives one.
@@ -326,6 +329,9 @@ impl Recipe {
         }
         if let Some(entry) = fields.get("version") {
             self.version = Template::read(reader, &entry.value, "version", Scope::Cluster, names);
+        }
+        if let Some(entry) = fields.get(settings::BOOTSTRAP.0) {
+            self.bootstrap_settings = settings::read_bootstrap(reader, entry, &self.settings);
         }
         self.roles = StatedRoles::read(reader, fields);
         self.read_versions(reader, fields, names);

@@ -123,3 +123,21 @@ fn invalid_options_are_rejected() {
         assert!(errors.contains(message), "{phase}: {errors}");
     }
 }
+
+#[test]
+fn only_a_restart_with_a_wipe_changes_a_bootstrap_setting() {
+    let load = |names: &str, wipe: bool| {
+        let restart = workload(&[&format!(
+            "restart: {{ node: n1, wipe: {wipe}, set: {{ version: 2.10 }} }}"
+        )]);
+        load_texts(&restart, &format!("{}bootstrap-settings: {names}", target()), &[], None)
+    };
+    load("[version]", true).unwrap();
+    load("[sync]", false).unwrap();
+    for (names, message) in
+        [("[sync, version]", "a node with data"), ("[verison]", "unknown setting")]
+    {
+        let errors = load(names, false).unwrap_err().to_string();
+        assert!(errors.contains(message), "{errors}");
+    }
+}

@@ -91,6 +91,7 @@ fn every_top_level_field_has_an_effect() {
         &[
             "max-value-size",
             "keeps-data",
+            "bootstrap-settings",
             "names",
             "members",
             "admin",

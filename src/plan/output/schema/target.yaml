@@ -52,6 +52,7 @@ recipe when services:
   without: The services of the Compose project to leave out. `--without` adds to them.
   service: The services that the driver connects to, each as NAME or NAME:PORT. By default, those with the name or port of its database.
   settings: The values that `--set` can choose for each setting. The first is the default.
+  bootstrap-settings: The settings that a server ignores once it has data. A `restart` without `wipe` cannot change them.
   when: Overrides that apply to certain settings. Later entries win.
   needs: Required programs, and where `splitbrain targets install` gets them.
   lists: Placeholders that join one string per node, such as a list of peers.

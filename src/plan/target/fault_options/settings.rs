@@ -8,7 +8,7 @@ use splitbrain_checkers::history::Name;
 use crate::faults::recipe::Rendered;
 use crate::faults::restart::{self, RESTART, SET, Settings};
 use crate::faults::upgrade::UPGRADED;
-use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption};
+use crate::faults::{Choice, FaultSpec, FaultTarget, InvalidOption, wipe};
 use crate::plan::target::recipe::{Recipe, range};
 use crate::spec::{Configuration, ContainerSpec, ServerSpec, Site, TargetSpec};
 use crate::support::names::instead_of;
@@ -45,13 +45,13 @@ impl<'a> History<'a> {
             }
             other => (nodes, *other == FaultTarget::Nodes(Choice::All)),
         };
-        let mut outcomes = Vec::new();
+        let (mut outcomes, wipes) = (Vec::new(), wipe::is_requested(&fault.options));
         for node in selected {
             let before = self.possible[&node].clone();
             let mut after = BTreeSet::new();
             for old in &before {
                 let settings: Settings = old.clone().into_iter().chain(set.clone()).collect();
-                let mut changed = self.resolve(target, old, &settings)?;
+                let mut changed = self.resolve(target, old, &settings, wipes)?;
                 add_needs(target, &changed)?;
                 if !self.keeps_members {
                     changed.forget_members();
@@ -131,6 +131,7 @@ impl<'a> History<'a> {
         target: &TargetSpec,
         old: &Settings,
         new: &Settings,
+        wipes: bool,
     ) -> Result<TargetSpec, InvalidOption> {
         if let Some(conflict) = self.recipe.conflicts(new).first() {
             let hint = conflict.hint(|name, value| format!("set: {{ {name}: {value} }}"));
@@ -150,6 +151,11 @@ impl<'a> History<'a> {
             let reverted = resolve(&reverted)?;
             if let Some(part) = fixed_part(&reverted, &changed) {
                 let message = format!("a restart cannot apply {name}={value}: it changes {part}");
+                return Err(invalid(message, whole_run));
+            }
+            if !wipes && self.recipe.bootstrap_settings.contains(name) {
+                let message =
+                    format!("a restart cannot apply {name}={value}: a node with data ignores it");
                 return Err(invalid(message, whole_run));
             }
             if reverted.nodes == changed.nodes {

@@ -6,11 +6,36 @@ use std::ops::Range;
 use super::range;
 use crate::document::{Entry, Kind, Node};
 use crate::plan::target::template::is_reserved;
-use crate::plan::yaml::fields::Reader;
+use crate::plan::yaml::fields::{Field, Reader};
+use crate::plan::yaml::shape::Shape;
 use crate::support::names::instead_of;
 
 /// Settings with values, one of which each has to have.
 pub type Condition = BTreeMap<String, Vec<String>>;
+
+pub const BOOTSTRAP: Field = ("bootstrap-settings", "[n]", Shape::List(&Shape::Text));
+
+pub fn read_bootstrap(reader: &Reader, entry: &Entry, settings: &Condition) -> Vec<String> {
+    let names = texts(reader, &entry.value, BOOTSTRAP.0, BOOTSTRAP.1).into_iter();
+    names
+        .filter_map(|(name, bytes)| values_of(reader, &name, &bytes, settings).map(|_| name))
+        .collect()
+}
+
+/// Rejects an unknown name.
+fn values_of<'s>(
+    reader: &Reader,
+    name: &str,
+    bytes: &Range<usize>,
+    settings: &'s Condition,
+) -> Option<&'s Vec<String>> {
+    let values = settings.get(name);
+    if values.is_none() {
+        let accepted = instead_of(name, settings.keys().map(String::as_str));
+        reader.refuse(bytes, format!("unknown setting `{name}`"), accepted);
+    }
+    values
+}
 
 /// Name and values of each setting.
 pub fn read(reader: &Reader, entry: &Entry) -> BTreeMap<String, Vec<String>> {
@@ -118,9 +143,7 @@ fn selection(
         );
     }
     for entry in entries {
-        let Some(known) = settings.get(&entry.key) else {
-            let accepted = instead_of(&entry.key, settings.keys().map(String::as_str));
-            reader.refuse(&entry.key_bytes, format!("unknown setting `{}`", entry.key), accepted);
+        let Some(known) = values_of(reader, &entry.key, &entry.key_bytes, settings) else {
             continue;
         };
         let what = format!("the value of `{}`", entry.key);
