@@ -170,7 +170,7 @@ pub fn read_recipe(
     registry: &Registry,
     pinned: Option<&[NodeSpec]>,
 ) -> Read<(String, Recipe)> {
-    let (folder, inherited_sizes) = (file.found.folder.clone(), file.parents.sizes.clone());
+    let (folder, overridden_sizes) = (file.found.folder.clone(), file.parents.sizes.clone());
     file.read(|reader, root, name| {
         let (text, named, bytes) = as_line(target);
         let line = Reader::new(&Source::new(COMMAND_LINE, text));
@@ -184,7 +184,7 @@ pub fn read_recipe(
                 .unwrap_or_else(|| attached::read_without_nodes(reader, root, registry)),
             false => recipe::read_without(reader, root, registry, &without),
         };
-        let mut recipe = Recipe { folder, inherited_sizes, ..recipe };
+        let mut recipe = Recipe { folder, overridden_sizes, ..recipe };
         login::settle_with(&mut recipe, reader);
         let flag = attached::Flag { line: &line, bytes, file: root, registry, pinned };
         let mut name = name.to_string();

@@ -70,7 +70,8 @@ pub fn unused_by(
             ChangeKind::Setting.with(format!("`{name}={value}` does not change the servers, and no command mentions `${variable}`"))
         })
     };
-    settings.iter().filter_map(unused).collect()
+    // `node_count::overridden` reports a size.
+    settings.iter().filter(|it| !recipe.1.is_size(it.0)).filter_map(unused).collect()
 }
 
 /// Errors are reported later, for the final settings.

@@ -120,8 +120,8 @@ pub struct Recipe {
     pub settings: BTreeMap<String, Vec<String>>,
     /// The settings that a server ignores once it has data.
     pub(crate) bootstrap_settings: Vec<String>,
-    /// The settings that give the number of nodes in an extended file.
-    pub(crate) inherited_sizes: Vec<String>,
+    /// The settings that gave the number of nodes in an extended file, until `nodes` replaced them.
+    pub(crate) overridden_sizes: Vec<String>,
     /// Further settings of the driver, which have a value only if `--set` gives one.
     pub optional_settings: BTreeMap<String, Vec<String>>,
     pub lists: BTreeMap<String, List>,

@@ -180,3 +180,14 @@ fn a_number_of_nodes_becomes_the_value_of_the_inherited_size() {
         assert_eq!((nodes.len(), &*server(&nodes[0]).environment["SIZE"]), (5, "5"), "{parent}");
     }
 }
+
+#[test]
+fn only_an_extension_changes_the_default_of_a_size() {
+    let parent = "nodes: '{n}'\nstart: exec db {n}\nsettings: { n: [3, 4, 5], witness: [a] }\n\
+                  when: [{ setting: { witness: a }, nodes: 4 }]";
+    for (own, nodes, n) in [("", 4, "3"), ("settings: { size: [5] }\nnodes: '{size}'", 5, "5")] {
+        let target =
+            load(&[("t.yaml", &format!("extends: a.yaml\n{own}")), ("a.yaml", parent)]).unwrap();
+        assert_eq!((target.nodes.all().len(), &*target.settings["n"]), (nodes, n));
+    }
+}

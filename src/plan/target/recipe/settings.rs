@@ -13,7 +13,7 @@ use crate::support::names::instead_of;
 /// Settings with values, one of which each has to have.
 pub type Condition = BTreeMap<String, Vec<String>>;
 
-pub const BOOTSTRAP: Field = ("bootstrap-settings", "[n]", Shape::List(&Shape::Text));
+pub const BOOTSTRAP: Field = ("bootstrap-settings", "[mode]", Shape::List(&Shape::Text));
 
 pub fn read_bootstrap(reader: &Reader, entry: &Entry, settings: &Condition) -> Vec<String> {
     let names = texts(reader, &entry.value, BOOTSTRAP.0, BOOTSTRAP.1).into_iter();

@@ -31,13 +31,18 @@ impl Recipe {
                 values.entry(name.clone()).or_insert_with(|| default.clone());
             }
         }
-        // `when` entries and commands may depend on a size that another `nodes` overrides.
-        let mut defaults = self.with_real_size(&values);
-        defaults.retain(|name, value| {
-            !assigned.contains_key(name) && range::allows(&self.settings[name], value)
-        });
-        values.extend(defaults);
+        // The inherited `when` entries and commands take the setting for the number of nodes.
+        if self.replaces_inherited_nodes() {
+            values.extend(self.with_real_size(&values).into_iter().filter(|(name, value)| {
+                !assigned.contains_key(name) && range::allows(&self.settings[name], value)
+            }));
+        }
         values
+    }
+
+    fn replaces_inherited_nodes(&self) -> bool {
+        let top_level = self.when.iter().find(|it| it.is_extension);
+        top_level.is_some_and(|it| it.layer.nodes.is_some()) || !self.overridden_sizes.is_empty()
     }
 
     /// As [`choose`](Self::choose), without the defaults.
@@ -82,10 +87,13 @@ impl Recipe {
                 continue;
             };
             if !range::allows(known, value) {
-                let (message, mut accepted) = range::rejection(name, known, value);
-                if self.is_size(name) && range::is_fixed(known) {
-                    accepted = format!("remove it, or {}", NodeCount::HINT);
-                }
+                let (message, accepted) = match self.is_size(name) && range::is_fixed(known) {
+                    true => (
+                        format!("cannot set {name}={value}: the target fixes it at {}", known[0]),
+                        format!("remove it, or {}", NodeCount::HINT),
+                    ),
+                    false => range::rejection(name, known, value),
+                };
                 reader.refuse(bytes, message, accepted);
             } else if values.insert(name.to_string(), value.to_string()).is_some() {
                 reader.refuse(

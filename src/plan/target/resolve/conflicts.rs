@@ -127,10 +127,10 @@ impl Recipe {
     }
 
     /// Whether some `nodes` names the setting. Another `nodes` may override that one.
-    pub(super) fn is_size(&self, name: &str) -> bool {
+    pub fn is_size(&self, name: &str) -> bool {
         let mut layers = self.when.iter().map(|it| &it.layer).chain([&self.base]);
         layers.any(|it| matches!(&it.nodes, Some(NodeCount::Setting(size)) if size == name))
-            || self.inherited_sizes.iter().any(|size| size == name)
+            || self.overridden_sizes.iter().any(|size| size == name)
     }
 
     /// The settings, with the resulting number of nodes as the value of each size.

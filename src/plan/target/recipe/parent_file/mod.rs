@@ -28,7 +28,7 @@ pub struct Parents {
     files: Vec<Arc<Source>>,
     /// As each file declares them.
     settings: Vec<Condition>,
-    /// The settings that their `nodes` fields name. The merged tree may have lost those fields.
+    /// The settings named by `nodes` fields that the merge has replaced.
     pub sizes: Vec<String>,
 }
 
@@ -96,8 +96,10 @@ fn merge_parent(
     let declared = inherited.entry("settings").map(|it| settings::read(&Reader::new(&parent), it));
     chain.files.push(parent);
     chain.settings.extend(declared);
-    chain.sizes.extend(sizes(&inherited).map(String::from));
     merge_parent(&mut inherited, chain, registry)?;
+    if root.entry("nodes").is_some() {
+        chain.sizes.extend(sizes(&inherited).map(String::from));
+    }
     reject_two_node_counts(root, &inherited, &source)?;
     reject_misspelt_settings(root, &inherited, &source)?;
     paths::rebase(&mut inherited, written.as_ref()).map_err(|why| {
