@@ -23,14 +23,15 @@ pub struct NamedTarget<'a> {
 }
 
 impl NamedTarget<'_> {
-    /// Removes the settings that cannot be applied.
+    /// Removes the settings that cannot be applied. Of two that conflict, the first stays.
     pub fn filter(&self, settings: &mut Vec<Assignment>) -> Vec<Change> {
         let mut changes = Vec::new();
         // Removing one setting can leave another without the value that it requires.
-        while let Some((at, why)) =
-            (0..settings.len()).find_map(|at| Some((at, self.obstacle(&settings[at], settings)?)))
+        while let Some((at, why)) = (0..settings.len())
+            .rev()
+            .find_map(|at| Some((at, self.obstacle(&settings[at], settings)?)))
         {
-            changes.push(not_applied(&settings.remove(at).0, &why));
+            changes.insert(0, not_applied(&settings.remove(at).0, &why));
         }
         changes
     }
@@ -59,7 +60,7 @@ impl NamedTarget<'_> {
             return Some("`--set` overrides it".into());
         }
         let chosen = self.recipe.choose([&shared, &all, &of_line].map(|it| (&errors, &it[..])));
-        let has_conflict = self.recipe.conflicts(&chosen).iter().any(|it| it.involves(&own_name));
-        has_conflict.then(|| "it conflicts with this target's version or other settings".into())
+        let conflicts = self.recipe.conflicts(&chosen);
+        conflicts.iter().find(|it| it.involves(&own_name)).map(ToString::to_string)
     }
 }

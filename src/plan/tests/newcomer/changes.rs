@@ -245,10 +245,11 @@ fn a_requested_size_is_applied_listed_or_rejected_whatever_the_target_extends() 
 
 #[test]
 fn another_target_gets_a_setting_if_it_has_the_nodes_for_it() {
-    let workload = format!("target: reference\n{CALM}set: {{ w: 4, mode: quorum }}");
+    let workload = format!("target: reference\n{CALM}set: {{ mode: quorum, w: 4 }}");
     for (nodes, is_applied) in [(5, true), (3, false)] {
         let plan = plan(&workload, &format!("extends: reference\nnodes: {nodes}"), &[]).unwrap();
         assert_eq!(listed(&plan, ChangeKind::Setting).is_empty(), is_applied, "{nodes}");
+        assert_eq!(plan.target.settings["mode"], "quorum");
     }
 }
 
