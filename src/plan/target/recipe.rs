@@ -331,7 +331,7 @@ impl Recipe {
             self.version = Template::read(reader, &entry.value, "version", Scope::Cluster, names);
         }
         if let Some(entry) = fields.get(settings::BOOTSTRAP.0) {
-            self.bootstrap_settings = settings::read_bootstrap(reader, entry, &self.settings);
+            self.bootstrap_settings.extend(settings::read_bootstrap(reader, entry, &self.settings));
         }
         self.roles = StatedRoles::read(reader, fields);
         self.read_versions(reader, fields, names);

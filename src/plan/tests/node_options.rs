@@ -132,8 +132,9 @@ fn only_a_restart_with_a_wipe_changes_a_bootstrap_setting() {
         )]);
         load_texts(&restart, &format!("{}bootstrap-settings: {names}", target()), &[], None)
     };
-    load("[version]", true).unwrap();
-    load("[sync]", false).unwrap();
+    let warns = |it: RunSpec| it.target.stack.warnings.iter().any(|it| it.contains("wiped node"));
+    assert!(warns(load("[version]", true).unwrap()));
+    assert!(!warns(load("[sync]", false).unwrap()));
     for (names, message) in
         [("[sync, version]", "a node with data"), ("[verison]", "unknown setting")]
     {

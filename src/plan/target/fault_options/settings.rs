@@ -14,6 +14,8 @@ use crate::spec::{Configuration, ContainerSpec, ServerSpec, Site, TargetSpec};
 use crate::support::names::instead_of;
 use crate::support::text::assignments;
 
+const WHOLE_RUN: &str = "use `--set` or the workload's `set` to choose it for the whole run";
+
 /// The settings that each node can have after the faults so far. There are several if a fault selects its
 /// nodes at random or by role.
 pub struct History<'a> {
@@ -45,13 +47,14 @@ impl<'a> History<'a> {
             }
             other => (nodes, *other == FaultTarget::Nodes(Choice::All)),
         };
-        let (mut outcomes, wipes) = (Vec::new(), wipe::is_requested(&fault.options));
+        let mut outcomes = Vec::new();
         for node in selected {
             let before = self.possible[&node].clone();
             let mut after = BTreeSet::new();
             for old in &before {
                 let settings: Settings = old.clone().into_iter().chain(set.clone()).collect();
-                let mut changed = self.resolve(target, old, &settings, wipes)?;
+                let mut changed = self.resolve(target, old, &settings)?;
+                self.check_bootstrap(fault, target, old, &settings)?;
                 add_needs(target, &changed)?;
                 if !self.keeps_members {
                     changed.forget_members();
@@ -69,6 +72,31 @@ impl<'a> History<'a> {
             self.possible.insert(node, after);
         }
         fault.options.set_rendered(Rendered::Configurations(outcomes));
+        Ok(())
+    }
+
+    /// A change of a bootstrap setting is an error, or a warning if the fault wipes the node.
+    fn check_bootstrap(
+        &self,
+        fault: &FaultSpec,
+        target: &mut TargetSpec,
+        old: &Settings,
+        new: &Settings,
+    ) -> Result<(), InvalidOption> {
+        for name in self.recipe.bootstrap_settings.iter().filter(|it| old.get(*it) != new.get(*it))
+        {
+            if !wipe::is_requested(&fault.options) {
+                let message =
+                    format!("a restart cannot change `{name}`: a node with data ignores it");
+                return Err(invalid(message, WHOLE_RUN));
+            }
+            let warning = format!(
+                "the new value of `{name}` has no effect if the wiped node gets the old one from its cluster"
+            );
+            if !target.stack.warnings.contains(&warning) {
+                target.stack.warnings.push(warning);
+            }
+        }
         Ok(())
     }
 
@@ -131,7 +159,6 @@ impl<'a> History<'a> {
         target: &TargetSpec,
         old: &Settings,
         new: &Settings,
-        wipes: bool,
     ) -> Result<TargetSpec, InvalidOption> {
         if let Some(conflict) = self.recipe.conflicts(new).first() {
             let hint = conflict.hint(|name, value| format!("set: {{ {name}: {value} }}"));
@@ -143,7 +170,6 @@ impl<'a> History<'a> {
             resolved.ok_or_else(|| invalid(incomplete(), "choose other settings"))
         };
         let changed = resolve(new)?;
-        let whole_run = "use `--set` or the workload's `set` to choose it for the whole run";
         for (name, value) in new.iter().filter(|(name, value)| old.get(*name) != Some(*value)) {
             let mut reverted = new.clone();
             reverted.remove(name);
@@ -151,16 +177,11 @@ impl<'a> History<'a> {
             let reverted = resolve(&reverted)?;
             if let Some(part) = fixed_part(&reverted, &changed) {
                 let message = format!("a restart cannot apply {name}={value}: it changes {part}");
-                return Err(invalid(message, whole_run));
-            }
-            if !wipes && self.recipe.bootstrap_settings.contains(name) {
-                let message =
-                    format!("a restart cannot apply {name}={value}: a node with data ignores it");
-                return Err(invalid(message, whole_run));
+                return Err(invalid(message, WHOLE_RUN));
             }
             if reverted.nodes == changed.nodes {
                 let message = format!("{name}={value} does not change how a node is started");
-                return Err(invalid(message, whole_run));
+                return Err(invalid(message, WHOLE_RUN));
             }
         }
         Ok(changed)

@@ -15,11 +15,13 @@ pub type Condition = BTreeMap<String, Vec<String>>;
 
 pub const BOOTSTRAP: Field = ("bootstrap-settings", "[mode]", Shape::List(&Shape::Text));
 
+/// A name may repeat, because a file's list is appended to its parent's.
 pub fn read_bootstrap(reader: &Reader, entry: &Entry, settings: &Condition) -> Vec<String> {
-    let names = texts(reader, &entry.value, BOOTSTRAP.0, BOOTSTRAP.1).into_iter();
-    names
-        .filter_map(|(name, bytes)| values_of(reader, &name, &bytes, settings).map(|_| name))
-        .collect()
+    let name = |item: &Node| {
+        let name = reader.text(item, BOOTSTRAP.0, BOOTSTRAP.1)?;
+        values_of(reader, &name, &item.bytes, settings).map(|_| name)
+    };
+    entry.value.one_or_many().iter().filter_map(name).collect()
 }
 
 /// Rejects an unknown name.

@@ -268,6 +268,19 @@ fn another_target_gets_a_setting_whose_requirement_the_file_meets() {
 }
 
 #[test]
+fn an_extension_adds_to_the_bootstrap_settings() {
+    let parent = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&parent, "extends: etcd\nbootstrap-settings: [pre-vote, n]").unwrap();
+    let target = format!("extends: {}\nbootstrap-settings: [n]", parent.path().display());
+    for set in ["learners: 1", "pre-vote: false"] {
+        let restart = format!("{{ restart: {{ node: all, set: {{ {set} }} }}, for: 3s }}");
+        let workload = format!("type: register\nphases: [healthy: 3s, {restart}, settle: 5s]");
+        let errors = plan(&workload, &target, &[]).expect_err(set);
+        assert!(errors.iter().all(|it| it.message.contains("a node with data")), "{errors}");
+    }
+}
+
+#[test]
 fn an_error_says_that_the_target_has_fixed_a_setting() {
     let target = "extends: reference\nsettings: { mode: abd }\n";
     for set in ["bug: stale-cache", "mode: single"] {

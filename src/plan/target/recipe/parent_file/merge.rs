@@ -87,7 +87,7 @@ fn fields(own: &mut Node, inherited: Node, registry: &Registry) {
 fn field(key: &str, own: &mut Node, inherited: Node, registry: &Registry) {
     match key {
         "services" => by_key(own, inherited, &|_, own, old| fields(own, old, registry)),
-        "config" | "errors" | "when" => {
+        "bootstrap-settings" | "config" | "errors" | "when" => {
             own.kind = Kind::List([inherited.one_or_many(), own.one_or_many()].concat());
         }
         "flags" => own.kind = Kind::List([words(&inherited), words(own)].concat()),
