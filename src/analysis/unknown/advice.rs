@@ -53,7 +53,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         FailingRequests => "find out why requests fail with `splitbrain driver-test`",
         RejectedWrites => "fix that error; if it is a conflict, use more `keys` or lower `--rate`",
         LargeObjects => "keep the objects small with more `keys` or a lower `value-size`",
-        NoContention => "use `writes-per-key: auto` and fewer `keys`, so that the clients compete",
+        NoContention => "raise `--rate`, so that the clients compete",
         UnseenWrites => "check with `splitbrain driver-test` that reads return what was written",
         MissingOperations => {
             "use a `type` and `operations` with the reads and writes that it needs"

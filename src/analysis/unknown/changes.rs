@@ -50,6 +50,15 @@ pub(super) fn of(cause: &Cause, plan: &RunSpec) -> Option<String> {
         {
             Some(in_file(plan, "set `writes-per-key: auto`"))
         }
+        Cause::NoContention => {
+            let is_counted = workload.writes_per_key.is_some_and(|it| it != AUTO_WRITES_PER_KEY);
+            let fields = [
+                (workload.keys > 1).then_some("`keys: 1`"),
+                (is_counted && !plan.is_emulated()).then_some("`writes-per-key: auto`"),
+            ];
+            let fields = Vec::from_iter(fields.into_iter().flatten());
+            (!fields.is_empty()).then(|| in_file(plan, &format!("set {}", fields.join(" and "))))
+        }
         Cause::MissingCheck(check) => {
             let step = in_file(plan, &format!("add `{check}` to `check`"));
             Some(match workload.weak_verdict() {

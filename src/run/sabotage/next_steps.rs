@@ -287,21 +287,29 @@ fn a_full_disk_is_no_error_of_the_harness() {
 
 #[tokio::test(start_paused = true)]
 async fn names_and_stock_are_unknown_until_the_clients_compete() {
-    for (name, writes, status) in [
-        ("names", "1", Status::Unknown),
-        ("names", "2", Status::Pass),
-        ("names", "auto", Status::Pass),
-        ("stock", "5", Status::Unknown),
-        ("stock", "6", Status::Pass),
-        ("stock", "auto", Status::Pass),
+    for (name, fields, status) in [
+        ("names", "keys: 1\nwrites-per-key: 1", Status::Unknown),
+        ("names", "keys: 1\nwrites-per-key: 2", Status::Pass),
+        ("stock", "keys: 1\nwrites-per-key: 5", Status::Unknown),
+        ("stock", "keys: 1\nwrites-per-key: 6", Status::Pass),
+        ("stock", "keys: 1000\nwrites-per-key: 2", Status::Unknown),
     ] {
         let data_type = DataType::find(name).unwrap();
-        let plan =
-            harness::plan(data_type, Fault::Pause, &format!("keys: 1\nwrites-per-key: {writes}"));
-        let outcome = harness::run(&plan, data_type, Sabotage::Nothing).await.outcome;
-        let has_step = outcome.next_step().is_some_and(|it| it.contains("`writes-per-key: auto`"));
-        assert_eq!((outcome.status, has_step), (status, status == Status::Unknown), "{outcome:?}");
-        let broken = harness::run(&plan, data_type, Sabotage::DiscardsWrites).await.outcome;
-        assert_eq!(broken.status, Status::Fail, "{name}, {writes}");
+        let run = async |fields: &str, sabotage| {
+            let plan = harness::plan(data_type, Fault::Pause, fields);
+            harness::run(&plan, data_type, sabotage).await.outcome
+        };
+        assert_eq!(run(fields, Sabotage::DiscardsWrites).await.status, Status::Fail, "{fields}");
+        let outcome = run(fields, Sabotage::Nothing).await;
+        assert_eq!(outcome.status, status, "{fields}: {outcome:?}");
+        if status == Status::Unknown {
+            let step = outcome.next_step().unwrap();
+            let edited = fields.lines().map(|line| {
+                let (field, _) = line.split_once(' ').unwrap();
+                step.split('`').find(|it| it.starts_with(field)).unwrap_or(line)
+            });
+            let after = run(&Vec::from_iter(edited).join("\n"), Sabotage::Nothing).await;
+            assert_eq!(after.status, Status::Pass, "{step}: {after:?}");
+        }
     }
 }
