@@ -22,6 +22,23 @@ async fn the_leader_hands_over_and_a_follower_refuses() {
 }
 
 #[tokio::test]
+async fn a_leader_that_has_handed_over_can_win_a_later_election() {
+    let cluster = Cluster::start("majority", Bug::None).await;
+    cluster.acknowledges(1, "x", 1).await;
+    let old = cluster.new_primary(0).await;
+    let transfer = json!({ "transfer-leader": { "to": format!("n{}", old % 3 + 1) } });
+    assert_eq!(cluster.admin(old, &transfer).await, 200);
+    let new = cluster.new_primary(old).await;
+    // The third node misses a write, so it cannot win.
+    let third = (1..=3).find(|node| ![old, new].contains(node)).unwrap();
+    cluster.isolate(third);
+    cluster.acknowledges(new, "x", 2).await;
+    cluster.heal();
+    cluster.isolate(new);
+    cluster.acknowledges(old, "x", 3).await;
+}
+
+#[tokio::test]
 async fn a_lagging_follower_gets_a_snapshot_and_all_nodes_restart_from_theirs() {
     let cluster = Cluster::start("majority", Bug::None).await;
     cluster.acknowledges(1, "early", 1).await;

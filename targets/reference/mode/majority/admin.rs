@@ -43,6 +43,9 @@ impl Majority {
             matched.is_some_and(|matched| Some(matched.index) >= now.last_log_index)
         };
         self.reach("replication to the successor", CATCH_UP_LIMIT, has_caught_up).await?;
+        // Voters reject the successor while the leader lease lasts. This node must not win the next round.
+        self.raft.runtime_config().elect(false);
+        scopeguard::defer!(self.raft.runtime_config().elect(true));
         let call = self.node.peers.call(to, &Message::TimeoutNow, MESSAGE_LIMIT).await;
         let started: Result<(), String> = call.map_err(|error| error.to_string())?;
         started?;
