@@ -297,7 +297,7 @@ impl<'a> Startup<'a> {
                 false => 0,
             },
             operations: workload.most_operations(cluster.nodes.len()),
-            may_ignore_keys: self.plan.may_ignore_keys() || target.types.is_keyless(data_type),
+            retires_by_size: self.plan.retires_by_size(),
             writes_per_key: workload.writes_per_key,
             transaction: &workload.transaction,
             hold: workload.hold,

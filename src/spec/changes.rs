@@ -75,7 +75,7 @@ impl RunSpec {
         if !self.is_emulated() {
             return requested;
         }
-        emulated_size_limit(data_type, requested).filter(|_| !self.may_ignore_keys())
+        emulated_size_limit(data_type, requested).filter(|_| self.retires_by_size())
     }
 
     /// The changes of one workload that are known before the run.

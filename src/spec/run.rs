@@ -49,6 +49,16 @@ impl RunSpec {
         self.target.warm_up.is_zero() && self.workload.keys == 1
     }
 
+    /// Whether the settings or the driver's type suggest a store with a single object.
+    pub fn may_have_one_object(&self) -> bool {
+        self.may_ignore_keys() || self.target.types.is_keyless(self.workload.data_type)
+    }
+
+    /// Whether a key retires when its object is full, even without a `writes-per-key`.
+    pub fn retires_by_size(&self) -> bool {
+        !self.may_have_one_object() && !self.workload.keeps_full_keys()
+    }
+
     /// The hosts of its sandbox.
     pub fn hosts(&self) -> Hosts {
         self.target.hosts(self.names_clients(), self.command.is_some())

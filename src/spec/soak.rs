@@ -51,7 +51,7 @@ impl RunSpec {
             "the messages of a Maelstrom program are counted over the whole run".into()
         } else if data_type.properties().spans_run {
             format!("the check of `type: {}` spans the whole run", data_type.name)
-        } else if self.may_ignore_keys() || self.target.types.is_keyless(data_type) {
+        } else if self.may_have_one_object() {
             "the target may store a single object".into()
         } else {
             return None;

@@ -163,8 +163,18 @@ impl WorkloadSpec {
     pub fn misses_loss(&self) -> bool {
         self.data_type.stores_data()
             && self.clients > 0
-            && self.ends_nodes()
+            && (self.ends_nodes() || self.size_limit_hides_loss() && self.writes_per_key.is_some())
             && !self.is_durable_by_default()
+    }
+
+    /// Whether keys stay in use past their size limit, so that the clients can see what a fault has lost.
+    pub fn keeps_full_keys(&self) -> bool {
+        self.size_limit_hides_loss() && self.writes_per_key.is_none()
+    }
+
+    /// All keys can reach the limit during one outage, and only the final reads return to a retired key.
+    fn size_limit_hides_loss(&self) -> bool {
+        self.data_type.grows() && self.faults().next().is_some() && !self.is_durable_by_default()
     }
 
     /// Its checks, without those whose phases a hunt has removed.

@@ -2,7 +2,7 @@
 //!
 //! `writes-per-key: auto` also replaces a register after 50 writes. A fifth of the keys stay in use across
 //! faults, because only an old key can show a very stale read. The keys of emulated types stay too.
-//! Any key retires when its object has grown to the size limit of its type.
+//! Any key retires when its object has grown to the size limit of its type, if the run has one.
 
 use std::fmt;
 
@@ -333,8 +333,7 @@ pub(crate) fn emulated_size_limit(
     data_type: &'static dyn WorkloadType,
     writes_per_key: Option<u32>,
 ) -> Option<u32> {
-    let grows = data_type.stores_data() && !data_type.has_bounded_size();
-    grows.then(|| SIZE_LIMIT.max(requested_size(writes_per_key)))
+    data_type.grows().then(|| SIZE_LIMIT.max(requested_size(writes_per_key)))
 }
 
 /// The number in a `writes-per-key`, or else 0.

@@ -122,6 +122,11 @@ impl dyn WorkloadType {
         self.properties().has_user_constraints
     }
 
+    /// Whether its stored objects grow with the number of writes.
+    pub fn grows(&self) -> bool {
+        self.stores_data() && !self.has_bounded_size()
+    }
+
     pub fn needs_settle(&self) -> bool {
         self.properties().needs_settle
     }

@@ -27,8 +27,8 @@ pub struct Setup<'a> {
     pub spare_keys: usize,
     /// An upper estimate of the workload's operations.
     pub operations: u64,
-    /// Whether the target may store a single object, so that only a `writes-per-key` replaces a key.
-    pub may_ignore_keys: bool,
+    /// If not, only a `writes-per-key` replaces a key.
+    pub retires_by_size: bool,
     pub writes_per_key: Option<u32>,
     pub transaction: &'a Transaction,
     pub hold: Duration,
@@ -100,7 +100,7 @@ impl Setup<'_> {
     /// The setup of a type whose objects are stored under keys.
     pub async fn create_keys(&self) -> Result<Prepared, SetupFailure> {
         let size_limit = emulated_size_limit(self.data_type, self.writes_per_key)
-            .filter(|_| !self.may_ignore_keys);
+            .filter(|_| self.retires_by_size);
         Ok(Prepared {
             database: self.database.clone(),
             objects: self.objects("k", self.spare_keys, size_limit).await?,
@@ -120,7 +120,7 @@ impl Setup<'_> {
         let heard =
             self.announce.clone().map(|announce| -> Heard { Box::new(move |key| announce(key)) });
         let keys = match self.emulation() {
-            None if self.may_ignore_keys => {
+            None if !self.retires_by_size => {
                 Keys::new(prefix, self.keys, self.writes_per_key, heard)
             }
             None => Keys::new(prefix, self.keys, self.writes_per_key, heard).retiring_by_size(),

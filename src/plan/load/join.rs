@@ -58,13 +58,11 @@ fn unused_setting(all: &[Loaded]) -> Option<(String, String)> {
 
 /// The message and the hint, if two workloads cannot run together.
 fn conflict(one: &RunSpec, other: &RunSpec) -> Option<(String, String)> {
-    let is_keyless =
-        |it: &RunSpec| it.may_ignore_keys() || it.target.types.is_keyless(it.workload.data_type);
     let settles = |it: &RunSpec| it.workload.phases.iter().any(PhaseSpec::is_settle);
     let (problem, accepted) = if one.workload.data_type == other.workload.data_type
         && [one, other].iter().all(|it| it.workload.script().is_none())
-        && is_keyless(one)
-        && is_keyless(other)
+        && one.may_have_one_object()
+        && other.may_have_one_object()
     {
         (
             "need separate keys, but the target may store a single object",

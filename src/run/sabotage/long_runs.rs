@@ -15,7 +15,7 @@ use super::eventual::ApCase;
 use super::gossip::{Culprit, Flaw, Gossip, Object};
 use super::stories::play_with_leader;
 use super::*;
-use crate::spec::PhaseSpec;
+use crate::spec::{Check, PhaseSpec};
 use crate::workload::SIZE_LIMIT;
 use crate::workload::canaries::{EXHAUSTED_MARK, WATCH_MARK};
 
@@ -138,12 +138,47 @@ async fn a_fault_without_its_canaries_prevents_a_pass() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn growing_objects_retire_and_their_loss_is_still_found() {
+/// Types with a size limit, each with the type that the store implements.
+fn growing_types() -> impl Iterator<Item = (&'static DataType, &'static DataType)> {
     let find = |name| DataType::find(name).unwrap();
     let emulated = ["set", "log", "queue", "priority-queue", "names", "stock", "text"];
-    let emulated = tier::sample(4, emulated).map(|name| (find(name), &REGISTER));
-    for (data_type, native) in emulated.chain([(find("set"), find("set"))]) {
+    let emulated = tier::sample(4, emulated).map(move |name| (find(name), &REGISTER));
+    emulated.chain([(find("set"), find("set"))])
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_final_reads_a_full_key_outlives_the_fault_or_the_pass_has_a_caveat() {
+    // A text always has final reads.
+    for (data_type, native) in growing_types().filter(|(it, _)| it.name != "text") {
+        for (fault, more, stays, has_caveat) in [
+            (Fault::Pause, "", true, false),
+            (Fault::Pause, "writes-per-key: 250", false, true),
+            (Fault::None, "", false, false),
+        ] {
+            let mut plan = plan(data_type, fault, &format!("keys: 1\n{more}"));
+            let workload = &mut plan.workload;
+            workload.phases[0] = PhaseSpec::healthy(Duration::from_secs(30));
+            workload.phases.retain(|it| !it.is_settle());
+            workload.checks.retain(|it| ![Check::Durable, Check::Convergent].contains(it));
+            let data = run(&plan, native, Nothing).await;
+            let case = format!("{data_type:?}, {fault:?}, {more}: {:?}", data.outcome);
+            assert_eq!(data.outcome.status, Status::Pass, "{case}");
+            let mut load = data.history.operations.iter().filter(|it| it.intended.is_some());
+            let first = load.next().unwrap();
+            assert_eq!(load.all(|it| it.key == first.key), stays, "{case}");
+            let mentions_settle = warnings(&data).iter().any(|it| it.contains("`settle`"));
+            assert_eq!(mentions_settle, has_caveat, "{case}");
+            if stays {
+                let outcome = run(&plan, native, LosesTail).await.outcome;
+                assert_eq!(outcome.status, Status::Fail, "{data_type:?}: {outcome:?}");
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn growing_objects_retire_and_their_loss_is_still_found() {
+    for (data_type, native) in growing_types() {
         let mut plan = plan(data_type, Fault::Kill, "keys: 1");
         plan.workload.phases[0] = PhaseSpec::healthy(Duration::from_secs(50));
         let data = run(&plan, native, Nothing).await;

@@ -207,9 +207,8 @@ impl<'a> Trial<'a> {
 
     /// A single object has no keys to spare, so the checks must know of the writes to it.
     fn records_writes(&self) -> bool {
-        let (plan, data_type) = (&self.commands.plan, self.commands.plan.workload.data_type);
-        data_type.stores_data()
-            && (plan.target.types.is_keyless(data_type) || plan.may_ignore_keys())
+        let plan = &self.commands.plan;
+        plan.workload.data_type.stores_data() && plan.may_have_one_object()
     }
 
     fn objects(&self) -> &'a Objects {

@@ -11,9 +11,11 @@ use std::time::Duration;
 
 use crate::spec::RunSpec;
 use crate::spec::expect::{self, Limit, Quantity};
+use crate::workload::SIZE_LIMIT;
 use hits::{Hit, hits};
 
 const LONG_FAULT: Duration = Duration::from_secs(300);
+const MANY_OPERATIONS_PER_KEY: u64 = 10 * SIZE_LIMIT as u64;
 
 /// One line for each, which starts with `warning:` or `note:`.
 pub fn warnings(plan: &RunSpec) -> Vec<String> {
@@ -29,7 +31,22 @@ pub fn warnings(plan: &RunSpec) -> Vec<String> {
     lines.extend(requests::warnings(plan).map(|it| format!("warning: {it}")));
     lines.extend(plan.isolation_warning().map(|it| format!("warning: {it}")));
     lines.extend(stretched_faults(plan));
+    lines.extend(growing_objects(plan));
     lines
+}
+
+/// Requests carry a set or an emulated object as a whole, so their cost rises with its size.
+fn growing_objects(plan: &RunSpec) -> Option<String> {
+    let workload = &plan.workload;
+    let is_sent_whole = plan.is_emulated() || workload.data_type.copies.is_some();
+    let operations = || workload.as_written().most_operations(plan.target.nodes.serving().len());
+    let is_large = || operations() > MANY_OPERATIONS_PER_KEY * workload.keys as u64;
+    let needs_settle = workload.keeps_full_keys() && !plan.may_have_one_object();
+    (needs_settle && is_sent_whole && is_large()).then(|| {
+        "warning: without a `settle` phase, full keys are not replaced, so requests slow down as the \
+         objects grow. Add `settle: 10s` as the last phase"
+            .into()
+    })
 }
 
 /// `--time` makes the faults longer, whereas a long run usually needs more of them.
