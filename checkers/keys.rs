@@ -12,7 +12,7 @@ use rustc_hash::FxHashMap;
 use crate::abbreviate;
 use crate::finding::{Finding, Validity};
 use crate::history::{Function, History, Name, Operation};
-use crate::summary::Totals;
+use crate::summary::{Totals, not_exercised};
 
 /// What came out for one key.
 #[derive(Debug, Clone, PartialEq)]
@@ -94,9 +94,7 @@ pub fn finding(
         Some((key, worst)) if worst.validity.rank() > 0 => {
             in_key(worst.validity.clone(), key.as_ref())
         }
-        _ if observations == 0 => Validity::Unknown {
-            reason: "not exercised: no operation observed the state".to_owned(),
-        },
+        _ if observations == 0 => Validity::Unknown { reason: not_exercised(check) },
         _ => Validity::Valid,
     };
     let refuted = || results.iter().filter(|(_, result)| result.validity.is_invalid());

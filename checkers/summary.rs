@@ -38,6 +38,15 @@ impl Totals {
     }
 }
 
+/// The reason for an unknown result if no key has an observation.
+pub(crate) fn not_exercised(check: &str) -> String {
+    let missing = match check {
+        "stock" => "no sold item was requested more often than its stock allows",
+        _ => "no operation observed the state",
+    };
+    format!("not exercised: {missing}")
+}
+
 /// `3 violations in 500 operations`.
 pub(crate) fn violations_in(violations: usize, operations: usize) -> String {
     format!("{} in {}", count(violations, "violation"), count(operations, "operation"))

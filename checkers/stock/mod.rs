@@ -2,11 +2,11 @@
 //!
 //! `take` takes one of the thing that its value names, or of the only one of its key. How many of each there
 //! were at first is said with the history. Only what was acknowledged counts: a take that was not answered may
-//! have taken nothing. O(n log n).
+//! have taken nothing. The result is unknown unless the demand for some sold item exceeds its stock. O(n log n).
 //!
 //! ```
 //! # use splitbrain_checkers::{checker::Options, notation, stock::STOCK};
-//! let taken = notation::history("0 take@row 7 0..10 \n 1 take@row 7 5..20 \n 2 take@row 8 5..20");
+//! let taken = notation::history("0 take@row 7 0..10 \n 1 take@row 7 5..20 \n 2 take@row 7 5..20 fail");
 //! let of = |held: i64| Options { initial: held.into(), ..Options::default() };
 //! assert!(STOCK.run(&taken, &of(2)).validity.is_valid());
 //!
@@ -40,8 +40,8 @@ fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult {
         }
         Ok(survey) => survey,
     };
-    // Where less is asked for than there is, nothing can go wrong.
-    let wanted = things.values().filter(|thing| thing.asked >= held);
+    // A store can oversell only if the demand exceeds the stock.
+    let wanted = things.values().filter(|thing| thing.asked > held);
     result.observations = wanted.map(|thing| thing.taken.len()).sum();
     result.violations = things.values().map(|thing| thing.taken.len().saturating_sub(held)).sum();
     let worst = things.iter().max_by_key(|(_, thing)| thing.taken.len());
@@ -132,6 +132,7 @@ mod tests {
     fn what_was_not_tried_or_said_is_unknown() {
         for (lines, initial, reason) in [
             ("0 take 5 0..10", 6.into(), "not exercised"),
+            ("0 take 5 0..10 \n 1 take 5 0..10", 2.into(), "more often than its stock"),
             ("0 take 5 0..10", Value::Nil, "the initial value must be"),
             ("0 take 5 0..10", Value::Int(-1), "the initial value must be"),
             ("0 pop 0..10", 5.into(), "a stock supports take"),

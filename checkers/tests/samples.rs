@@ -120,7 +120,7 @@ const MODELS: &[(&str, &str, &str, &str, &str)] = &[
     ("semaphore", "2", "0 acquire; 1 acquire", "0 release; 2 acquire", "2 acquire"),
     ("unique-ids", "nil", "0 generate -> 1", "1 generate -> 2", "1 generate -> 1"),
     ("echo", "nil", "0 echo 1 -> 1", "1 echo 2 -> 2", "1 echo 2 -> 1"),
-    ("stock", "1", "0 take 7", "1 take 8", "1 take 7"),
+    ("stock", "1", "0 take 7; 2 take 7 fail", "1 take 8", "1 take 7"),
     (
         "bank",
         "nil",
@@ -185,7 +185,11 @@ const MODELS: &[(&str, &str, &str, &str, &str)] = &[
 
 /// The operations as JSON Lines.
 fn sequential(operations: &str) -> Vec<u8> {
-    let timed = |(turn, operation)| format!("{operation} {}..{}", 10 * turn, 10 * turn + 5);
+    let timed = |(turn, operation): (usize, &str)| {
+        let (call, outcome) =
+            operation.strip_suffix(" fail").map_or((operation, ""), |it| (it, "fail"));
+        format!("{call} {}..{} {outcome}", 10 * turn, 10 * turn + 5)
+    };
     let lines: Vec<String> = operations.split(';').enumerate().map(timed).collect();
     format::write_history(&notation::history(&lines.join("\n")), Clock::Nanoseconds)
 }

@@ -14,6 +14,8 @@
 //! assert!(finding.validity.witness().unwrap().sentence.starts_with("Duplicate id:"));
 //! ```
 
+use std::collections::HashSet;
+
 use serde::Serialize;
 
 use crate::checker::{Checker, Options, Scope};
@@ -139,8 +141,21 @@ fn judge(history: &History, details: &Details) -> Validity {
         None if details.acknowledged < 2 => Validity::Unknown {
             reason: "not exercised: fewer than two ids were acknowledged".to_owned(),
         },
+        None if claims_distinct_names(history) => {
+            Validity::Unknown { reason: "not exercised: no name was claimed twice".to_owned() }
+        }
         None => Validity::Valid,
     }
+}
+
+/// Whether the clients chose all ids and never the same one, so that a store could grant every claim.
+fn claims_distinct_names(history: &History) -> bool {
+    let mut names = HashSet::new();
+    history.operations.iter().filter(|it| it.f != Function::ReplicaRead).all(|it| {
+        it.f.as_str() == "claim"
+            && (it.outcome != Outcome::Ok || it.output == it.input)
+            && names.insert(&it.input)
+    })
 }
 
 /// The two operations that returned the id. Either alone is harmless.
@@ -200,6 +215,21 @@ mod tests {
         );
         assert_eq!((witness.operations.len(), finding.violations), (2, 1));
         assert_eq!(finding.summary, "1 of 2 ids issued more than once");
+    }
+
+    #[test]
+    fn claims_are_unknown_unless_they_could_collide() {
+        for (last, rank) in [
+            ("claim c -> c 20..30", 1),
+            ("claim c 20..30 fail", 1),
+            ("claim a 20..30 fail", 0),
+            ("claim any -> c 20..30", 0),
+            ("claim a -> a 20..30", 2),
+        ] {
+            let lines = format!("0 claim a -> a 0..10 \n 1 claim b -> b 0..10 \n 2 {last}");
+            let finding = UNIQUE_IDS.run(&notation::history(&lines), &Default::default());
+            assert_eq!(finding.validity.rank(), rank, "{last}: {finding:?}");
+        }
     }
 
     #[test]
