@@ -17,15 +17,8 @@ pub struct Conflict<'a> {
     name: &'a str,
     value: String,
     accepted: &'a [String],
-    remedy: Remedy,
-}
-
-/// Where the offending value can be changed.
-enum Remedy {
-    /// A name and a value that satisfy the requirement.
-    Setting(String, String),
-    TargetSettings,
-    TargetNodes,
+    recipe: &'a Recipe,
+    chosen: &'a Settings,
 }
 
 impl Conflict<'_> {
@@ -36,24 +29,46 @@ impl Conflict<'_> {
     /// `assignment` formats a setting's name and value as the user would write them.
     pub fn hint(&self, assignment: fn(&str, &str) -> String) -> String {
         let any = self.accepted.join(" or ");
-        match &self.remedy {
-            Remedy::TargetNodes => {
+        match self.remedy() {
+            None if self.recipe.is_size(self.name) => {
                 format!("use {any} nodes: {}", NodeCount::HINT)
             }
-            Remedy::TargetSettings => {
-                format!("set `{}` to {any} in the target's `settings`", self.name)
+            None => format!("set `{}` to {any} in the target's `settings`", self.name),
+            Some((name, value)) if range::is_fixed(self.accepted) => {
+                format!("use `{}`", assignment(&name, &value))
             }
-            Remedy::Setting(name, value) if range::is_fixed(self.accepted) => {
-                format!("use `{}`", assignment(name, value))
-            }
-            Remedy::Setting(name, value) => {
+            Some((name, value)) => {
                 format!(
                     "use `{}`, for example: `{}` must be {any}",
-                    assignment(name, value),
+                    assignment(&name, &value),
                     self.name
                 )
             }
         }
+    }
+
+    /// A setting and a value that satisfy the requirement.
+    /// Tries the values out, because `when` entries decide which setting gives the size.
+    fn remedy(&self) -> Option<(String, String)> {
+        let Conflict { name, accepted, recipe, chosen, .. } = *self;
+        let offered = recipe.offered_settings();
+        for (setting, known) in offered.iter().filter(|it| it.0 == name || recipe.is_size(it.0)) {
+            let satisfies = |value: &&str| {
+                let mut changed = chosen.clone();
+                changed.insert(setting.clone(), value.to_string());
+                range::allows(known, value)
+                    && range::allows(accepted, &recipe.with_real_size(&changed)[name])
+            };
+            // If two ranges overlap, one of them contains the lower bound of the other.
+            let mut values = accepted
+                .iter()
+                .chain(known)
+                .map(|it| range::bounds(it).map_or(&**it, |[least, _]| least));
+            if let Some(value) = values.find(satisfies) {
+                return Some((setting.clone(), value.into()));
+            }
+        }
+        None
     }
 }
 
@@ -86,7 +101,7 @@ impl Recipe {
     }
 
     /// A requirement for the size is compared with the resulting number of nodes.
-    pub fn conflicts(&self, chosen: &Settings) -> Vec<Conflict<'_>> {
+    pub fn conflicts<'a>(&'a self, chosen: &'a Settings) -> Vec<Conflict<'a>> {
         let (settings, mut conflicts) = (self.with_real_size(chosen), Vec::new());
         let entries = self.when.iter().filter(|entry| holds(&entry.settings, &settings));
         let of_settings = entries.map(|entry| {
@@ -97,33 +112,10 @@ impl Recipe {
         for (cause, requires) in of_settings.chain(self.versions.requirements()) {
             conflicts.extend(requires.iter().filter_map(|(name, accepted)| {
                 let value = settings.get(name).filter(|it| !range::allows(accepted, it))?.clone();
-                let remedy = self.remedy(name, accepted, chosen);
-                Some(Conflict { cause: cause.clone(), name, value, accepted, remedy })
+                Some(Conflict { cause: cause.clone(), name, value, accepted, recipe: self, chosen })
             }));
         }
         conflicts
-    }
-
-    /// Tries the values out, because `when` entries decide which setting gives the size.
-    fn remedy(&self, name: &str, accepted: &[String], chosen: &Settings) -> Remedy {
-        let offered = self.offered_settings();
-        for (setting, known) in offered.iter().filter(|it| it.0 == name || self.is_size(it.0)) {
-            let satisfies = |value: &&str| {
-                let mut changed = chosen.clone();
-                changed.insert(setting.clone(), value.to_string());
-                range::allows(known, value)
-                    && range::allows(accepted, &self.with_real_size(&changed)[name])
-            };
-            // If two ranges overlap, one of them contains the lower bound of the other.
-            let mut values = accepted
-                .iter()
-                .chain(known)
-                .map(|it| range::bounds(it).map_or(&**it, |[least, _]| least));
-            if let Some(value) = values.find(satisfies) {
-                return Remedy::Setting(setting.clone(), value.into());
-            }
-        }
-        if self.is_size(name) { Remedy::TargetNodes } else { Remedy::TargetSettings }
     }
 
     /// Whether some `nodes` names the setting. Another `nodes` may override that one.
