@@ -184,7 +184,8 @@ pub fn read_recipe(
                 .unwrap_or_else(|| attached::read_without_nodes(reader, root, registry)),
             false => recipe::read_without(reader, root, registry, &without),
         };
-        let mut recipe = Recipe { folder, overridden_sizes, ..recipe };
+        let mut recipe = Recipe { folder, ..recipe };
+        recipe.overridden_sizes.extend(overridden_sizes);
         login::settle_with(&mut recipe, reader);
         let flag = attached::Flag { line: &line, bytes, file: root, registry, pinned };
         let mut name = name.to_string();

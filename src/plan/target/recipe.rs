@@ -120,7 +120,7 @@ pub struct Recipe {
     pub settings: BTreeMap<String, Vec<String>>,
     /// The settings that a server ignores once it has data.
     pub(crate) bootstrap_settings: Vec<String>,
-    /// The settings that gave the number of nodes in an extended file, until `nodes` replaced them.
+    /// The settings that gave the number of nodes in an extended target, until `nodes` replaced them.
     pub(crate) overridden_sizes: Vec<String>,
     /// Further settings of the driver, which have a value only if `--set` gives one.
     pub optional_settings: BTreeMap<String, Vec<String>>,

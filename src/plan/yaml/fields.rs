@@ -129,7 +129,7 @@ impl Reader {
     }
 
     pub fn place(&self, bytes: &Range<usize>) -> Place {
-        let part = self.parts.iter().rfind(|(offset, _)| *offset <= bytes.start);
+        let part = self.parts.get(self.depth(bytes));
         let (offset, source) = part.map_or((0, &self.source), |(offset, it)| (*offset, it));
         Place::new(source, bytes.start - offset..bytes.end.saturating_sub(offset))
     }

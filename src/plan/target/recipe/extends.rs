@@ -64,6 +64,10 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
         }
         own.nodes = None;
     }
+    if own.nodes.is_some() {
+        let sizes = recipe.settings.keys().filter(|name| recipe.is_size(name));
+        recipe.overridden_sizes = sizes.cloned().collect();
+    }
     let merged = own.clone().extend(recipe.base.clone());
     super::require_ready(reader, fields, &merged);
     reject_uninherited(reader, fields.all(), &recipe.base, &merged);

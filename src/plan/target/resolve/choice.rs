@@ -13,9 +13,6 @@ use crate::support::names::{canonical, instead_of};
 /// Settings as a command line has them: `name=value` with the place of each.
 pub type Chosen = [(String, Range<usize>)];
 
-const NODE_COUNT_HINT: &str = "remove `--node-count` or `n`. In your own target file, change `nodes` \
-    or the setting that it names";
-
 impl Recipe {
     /// Every setting with its chosen value, else its default. What is chosen comes with the reader of the
     /// command line or the workload where it stands. Nothing is chosen from a recipe that could not be
@@ -32,17 +29,12 @@ impl Recipe {
             }
         }
         // The inherited `when` entries and commands take the setting for the number of nodes.
-        if self.replaces_inherited_nodes() {
+        if !self.overridden_sizes.is_empty() {
             values.extend(self.with_real_size(&values).into_iter().filter(|(name, value)| {
                 !assigned.contains_key(name) && range::allows(&self.settings[name], value)
             }));
         }
         values
-    }
-
-    fn replaces_inherited_nodes(&self) -> bool {
-        let top_level = self.when.iter().find(|it| it.is_extension);
-        top_level.is_some_and(|it| it.layer.nodes.is_some()) || !self.overridden_sizes.is_empty()
     }
 
     /// As [`choose`](Self::choose), without the defaults.
@@ -72,7 +64,9 @@ impl Recipe {
             let Some(known) = offered.get(name) else {
                 let message = format!("unknown setting `{name}`");
                 let usual = match offered.is_empty() {
-                    _ if name == "n" => NODE_COUNT_HINT.into(),
+                    _ if name == "n" => {
+                        format!("remove `--node-count` or `n`, and {}", NodeCount::HINT)
+                    }
                     _ if name == "version" => "use `--target NAME@VERSION`".into(),
                     true => self.settings_accepted(),
                     false => instead_of(name, offered.keys().map(String::as_str)),
