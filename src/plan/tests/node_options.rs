@@ -135,9 +135,11 @@ fn only_a_restart_with_a_wipe_changes_a_bootstrap_setting() {
     let warns = |it: RunSpec| it.target.stack.warnings.iter().any(|it| it.contains("wiped node"));
     assert!(warns(load("[version]", true).unwrap()));
     assert!(!warns(load("[sync]", false).unwrap()));
-    for (names, message) in
-        [("[sync, version]", "a node with data"), ("[verison]", "unknown setting")]
-    {
+    for (names, message) in [
+        ("[sync, version]", "a node with data"),
+        ("[verison]", "unknown setting"),
+        ("[]", "is empty"),
+    ] {
         let errors = load(names, false).unwrap_err().to_string();
         assert!(errors.contains(message), "{errors}");
     }

@@ -21,7 +21,8 @@ pub fn read_bootstrap(reader: &Reader, entry: &Entry, settings: &Condition) -> V
         let name = reader.text(item, BOOTSTRAP.0, BOOTSTRAP.1)?;
         values_of(reader, &name, &item.bytes, settings).map(|_| name)
     };
-    entry.value.one_or_many().iter().filter_map(name).collect()
+    let items = reader.list(&entry.value, BOOTSTRAP.0, BOOTSTRAP.1).unwrap_or_default();
+    items.iter().filter_map(name).collect()
 }
 
 /// Rejects an unknown name.
