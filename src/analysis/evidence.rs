@@ -4,13 +4,13 @@
 //! Each [check](super::checks) lists the [`Evidence`] that it needs, and a run needs that of all its checks.
 //! A check can have further requirements of its own, and is unknown without them.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Function, History, Operation, Outcome, Value};
-use splitbrain_checkers::response::Response;
+use splitbrain_checkers::response::{MISSING, Response};
 
 use super::checks::CheckDef;
 use super::error_counts::ErrorCounts;
@@ -260,7 +260,8 @@ pub(super) fn missing_work(
     let mut required = Evidence::ALL.iter().filter(|evidence| evidence.is_required(checks));
     required.find_map(|evidence| match evidence {
         Evidence::CompleteRun | Evidence::VerifiedFaults => None,
-        Evidence::Responses => too_few_responses(&history.operations, faults)
+        Evidence::Responses => missing_registers(workload, history)
+            .or_else(|| too_few_responses(&history.operations, faults))
             .or_else(|| no_move(workload, history))
             .map(|summary| MissingWork { summary, details: None }),
         Evidence::AcknowledgedWrites => (workload.plainest(Class::Write))
@@ -278,6 +279,26 @@ fn why_failing(operations: &[Operation]) -> Cause {
         true => Cause::HighLoad,
         false => Cause::FailingRequests,
     }
+}
+
+/// An emulated object rejects every write once its register is gone, which violates no model and is no outage.
+/// Only the final reads can distinguish that loss from a lagging replica.
+fn missing_registers(workload: &WorkloadSpec, history: &History) -> Option<Doubt> {
+    if !workload.data_type.stores_data() || workload.is_durable_by_default() {
+        return None;
+    }
+    let mut missing = BTreeSet::new();
+    for operation in &history.operations {
+        if operation.error.as_deref() == Some(MISSING) {
+            missing.insert(&operation.key);
+        } else if operation.outcome == Outcome::Ok && adds_data(operation) {
+            missing.remove(&operation.key);
+        }
+    }
+    (!missing.is_empty()).then(|| {
+        let keys = text::count(missing.len(), "key", "keys");
+        Cause::NoSettle.doubt(format!("{keys} disappeared and accepted no further write"))
+    })
 }
 
 fn too_few_responses(operations: &[Operation], faults: &[FaultRecord]) -> Option<Doubt> {

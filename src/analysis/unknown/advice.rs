@@ -40,6 +40,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         ShortFault => "lengthen the fault",
         ShortRest => "add a longer `healthy` phase between the faults",
         ShortRecovery => "add a longer `healthy` phase after the last fault",
+        NoSettle => "end the workload's `phases` with `settle: 10s`",
         ShortSettle => "end the workload's `phases` with a longer `settle`",
         FewOperations { .. } => "lengthen the phases, or raise `--rate`",
         NoFault => "add a fault to `phases`",

@@ -49,6 +49,7 @@ pub(crate) enum Cause {
     ShortRest,
     /// The healthy phase after the last fault was too short.
     ShortRecovery,
+    NoSettle,
     ShortSettle,
     FewOperations {
         found: usize,

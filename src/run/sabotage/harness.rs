@@ -51,6 +51,13 @@ pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> RunSpec {
     plan
 }
 
+/// Removes the final reads and the checks that need them.
+pub fn without_settle(mut plan: RunSpec) -> RunSpec {
+    plan.workload.phases.retain(|it| !it.is_settle());
+    plan.workload.checks.retain(|it| ![Check::Durable, Check::Convergent].contains(it));
+    plan
+}
+
 /// Runs the plan against a store that implements `native`, and judges the run.
 pub async fn run(plan: &RunSpec, native: &'static DataType, sabotage: Sabotage) -> RunData {
     run_and(plan, native, sabotage, |_| {}).await

@@ -15,7 +15,7 @@ use super::eventual::ApCase;
 use super::gossip::{Culprit, Flaw, Gossip, Object};
 use super::stories::play_with_leader;
 use super::*;
-use crate::spec::{Check, PhaseSpec};
+use crate::spec::PhaseSpec;
 use crate::workload::SIZE_LIMIT;
 use crate::workload::canaries::{EXHAUSTED_MARK, WATCH_MARK};
 
@@ -155,11 +155,9 @@ async fn without_final_reads_a_full_key_outlives_the_fault_or_the_pass_has_a_cav
             (Fault::Pause, "writes-per-key: 250", false, true),
             (Fault::None, "", false, false),
         ] {
-            let mut plan = plan(data_type, fault, &format!("keys: 1\n{more}"));
-            let workload = &mut plan.workload;
-            workload.phases[0] = PhaseSpec::healthy(Duration::from_secs(30));
-            workload.phases.retain(|it| !it.is_settle());
-            workload.checks.retain(|it| ![Check::Durable, Check::Convergent].contains(it));
+            let mut plan =
+                harness::without_settle(plan(data_type, fault, &format!("keys: 1\n{more}")));
+            plan.workload.phases[0] = PhaseSpec::healthy(Duration::from_secs(30));
             let data = run(&plan, native, Nothing).await;
             let case = format!("{data_type:?}, {fault:?}, {more}: {:?}", data.outcome);
             assert_eq!(data.outcome.status, Status::Pass, "{case}");

@@ -279,6 +279,20 @@ async fn a_kill_without_final_reads_has_a_caveat() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_lost_register_is_unknown_until_final_reads_confirm_it() {
+    for name in ["log", "names", "stock"] {
+        let settled = harness::plan(DataType::find(name).unwrap(), Fault::Kill, "");
+        let unsettled = harness::without_settle(settled.clone());
+        let run = async |plan, sabotage| harness::run(plan, &REGISTER, sabotage).await.outcome;
+        assert_eq!(run(&unsettled, Sabotage::Nothing).await.status, Status::Pass, "{name}");
+        let outcome = run(&unsettled, Sabotage::LosesEverything).await;
+        assert_eq!(outcome.status, Status::Unknown, "{name}: {outcome:?}");
+        assert!(outcome.next_step().unwrap().contains("`settle: 10s`"), "{name}: {outcome:?}");
+        assert_eq!(run(&settled, Sabotage::LosesEverything).await.status, Status::Fail, "{name}");
+    }
+}
+
 #[test]
 fn a_full_disk_is_no_error_of_the_harness() {
     let outcome = Outcome::without_history(Ending::LOW_DISK);
