@@ -10,8 +10,10 @@ use super::measure::{Answer, Measured};
 use crate::analysis::RunData;
 use crate::analysis::unknown::Cause;
 use crate::faults::FaultRecord;
+use crate::faults::admin::{ADMIN, OPERATION, TRANSFER_LEADER};
 use crate::spec::expect::Amount;
 use crate::store::LeaderSample;
+use crate::support::text;
 
 /// The longest time from a response to the next request: twice the sampler's longest pause.
 const LONGEST_GAP: Duration = Duration::from_millis(500);
@@ -137,6 +139,11 @@ fn count(
             Cause::UnclearElection.doubt("the leader of another shard may have taken one over"),
         );
     }
+    let transfers = faults.iter().filter(|it| is_transfer(it)).count();
+    if transfers > elected.len() {
+        let transfers = text::count(transfers, "leader transfer", "leader transfers");
+        doubts.push(Cause::UnclearElection.doubt(format!("the run verified {transfers}")));
+    }
     let place = match elected.len() {
         0 if is_sharded => "no shard got a new leader".into(),
         0 => format!("only {} led", first.leader.as_deref().unwrap_or_default()),
@@ -144,6 +151,12 @@ fn count(
         count => format!("{} and {} more", elected[..SHOWN].join(", "), count - SHOWN),
     };
     Ok(Measured { amount: Amount::count(elected.len()), place, open: doubts.into_iter().next() })
+}
+
+fn is_transfer(fault: &FaultRecord) -> bool {
+    fault.fault == ADMIN.name
+        && fault.options.text(OPERATION).as_deref() == Some(TRANSFER_LEADER)
+        && fault.unverified().is_none()
 }
 
 /// Whether the incumbent keeps its claim beyond that of the rival, with which `samples` begin.
@@ -241,6 +254,18 @@ mod tests {
             );
         }
         assert!(count(&[], &[], (Time(0), Time(1)), false).is_err());
+    }
+
+    #[test]
+    fn a_transfer_that_the_samples_miss_leaves_the_count_open() {
+        for (operation, times, is_open) in
+            [(TRANSFER_LEADER, 1, false), (TRANSFER_LEADER, 3, true), ("snapshot", 3, false)]
+        {
+            let mut fault = FaultRecord { fault: ADMIN.name.into(), ..cost::tests::slow(0, 5) };
+            fault.options.set(OPERATION, operation.into());
+            let (count, open) = counted(&["LLL-----", "---LLLLL"], &vec![fault; times]);
+            assert_eq!((count, open.is_some()), (1, is_open), "{times} × {operation}: {open:?}");
+        }
     }
 
     #[test]
