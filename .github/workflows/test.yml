@@ -32,7 +32,7 @@ jobs:
       - uses: ./.github/actions/prepare-tests
       - run: make test
 
-compatibility:
+  compatibility:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
