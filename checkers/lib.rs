@@ -103,6 +103,9 @@ mod summary;
 #[cfg(test)]
 mod synthetic;
 pub mod text;
+#[cfg(test)]
+#[path = "../tests/shared/tier.rs"]
+mod tier;
 pub mod transactions;
 mod two_states;
 pub mod unique_ids;

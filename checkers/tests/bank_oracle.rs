@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::objects_support::*;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::bank::BANK;
@@ -127,7 +128,7 @@ fn keeps_the_rules(operations: &[Operation]) -> bool {
 fn a_bank_keeps_its_rules() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let (mut split, mut sizes) = (Split::default(), [0; 4]);
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = operations(&mut random);
         let truth = keeps_the_rules(&operations);
         split.count(truth);
@@ -141,5 +142,5 @@ fn a_bank_keeps_its_rules() {
         }
     }
     split.assert_balanced("bank");
-    assert!(sizes[1] > 1000 && sizes[2] > 1000, "{sizes:?}");
+    assert!(sizes[1] > tier::scaled(1000) && sizes[2] > tier::scaled(1000), "{sizes:?}");
 }

@@ -1,6 +1,7 @@
 //! The counter check against every order, and against its definition, on random histories.
 
 use crate::objects_support::*;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::counter::COUNTER;
@@ -138,7 +139,7 @@ fn equal_deltas_agree_with_every_order() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut split = Split::default();
     let mut sizes = [0; 9];
-    for case in 0..120_000 {
+    for case in 0..tier::scaled(120_000) {
         let deltas = [[1], [2], [-1], [-3]][random.random_range(0..4)];
         let operations = operations(&mut random, &deltas);
         let truth = is_linearizable(&operations);
@@ -158,7 +159,12 @@ fn equal_deltas_agree_with_every_order() {
         }
     }
     split.assert_balanced("equal deltas");
-    assert!(sizes[1] > 100 && sizes[2] > 1000 && sizes[3] > 100, "{sizes:?}");
+    assert!(
+        sizes[1] > tier::scaled(100)
+            && sizes[2] > tier::scaled(1000)
+            && sizes[3] > tier::scaled(100),
+        "{sizes:?}"
+    );
 }
 
 #[test]
@@ -166,7 +172,7 @@ fn other_deltas_agree_with_the_definition() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut split = Split::default();
     let mut missed = 0;
-    for case in 0..120_000 {
+    for case in 0..tier::scaled(120_000) {
         let deltas: &[i64] = [&[1, 3][..], &[1, -1], &[5, -2, 7], &[2, 4], &[-1, -4], &[6, 10, 15]]
             [random.random_range(0..6)];
         let operations = operations(&mut random, deltas);

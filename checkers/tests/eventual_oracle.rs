@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::objects_support::*;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::counter::EVENTUAL_COUNTER;
@@ -85,7 +86,7 @@ fn is_torn(operations: &[Operation]) -> bool {
 fn comments_agree_with_every_pair_of_writes() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut found = Split::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = growing_set(&mut random, "write");
         let truth = !is_torn(&operations);
         let validity = check(&COMMENTS, &operations);
@@ -118,7 +119,7 @@ fn final_reads(operations: &[Operation]) -> Vec<(&Operation, Job)> {
 fn an_eventual_set_agrees_with_its_definition() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut found = Split::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = growing_set(&mut random, "broadcast");
         let [_, writes] = split(&operations);
         let is_lost = final_reads(&operations).iter().any(|(o, read)| {
@@ -137,7 +138,7 @@ fn an_eventual_set_agrees_with_its_definition() {
 fn an_eventual_counter_agrees_with_every_sum() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let mut found = Split::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let mut state = 0;
         let mut operations = Vec::new();
         for (index, slot) in slots(&mut random, 8, None).iter().enumerate() {
@@ -170,7 +171,7 @@ fn an_eventual_counter_agrees_with_every_sum() {
 fn many_growing_keys_agree_with_every_order() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 3);
     let mut found = Split::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let mut state = [0_i64; 3];
         let lies = random.random_bool(0.6);
         let mut operations = Vec::new();

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use crate::ladder_support::compare::{GUARANTEES, ORDERS, compare_many, truth};
 use crate::ladder_support::generate::{self, Shape};
 use crate::ladder_support::show;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::ladder::Model;
@@ -14,7 +15,7 @@ const SEED: u64 = 0x1add_e402;
 
 #[test]
 fn session_guarantees_agree_with_their_definitions() {
-    compare_many(&GUARANTEES, 100_000, SEED + 2, |random| {
+    compare_many(&GUARANTEES, tier::scaled(100_000), SEED + 2, |random| {
         let shape = Shape::small(random, 8, false);
         let keys = if random.random_ratio(9, 10) { 1 } else { 2 };
         Shape {
@@ -31,7 +32,7 @@ fn session_guarantees_agree_with_their_definitions() {
 
 #[test]
 fn session_guarantees_of_transactions_agree_with_their_definitions() {
-    compare_many(&GUARANTEES, 30_000, SEED + 3, |random| {
+    compare_many(&GUARANTEES, tier::scaled(30_000), SEED + 3, |random| {
         let shape = Shape::small(random, 8, true);
         let keys = if random.random_ratio(4, 5) { 1 } else { 2 };
         Shape { operations: 8, roles: true, noise: 90, sessions: 2, keys, ..shape }
@@ -83,7 +84,7 @@ fn the_definitions_imply_each_other_as_claimed_and_no_more() {
     let models: Vec<Model> = ORDERS.into_iter().chain(GUARANTEES).collect();
     let mut told_apart = BTreeMap::new();
     let by_hand = RARE.map(|lines| notation::history(lines).operations);
-    let by_chance = (0..60_000).map(|case| {
+    let by_chance = (0..tier::scaled(60_000)).map(|case| {
         let shape = Shape::small(&mut random, 8, false);
         let (roles, keys) = (case % 2 == 0, 1 + case % 4 / 2);
         let shape = Shape { roles, keys, unanswered: 0, operations: 8, ..shape };
@@ -102,6 +103,10 @@ fn the_definitions_imply_each_other_as_claimed_and_no_more() {
                 *count += 1;
             }
         }
+    }
+    // A sample lacks the rarest separating histories.
+    if !tier::has_all_seeds() {
+        return;
     }
     let mut missing = Vec::new();
     for (one, model) in models.iter().enumerate() {

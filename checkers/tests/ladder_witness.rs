@@ -7,6 +7,7 @@ use crate::ladder_support::brute_force::{satisfies, written_and_found};
 use crate::ladder_support::compare::{GUARANTEES, ORDERS, ask, truth};
 use crate::ladder_support::generate::{self, Shape};
 use crate::ladder_support::{history, show};
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::{Relation, Validity, Witness};
@@ -106,7 +107,7 @@ fn assert_smallest(model: Model, all: &[Operation], witness: &Witness) {
 fn every_witness_is_a_smallest_proof() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut sizes: BTreeMap<Model, [usize; 9]> = BTreeMap::new();
-    for case in 0..12_000 {
+    for case in 0..tier::scaled(12_000) {
         let shape = Shape::small(&mut random, 8, case % 4 == 0);
         let shape = Shape { roles: case % 2 == 0, keys: 1 + case / 2 % 2, ..shape };
         let operations = with_session_numbers(&generate::history(&mut random, shape));
@@ -122,7 +123,7 @@ fn every_witness_is_a_smallest_proof() {
         }
     }
     println!("witnesses by size: {sizes:#?}");
-    assert!(sizes[&Model::Sequential][2..=4].iter().all(|count| *count > 20));
+    assert!(sizes[&Model::Sequential][2..=4].iter().all(|count| *count > tier::scaled(20)));
 }
 
 /// What the ladder says of a model, and of those that are weaker.
@@ -145,7 +146,7 @@ fn assert_coherent(ladder: &Ladder, operations: &[Operation]) {
 fn the_ladder_agrees_with_the_oracle_and_with_itself() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut standings: BTreeMap<Model, [usize; 4]> = BTreeMap::new();
-    for case in 0..15_000 {
+    for case in 0..tier::scaled(15_000) {
         let shape = Shape::small(&mut random, 8, false);
         let shape = Shape { roles: case % 2 == 0, ..shape };
         let operations = generate::history(&mut random, shape);
@@ -166,14 +167,18 @@ fn the_ladder_agrees_with_the_oracle_and_with_itself() {
         }
     }
     println!("refuted, not refuted, unknown, not exercised: {standings:#?}");
-    assert!(standings.values().all(|counts| counts[0] > 4 && counts[1] > 100));
+    assert!(
+        standings
+            .values()
+            .all(|counts| counts[0] >= tier::scaled(5) && counts[1] > tier::scaled(100))
+    );
 }
 
 #[test]
 fn repeated_values_never_give_a_wrong_answer() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let mut ranks = [0; 3];
-    for _ in 0..20_000 {
+    for _ in 0..tier::scaled(20_000) {
         let shape = Shape::small(&mut random, 7, false);
         let mut operations = generate::history(&mut random, shape);
         for operation in &mut operations {
@@ -196,7 +201,7 @@ fn repeated_values_never_give_a_wrong_answer() {
         }
     }
     println!("valid, unknown, invalid: {ranks:?}");
-    assert!(ranks.iter().all(|count| *count > 500), "{ranks:?}");
+    assert!(ranks.iter().all(|count| *count > tier::scaled(500)), "{ranks:?}");
 }
 
 fn repeated(value: &Value) -> Value {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::objects_support::*;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
@@ -139,17 +140,22 @@ fn compare(with_tokens: bool, seed: u64, cases: usize) {
     }
     split.assert_balanced("locks");
     println!("witnesses by size: {sizes:?}");
-    assert!(sizes[1] > 100 && sizes[2] > 1000 && sizes[3] > 100, "{sizes:?}");
+    assert!(
+        sizes[1] > tier::scaled(100)
+            && sizes[2] > tier::scaled(1000)
+            && sizes[3] > tier::scaled(100),
+        "{sizes:?}"
+    );
 }
 
 #[test]
 fn locks_agree_with_every_order() {
-    compare(false, SEED, 100_000);
+    compare(false, SEED, tier::scaled(100_000));
 }
 
 #[test]
 fn fencing_tokens_agree_with_every_order() {
-    compare(true, SEED + 1, 60_000);
+    compare(true, SEED + 1, tier::scaled(60_000));
 }
 
 /// Whether acquires and releases can alternate if only the operations with these indices surely
@@ -171,7 +177,7 @@ fn mutexes_agree_with_every_order() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 3);
     let mut split = Split::default();
     let mut sizes = [0; 9];
-    for case in 0..60_000 {
+    for case in 0..tier::scaled(60_000) {
         let operations = operations(&mut random, false);
         let all: Vec<u64> = operations.iter().map(|operation| operation.index).collect();
         let truth = alternates(&operations, &all);
@@ -195,7 +201,12 @@ fn mutexes_agree_with_every_order() {
     }
     split.assert_balanced("mutexes");
     println!("witnesses by size: {sizes:?}");
-    assert!(sizes[1] > 100 && sizes[2] > 1000 && sizes[3] > 100, "{sizes:?}");
+    assert!(
+        sizes[1] > tier::scaled(100)
+            && sizes[2] > tier::scaled(1000)
+            && sizes[3] > tier::scaled(100),
+        "{sizes:?}"
+    );
 }
 
 #[test]

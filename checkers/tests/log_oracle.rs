@@ -1,6 +1,7 @@
 //! Logs against their definition, with every pair of messages tried, on random histories.
 
 use crate::objects_support::*;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
@@ -161,7 +162,7 @@ fn is_right(operations: &[Operation]) -> bool {
 fn logs_agree_with_every_pair_of_messages() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut split = Split::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = operations(&mut random);
         let truth = is_right(&operations);
         let validity = check(&LOG, &operations);

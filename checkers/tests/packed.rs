@@ -11,6 +11,7 @@ use splitbrain_checkers::register::{self, CAS_REGISTER};
 use splitbrain_checkers::transactions::{self, Analyser, LIST_APPEND, Level, Workload};
 use splitbrain_checkers::{keys, notation};
 
+use crate::tier;
 use crate::transactions_blind::as_text;
 use crate::transactions_support::generate;
 use crate::transactions_support::stores::{self, Shape, Store};
@@ -45,13 +46,13 @@ fn transactions_have_the_same_findings() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     for workload in [Workload::ListAppend, Workload::RwRegister] {
         let mut counts = [0; 2];
-        for _ in 0..1_500 {
+        for _ in 0..tier::scaled(1_500) {
             let history = generate::history(&mut random, workload, 6);
             if let Some((history, packed)) = both(&history, &LIST_APPEND) {
                 counts[usize::from(compare(&history, &packed, workload) > 0)] += 1;
             }
         }
-        assert!(counts.iter().all(|count| *count > 150), "{workload:?}: {counts:?}");
+        assert!(counts.iter().all(|count| *count > tier::scaled(150)), "{workload:?}: {counts:?}");
     }
 }
 
@@ -87,7 +88,7 @@ fn malformed_transactions_have_the_same_reasons() {
 fn registers_have_the_same_findings() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut counts = [0; 3];
-    for round in 0..10_000 {
+    for round in 0..tier::scaled(10_000) {
         let mut operations = crate::support::generate::chaos(&mut random, 12, round % 2 == 0);
         for (process, operation) in (0..).zip(&mut operations) {
             operation.process = process;
@@ -102,5 +103,5 @@ fn registers_have_the_same_findings() {
         assert_eq!(finding, CAS_REGISTER.run(&history, &options));
         counts[usize::from(finding.validity.rank())] += 1;
     }
-    assert!(counts[0] > 500 && counts[2] > 500, "{counts:?}");
+    assert!(counts[0] > tier::scaled(500) && counts[2] > tier::scaled(500), "{counts:?}");
 }

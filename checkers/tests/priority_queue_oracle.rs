@@ -3,6 +3,7 @@
 
 use crate::containers::generate::{self, Shape};
 use crate::containers::{Kind, compare, run};
+use crate::tier;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Value;
@@ -10,14 +11,14 @@ use splitbrain_checkers::priority_queue::check_key;
 
 #[test]
 fn agrees_with_every_order() {
-    let split = compare::small(check_key, Kind::Priority, 120_000, 0x5eed_2001);
+    let split = compare::small(check_key, Kind::Priority, tier::scaled(120_000), 0x5eed_2001);
     assert!(split.is_balanced(), "{split:?}");
     assert_eq!(split.unknown, 0);
 }
 
 #[test]
 fn agrees_with_every_order_on_longer_histories_that_were_changed() {
-    let split = compare::changed(check_key, Kind::Priority, 3_000, 0x5eed_2002);
+    let split = compare::changed(check_key, Kind::Priority, tier::scaled(3_000), 0x5eed_2002);
     assert!(split.is_balanced(), "{split:?}");
     assert!(split.unknown < 30, "{split:?}");
 }
@@ -25,9 +26,13 @@ fn agrees_with_every_order_on_longer_histories_that_were_changed() {
 /// Four values that all came and went, with intervals that overlap in every way.
 #[test]
 fn agrees_with_every_order_on_four_values() {
-    let (split, sizes) = compare::pairs(check_key, Kind::Priority, 40_000, 0x5eed_3001);
+    let (split, sizes) =
+        compare::pairs(check_key, Kind::Priority, tier::scaled(40_000), 0x5eed_3001);
     assert!(split.is_balanced(), "{split:?}");
-    assert!(sizes[3] > 1000 && sizes[4..=6].iter().sum::<usize>() > 100, "{sizes:?}");
+    assert!(
+        sizes[3] > tier::scaled(1000) && sizes[4..=6].iter().sum::<usize>() > tier::scaled(100),
+        "{sizes:?}"
+    );
     assert_eq!(split.unknown, 0);
 }
 
@@ -44,8 +49,11 @@ fn long_valid_histories_pass() {
 
 #[test]
 fn every_witness_is_a_smallest_proof() {
-    let sizes = compare::witnesses(check_key, Kind::Priority, 30_000, 0x5eed_2005);
-    assert!(sizes[1..=3].iter().all(|size| *size > 200) && sizes[4] > 10, "{sizes:?}");
+    let sizes = compare::witnesses(check_key, Kind::Priority, tier::scaled(30_000), 0x5eed_2005);
+    assert!(
+        sizes[1..=3].iter().all(|size| *size > tier::scaled(200)) && sizes[4] > tier::scaled(10),
+        "{sizes:?}"
+    );
 }
 
 /// One wrong answer in a long valid history is found, and proven with few operations.

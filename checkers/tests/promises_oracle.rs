@@ -2,6 +2,7 @@
 //! random histories.
 
 use crate::objects_support::*;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
@@ -24,7 +25,7 @@ fn unique_ids_agree_with_every_pair() {
     let mut split = Split::default();
     let is_unique =
         |operations: &[Operation]| no_pair(operations, &|one, other| one.output == other.output);
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let ids = random.random_range(3..60);
         let operations: Vec<Operation> = slots(&mut random, 8, None)
             .iter()
@@ -83,7 +84,7 @@ fn reads_fork(one: &Operation, other: &Operation) -> bool {
 fn long_forks_agree_with_every_pair() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut split = Split::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let mut written = [false; 6];
         let micro = |f: &str, key: usize, value: Value| {
             Value::list([Value::from(f), Value::Int(key as i64), value])
@@ -182,7 +183,7 @@ fn goes_back(one: &Operation, other: &Operation) -> bool {
 fn monotonic_reads_agree_with_every_order() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let (mut split, mut of_processes) = (Split::default(), Split::default());
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = growing(&mut random);
         let truth = can_grow(&operations);
         let validity = check(&MONOTONIC, &operations);

@@ -3,6 +3,7 @@
 
 use crate::containers::generate::{self, Shape};
 use crate::containers::{Kind, compare, run};
+use crate::tier;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
@@ -11,7 +12,7 @@ use splitbrain_checkers::queue::{check_key, total};
 
 #[test]
 fn agrees_with_every_order() {
-    let split = compare::small(check_key, Kind::Queue, 120_000, 0x5eed_1001);
+    let split = compare::small(check_key, Kind::Queue, tier::scaled(120_000), 0x5eed_1001);
     assert!(split.is_balanced(), "{split:?}");
     assert_eq!(split.unknown, 0);
 }
@@ -26,9 +27,9 @@ fn agrees_with_every_order_on_longer_histories_that_were_changed() {
 /// Four values that all came and went, with intervals that overlap in every way.
 #[test]
 fn agrees_with_every_order_on_four_values() {
-    let (split, sizes) = compare::pairs(check_key, Kind::Queue, 40_000, 0x5eed_3001);
+    let (split, sizes) = compare::pairs(check_key, Kind::Queue, tier::scaled(40_000), 0x5eed_3001);
     assert!(split.is_balanced(), "{split:?}");
-    assert!(sizes[4] > 1000, "{sizes:?}");
+    assert!(sizes[4] > tier::scaled(1000), "{sizes:?}");
     assert_eq!(split.unknown, 0);
 }
 
@@ -41,8 +42,8 @@ fn long_valid_histories_pass() {
 
 #[test]
 fn every_witness_is_a_smallest_proof() {
-    let sizes = compare::witnesses(check_key, Kind::Queue, 30_000, 0x5eed_1004);
-    assert!(sizes[1..=4].iter().all(|size| *size > 200), "{sizes:?}");
+    let sizes = compare::witnesses(check_key, Kind::Queue, tier::scaled(30_000), 0x5eed_1004);
+    assert!(sizes[1..=4].iter().all(|size| *size > tier::scaled(200)), "{sizes:?}");
 }
 
 /// One wrong answer in a long valid history is found, and proven with few operations.

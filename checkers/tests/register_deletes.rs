@@ -9,6 +9,7 @@ use splitbrain_checkers::{notation, register, registry};
 
 use crate::support::brute_force::is_linearizable;
 use crate::support::generate;
+use crate::tier;
 
 /// A correct history, except that some reads return nil. No cas expects nil.
 fn history(random: &mut ChaCha8Rng, count: u64, initial: &Value, wrong: f64) -> Vec<Operation> {
@@ -56,12 +57,14 @@ fn compare(cases: usize, length: u64, wrong: f64, truth: fn(&[Operation], Value)
 
 #[test]
 fn short_histories_are_decided_without_a_search_as_by_every_order() {
-    compare(100_000, 9, 0.6, |operations, initial| is_linearizable(operations, &initial));
+    compare(tier::scaled(100_000), 9, 0.6, |operations, initial| {
+        is_linearizable(operations, &initial)
+    });
 }
 
 #[test]
 fn long_histories_are_decided_without_a_search_as_by_the_search() {
-    compare(10_000, 60, 0.2, |operations, initial| {
+    compare(tier::scaled(10_000), 60, 0.2, |operations, initial| {
         let options = Options { initial, ..Options::default() };
         register::repeated::check(operations, &options).is_valid()
     });
@@ -70,7 +73,7 @@ fn long_histories_are_decided_without_a_search_as_by_the_search() {
 #[test]
 fn every_model_takes_a_delete_as_a_write_of_nil() {
     let random = &mut ChaCha8Rng::seed_from_u64(1);
-    for case in 0..1_000 {
+    for case in 0..tier::scaled(1_000) {
         let mut writes = generate::chaos(random, 8, true);
         writes.sort_by_key(|operation| operation.invoke);
         let mut deletes = writes.clone();
@@ -103,7 +106,7 @@ fn a_delete_with_a_value_is_unknown() {
 #[test]
 fn a_cache_may_miss_but_returns_no_old_value() {
     let (random, mut violations) = (&mut ChaCha8Rng::seed_from_u64(1), 0);
-    for case in 0..20_000 {
+    for case in 0..tier::scaled(20_000) {
         let mut operations = history(random, 8, &Value::Nil, 0.3);
         let is_hit = |it: &Operation| it.f == Function::Read && it.output != Value::Nil;
         if let Some(read) = operations.iter_mut().rfind(|it| is_hit(it) && case % 2 == 1) {
@@ -116,7 +119,7 @@ fn a_cache_may_miss_but_returns_no_old_value() {
         assert!(finding.validity.is_invalid() != holds && (holds || case % 2 == 1), "case {case}");
         violations += usize::from(!holds);
     }
-    assert!(violations > 1_000);
+    assert!(violations > tier::scaled(1_000));
     let only_misses = notation::history("0 write@x 1 0..10\n0 read@x -> nil 20..30");
     assert_eq!(register::CACHE.run(&only_misses, &Options::default()).validity.rank(), 1);
 }

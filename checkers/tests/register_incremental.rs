@@ -3,6 +3,7 @@
 
 use crate::support::events::{self, Stream};
 use crate::support::generate::{self, Shape};
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
@@ -48,7 +49,7 @@ fn agree_after_every_event(operations: &[Operation], case: usize, answers: &mut 
 fn it_agrees_with_the_whole_check_after_every_event() {
     let mut random = ChaCha8Rng::seed_from_u64(31);
     let mut answers = Answers::default();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = generate::chaos(&mut random, 8, true);
         agree_after_every_event(&operations, case, &mut answers);
     }
@@ -62,7 +63,7 @@ fn it_agrees_with_the_whole_check_after_every_event() {
 fn where_it_decides_repeated_values_it_agrees_too() {
     let mut random = ChaCha8Rng::seed_from_u64(32);
     let mut answers = Answers::default();
-    for case in 0..40_000 {
+    for case in 0..tier::scaled(40_000) {
         let operations = generate::chaos(&mut random, 8, false);
         agree_after_every_event(&operations, case, &mut answers);
     }

@@ -10,6 +10,7 @@ use splitbrain_checkers::{notation, register};
 
 use crate::support::brute_force::is_linearizable_with;
 use crate::support::generate;
+use crate::tier;
 
 /// Every failure is a mismatch. The check gets no budget for a search.
 fn check(mut operations: Vec<Operation>) -> Finding {
@@ -67,7 +68,7 @@ impl Store {
 fn each_mismatch_is_decided_as_by_every_order() {
     let random = &mut ChaCha8Rng::seed_from_u64(1);
     let mut invalid = 0;
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let store = Store { wrong: 0.6, reach: random.random_range(1..8), repeats: case % 4 == 0 };
         let operations = store.history(random, 11);
         let is_wrong = |it: &&Operation| {
@@ -79,14 +80,17 @@ fn each_mismatch_is_decided_as_by_every_order() {
         assert!(is_right, "case {case}: {found} instead of {expected} in {operations:#?}");
         invalid += usize::from(found > 0);
     }
-    assert!((20_000..80_000).contains(&invalid), "{invalid} are invalid");
+    assert!(
+        (tier::scaled(20_000)..tier::scaled(80_000)).contains(&invalid),
+        "{invalid} are invalid"
+    );
 }
 
 #[test]
 fn the_option_decides_all_mismatches_together_as_by_every_order() {
     let random = &mut ChaCha8Rng::seed_from_u64(2);
     let options = Options { observe_failed_cas: true, ..Options::default() };
-    for case in 0..30_000 {
+    for case in 0..tier::scaled(30_000) {
         let store = Store { wrong: 0.6, reach: 4, repeats: case % 4 == 0 };
         let mut operations = store.history(random, 10);
         operations.iter_mut().for_each(|it| it.error = Some(MISMATCH.into()));

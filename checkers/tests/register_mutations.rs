@@ -2,6 +2,7 @@
 //! general search.
 
 use crate::support::generate::{self, Shape};
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
@@ -60,7 +61,7 @@ fn register_check_and_search_agree_on_changed_histories() {
     let (mut valid, mut invalid, mut undecided) = (0, 0, 0);
     let options =
         Options { limits: Limits { steps: 200_000, ..Limits::default() }, ..Options::default() };
-    for case in 0..4_000 {
+    for case in 0..tier::scaled(4_000) {
         let mut operations = generate::valid(&mut random, SHAPE);
         for _ in 0..random.random_range(1..=3) {
             mutate(&mut random, &mut operations);
@@ -78,7 +79,7 @@ fn register_check_and_search_agree_on_changed_histories() {
     }
     println!("{valid} valid, {invalid} invalid, {undecided} not decided by the search");
     assert!(valid.min(invalid) * 5 > valid + invalid);
-    assert!(undecided < 400, "{undecided}");
+    assert!(undecided < tier::scaled(400), "{undecided}");
 }
 
 #[test]

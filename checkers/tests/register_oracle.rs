@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::support::brute_force::is_linearizable;
 use crate::support::generate;
+use crate::tier;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
@@ -61,7 +62,7 @@ fn assert_agrees(answer: &Validity, operations: &[Operation], case: usize) -> bo
 fn register_agrees_with_every_order_on_unique_values() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut split = Split::default();
-    for case in 0..150_000 {
+    for case in 0..tier::scaled(150_000) {
         let operations = generate::chaos(&mut random, 8, true);
         split.count(assert_agrees(&register::check(&operations), &operations, case));
     }
@@ -73,7 +74,7 @@ fn register_agrees_with_every_order_on_unique_values() {
 fn register_and_search_agree_with_every_order_on_repeated_values() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut split = Split::default();
-    for case in 0..60_000 {
+    for case in 0..tier::scaled(60_000) {
         let operations = generate::chaos(&mut random, 8, false);
         split.count(assert_agrees(&register::check(&operations), &operations, case));
         assert_agrees(&search::check(&operations, &Options::default()), &operations, case);
@@ -191,7 +192,7 @@ fn assert_smallest(all: &[Operation], witness: &Witness, repeats: bool, case: us
 fn every_witness_is_a_smallest_proof() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let mut sizes = [0; 9];
-    for case in 0..60_000 {
+    for case in 0..tier::scaled(60_000) {
         let operations = generate::chaos(&mut random, 8, true);
         if operations.iter().any(|operation| written(operation) == Some(&Value::Nil)) {
             continue;
@@ -202,14 +203,19 @@ fn every_witness_is_a_smallest_proof() {
         }
     }
     println!("witnesses of the register check by size: {sizes:?}");
-    assert!(sizes[2] > 1000 && sizes[3] > 300 && sizes[4] > 30, "{sizes:?}");
+    assert!(
+        sizes[2] > tier::scaled(1000)
+            && sizes[3] > tier::scaled(300)
+            && sizes[4] > tier::scaled(30),
+        "{sizes:?}"
+    );
 }
 
 #[test]
 fn every_witness_of_the_search_is_a_smallest_proof() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 3);
     let mut sizes = [0; 9];
-    for case in 0..20_000 {
+    for case in 0..tier::scaled(20_000) {
         let operations = generate::chaos(&mut random, 8, false);
         if let Validity::Invalid { witness } = search::check(&operations, &Options::default()) {
             assert_smallest(&operations, &witness, true, case);
@@ -217,5 +223,10 @@ fn every_witness_of_the_search_is_a_smallest_proof() {
         }
     }
     println!("witnesses of the search by size: {sizes:?}");
-    assert!(sizes[2] > 1000 && sizes[3] > 200 && sizes[4] > 30, "{sizes:?}");
+    assert!(
+        sizes[2] > tier::scaled(1000)
+            && sizes[3] > tier::scaled(200)
+            && sizes[4] > tier::scaled(30),
+        "{sizes:?}"
+    );
 }

@@ -3,6 +3,7 @@
 
 use crate::support::brute_force::is_linearizable;
 use crate::support::generate::operation;
+use crate::tier;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use splitbrain_checkers::finding::Validity;
@@ -44,7 +45,8 @@ fn register_agrees_with_every_order() {
         prop_oneof![6 => Just(0u8), 2 => Just(1), 1 => Just(2)],
     );
     let rows = prop::collection::vec(row, 1..7);
-    let config = Config { cases: 20_000, failure_persistence: None, ..Config::default() };
+    let config =
+        Config { cases: tier::scaled(20_000), failure_persistence: None, ..Config::default() };
     let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let mut runner = TestRunner::new_with_rng(config, rng);
     let outcome = runner.run(&rows, |rows| {

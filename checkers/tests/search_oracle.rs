@@ -7,6 +7,7 @@ use crate::search_support::generate::{self, Shape};
 use crate::search_support::objects::Object;
 use crate::search_support::oracle::is_linearizable;
 use crate::search_support::show;
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
@@ -47,7 +48,7 @@ fn every_model_agrees_with_every_order() {
     for object in Object::ALL {
         let initial = generate::initial(object);
         let options = Options { initial: initial.clone(), ..Options::default() };
-        for _ in 0..CASES_EACH {
+        for _ in 0..tier::scaled(CASES_EACH) {
             let operations = small(&mut random, object);
             let truth = is_linearizable(object, &operations, &initial);
             assert_agrees(
@@ -61,7 +62,10 @@ fn every_model_agrees_with_every_order() {
     }
     println!("invalid, valid: {answers:?}");
     for (object, [invalid, valid]) in answers {
-        assert!(invalid.min(valid) * 10 >= CASES_EACH, "{object:?}: {invalid} and {valid}");
+        assert!(
+            invalid.min(valid) * 10 >= tier::scaled(CASES_EACH),
+            "{object:?}: {invalid} and {valid}"
+        );
     }
 }
 
@@ -71,14 +75,14 @@ fn parts_together_agree_with_parts_apart() {
     for object in [Object::MultiRegister, Object::Set, Object::AppendString, Object::UniqueIds] {
         let options = Options { initial: generate::initial(object), ..Options::default() };
         let mut answers = [0; 2];
-        for _ in 0..3_000 {
+        for _ in 0..tier::scaled(3_000) {
             let operations = small(&mut random, object);
             let apart = object.explore(&operations, &options).validity.is_valid();
             let together = object.explore_unsplit(&operations, &options).validity;
             assert_agrees(object, &together, apart, &operations);
             answers[usize::from(apart)] += 1;
         }
-        assert!(answers[0].min(answers[1]) > 200, "{object:?}: {answers:?}");
+        assert!(answers[0].min(answers[1]) > tier::scaled(200), "{object:?}: {answers:?}");
     }
 }
 
@@ -129,7 +133,7 @@ fn every_witness_is_a_smallest_proof() {
     for object in Object::ALL {
         let options = Options { initial: generate::initial(object), ..Options::default() };
         let mut sizes = [0; 9];
-        for _ in 0..1_500 {
+        for _ in 0..tier::scaled(1_500) {
             let mut operations = small(&mut random, object);
             operations.truncate(6);
             if let Validity::Invalid { witness } = object.explore(&operations, &options).validity {
@@ -138,6 +142,6 @@ fn every_witness_is_a_smallest_proof() {
             }
         }
         println!("{object:?}: witnesses by size: {sizes:?}");
-        assert!(sizes.iter().sum::<usize>() > 50, "{object:?}: {sizes:?}");
+        assert!(sizes.iter().sum::<usize>() > tier::scaled(50), "{object:?}: {sizes:?}");
     }
 }

@@ -6,6 +6,7 @@ mod answers;
 use std::collections::BTreeSet;
 
 use crate::objects_support::*;
+use crate::tier;
 use answers::*;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -21,7 +22,7 @@ fn a_set_that_grows_agrees_with_every_order() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let mut split = Split::default();
     let mut sizes = [0; 9];
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = operations(&mut random, GROWING);
         let truth = is_linearizable(&operations);
         let validity = check(&LINEARIZABLE_SET, &operations);
@@ -35,7 +36,12 @@ fn a_set_that_grows_agrees_with_every_order() {
         }
     }
     split.assert_balanced("a set that grows");
-    assert!(sizes[1] > 100 && sizes[2] > 1000 && sizes[3] > 100, "{sizes:?}");
+    assert!(
+        sizes[1] > tier::scaled(100)
+            && sizes[2] > tier::scaled(1000)
+            && sizes[3] > tier::scaled(100),
+        "{sizes:?}"
+    );
 }
 
 /// Other adds and removals may have been done at any time, other reads are left out.
@@ -55,7 +61,7 @@ fn with_others_forgotten(operations: &[Operation], kept: &[u64]) -> Vec<Operatio
 fn elements_that_are_removed_agree_with_every_order() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut split = Split::default();
-    for case in 0..60_000 {
+    for case in 0..tier::scaled(60_000) {
         let operations = operations(&mut random, ONE_BY_ONE);
         let truth = is_linearizable(&operations);
         let validity = check(&LINEARIZABLE_SET, &operations);
@@ -145,7 +151,7 @@ fn fates(operations: &[Operation]) -> ([BTreeSet<i64>; 3], bool) {
 fn what_became_of_each_element_agrees_with_its_definition() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let (mut split, mut resurrections, mut stale) = (Split::default(), 0, 0);
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let mix = match case % 3 {
             0 => Mix { elements: FULL.elements, ..SIMPLE },
             1 => FULL,
@@ -182,7 +188,10 @@ fn what_became_of_each_element_agrees_with_its_definition() {
         }
     }
     split.assert_balanced("what became of each element");
-    assert!(resurrections > 50 && stale > 500, "{resurrections} {stale}");
+    assert!(
+        resurrections > tier::scaled(50) && stale > tier::scaled(500),
+        "{resurrections} {stale}"
+    );
 }
 
 /// The definition of `set`: whether it is refuted, and whether it was exercised.
@@ -218,7 +227,7 @@ fn is_lost_or_unexpected(operations: &[Operation]) -> (bool, bool) {
 fn the_final_read_agrees_with_its_definition() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 3);
     let (mut split, mut exercised) = (Split::default(), 0);
-    for case in 0..60_000 {
+    for case in 0..tier::scaled(60_000) {
         let mut operations = operations(&mut random, SIMPLE);
         operations.sort_by_key(|operation| (operation.invoke, operation.index));
         let (refuted, is_exercised) = is_lost_or_unexpected(&operations);
@@ -239,7 +248,7 @@ fn the_final_read_agrees_with_its_definition() {
         }
     }
     split.assert_balanced("the final read");
-    assert!(exercised > 3_000, "{exercised}");
+    assert!(exercised > tier::scaled(3_000), "{exercised}");
 }
 
 /// A long history of one set: adds by 20 clients, and reads of the whole every now and then.

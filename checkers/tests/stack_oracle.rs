@@ -3,6 +3,7 @@
 
 use crate::containers::generate::{self, Shape};
 use crate::containers::{Kind, compare, run};
+use crate::tier;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::Value;
@@ -10,24 +11,24 @@ use splitbrain_checkers::stack::check_key;
 
 #[test]
 fn agrees_with_every_order() {
-    let split = compare::small(check_key, Kind::Stack, 120_000, 0x5eed_2001);
+    let split = compare::small(check_key, Kind::Stack, tier::scaled(120_000), 0x5eed_2001);
     assert!(split.is_balanced(), "{split:?}");
     assert_eq!(split.unknown, 0);
 }
 
 #[test]
 fn agrees_with_every_order_on_longer_histories_that_were_changed() {
-    let split = compare::changed(check_key, Kind::Stack, 3_000, 0x5eed_2002);
+    let split = compare::changed(check_key, Kind::Stack, tier::scaled(3_000), 0x5eed_2002);
     assert!(split.is_balanced(), "{split:?}");
-    assert!(split.unknown < 30, "{split:?}");
+    assert!(split.unknown <= tier::scaled(29), "{split:?}");
 }
 
 /// Four values that all came and went, with intervals that overlap in every way.
 #[test]
 fn agrees_with_every_order_on_four_values() {
-    let (split, sizes) = compare::pairs(check_key, Kind::Stack, 40_000, 0x5eed_3001);
+    let (split, sizes) = compare::pairs(check_key, Kind::Stack, tier::scaled(40_000), 0x5eed_3001);
     assert!(split.is_balanced(), "{split:?}");
-    assert!(sizes[4] > 1000 && sizes[6] > 50, "{sizes:?}");
+    assert!(sizes[4] > tier::scaled(1000) && sizes[6] > tier::scaled(50), "{sizes:?}");
     assert_eq!(split.unknown, 0);
 }
 
@@ -47,8 +48,8 @@ fn long_valid_histories_pass() {
 
 #[test]
 fn every_witness_is_a_smallest_proof() {
-    let sizes = compare::witnesses(check_key, Kind::Stack, 30_000, 0x5eed_2005);
-    assert!(sizes[1..=4].iter().all(|size| *size > 50), "{sizes:?}");
+    let sizes = compare::witnesses(check_key, Kind::Stack, tier::scaled(30_000), 0x5eed_2005);
+    assert!(sizes[1..=4].iter().all(|size| *size > tier::scaled(50)), "{sizes:?}");
 }
 
 /// One wrong answer in a long valid history is found, and proven with few operations.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::support::brute_force::is_linearizable;
 use crate::support::generate::{self, Shape};
+use crate::tier;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::finding::Validity;
@@ -69,7 +70,7 @@ fn moved(operations: &[Operation], delta: u64) -> Vec<Operation> {
 fn the_least_delta_is_the_least() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let (mut zero, mut some, mut none) = (0, 0, 0);
-    for case in 0..120_000 {
+    for case in 0..tier::scaled(120_000) {
         let operations = match case % 2 {
             0 => random_history(&mut random, 8),
             _ => crowded(&mut random, 8),
@@ -92,7 +93,10 @@ fn the_least_delta_is_the_least() {
         }
     }
     println!("least delta: {zero} zero, {some} more, {none} none");
-    assert!(zero > 12_000 && some > 12_000 && none > 12_000, "{zero}, {some}, {none}");
+    assert!(
+        zero > tier::scaled(12_000) && some > tier::scaled(12_000) && none > tier::scaled(12_000),
+        "{zero}, {some}, {none}"
+    );
 }
 
 /// Whether some order of all acknowledged and any unanswered operations respects real time, and
@@ -169,7 +173,7 @@ fn crowded(random: &mut ChaCha8Rng, most: usize) -> Vec<Operation> {
 fn the_least_k_is_the_least() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let mut counts = [0; 6];
-    for case in 0..120_000 {
+    for case in 0..tier::scaled(120_000) {
         let operations = match case % 4 {
             0 => random_history(&mut random, 8),
             _ => crowded(&mut random, 9),
@@ -193,8 +197,13 @@ fn the_least_k_is_the_least() {
         }
     }
     println!("least k: {counts:?} (never, 1, 2, 3, 4, more)");
-    assert!(counts[0] > 12_000 && counts[1] > 12_000 && counts[2] > 12_000, "{counts:?}");
-    assert!(counts[3] > 1_000 && counts[4] > 50, "{counts:?}");
+    assert!(
+        counts[0] > tier::scaled(12_000)
+            && counts[1] > tier::scaled(12_000)
+            && counts[2] > tier::scaled(12_000),
+        "{counts:?}"
+    );
+    assert!(counts[3] > tier::scaled(1_000) && counts[4] > tier::scaled(50), "{counts:?}");
 }
 
 #[test]
@@ -250,7 +259,7 @@ fn a_spent_budget_is_said() {
 fn the_finding_is_a_smallest_proof_that_the_bound_is_too_small() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 7);
     let (mut valid, mut invalid) = (0, 0);
-    for case in 0..20_000 {
+    for case in 0..tier::scaled(20_000) {
         let operations = random_history(&mut random, 8);
         let history = History { operations, ..History::default() };
         let bound = Duration::from_nanos(random.random_range(0..6));
@@ -288,7 +297,7 @@ fn the_finding_is_a_smallest_proof_that_the_bound_is_too_small() {
         }
     }
     println!("bounded staleness: {valid} valid, {invalid} invalid");
-    assert!(valid > 2_000 && invalid > 2_000, "{valid} {invalid}");
+    assert!(valid > tier::scaled(2_000) && invalid > tier::scaled(2_000), "{valid} {invalid}");
 }
 
 /// The operations kept, with all others forgotten: of a write or a cas nothing remains but that its

@@ -9,6 +9,7 @@ use splitbrain_checkers::history::{Operation, Outcome, Value};
 use splitbrain_checkers::text::TEXT;
 
 use crate::objects_support::{Slot, assert_in_order, check, job, list, operation, show, slots};
+use crate::tier;
 
 /// When the two final reads begin.
 const END: u64 = 1000;
@@ -103,7 +104,7 @@ fn anomalies(operations: &[Operation]) -> BTreeSet<&'static str> {
 fn the_text_checker_agrees_with_its_definition() {
     let mut random = ChaCha8Rng::seed_from_u64(2016);
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for case in 0..100_000 {
+    for case in 0..tier::scaled(100_000) {
         let operations = generate(&mut random);
         let truth = anomalies(&operations);
         let [.., one, other] = &operations[..] else { panic!("two final reads") };
@@ -125,5 +126,8 @@ fn the_text_checker_agrees_with_its_definition() {
         assert!(is_right, "case {case}: {result}, but {truth:?}{}", show(&operations));
         *counts.entry(result).or_default() += 1;
     }
-    assert!(counts.len() == 9 && counts.values().all(|count| *count >= 20), "{counts:?}");
+    assert!(
+        counts.len() == 9 && counts.values().all(|count| *count >= tier::scaled(20)),
+        "{counts:?}"
+    );
 }

@@ -12,6 +12,7 @@ use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::notation;
 use splitbrain_checkers::transactions::{Level, Model, Workload, check, prove_plume};
 
+use crate::tier;
 use crate::transactions_support::generate::{self, Load};
 use crate::transactions_support::stores::{self, Shape, Store};
 
@@ -248,7 +249,7 @@ fn a_limit_makes_the_result_unknown() {
 fn a_table_is_proved_only_if_its_history_is_valid() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let (mut proved, mut valid) = (0, 0);
-    for _ in 0..3_000 {
+    for _ in 0..tier::scaled(3_000) {
         let text = as_text(&generate::history(&mut random, Workload::RwRegister, 6));
         let Ok(reading) = format::read(text.as_bytes()) else { continue };
         let table = Table::parse(text.as_bytes());
@@ -261,5 +262,5 @@ fn a_table_is_proved_only_if_its_history_is_valid() {
             }
         }
     }
-    assert!(proved > 5_000 && proved * 10 > valid * 8, "{proved} of {valid}");
+    assert!(proved > tier::scaled(5_000) && proved * 10 > valid * 8, "{proved} of {valid}");
 }

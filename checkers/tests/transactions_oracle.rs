@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::tier;
 use crate::transactions_support::generate;
 use crate::transactions_support::oracle::{MOST, Oracle};
 use crate::transactions_support::stores::{self, Shape, Store};
@@ -82,19 +83,23 @@ fn compare_many(
 #[test]
 fn lists_agree_with_the_oracle() {
     let (workload, mut random) = (Workload::ListAppend, ChaCha8Rng::seed_from_u64(SEED));
-    compare_many(workload, (12_000, 3), || generate::history(&mut random, workload, MOST));
+    compare_many(workload, (tier::scaled(12_000), 3), || {
+        generate::history(&mut random, workload, MOST)
+    });
 }
 
 #[test]
 fn registers_agree_with_the_oracle() {
     let (workload, mut random) = (Workload::RwRegister, ChaCha8Rng::seed_from_u64(SEED + 1));
-    compare_many(workload, (12_000, 3), || generate::history(&mut random, workload, MOST));
+    compare_many(workload, (tier::scaled(12_000), 3), || {
+        generate::history(&mut random, workload, MOST)
+    });
 }
 
 #[test]
 fn blind_writes_agree_with_the_oracle() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
-    compare_many(Workload::RwRegister, (1_500, 1), || {
+    compare_many(Workload::RwRegister, (tier::scaled(1_500), 1), || {
         let store = Store::ALL[random.random_range(0..Store::ALL.len())];
         let (transactions, keys) = (random.random_range(5..=8), random.random_range(3..=5));
         stores::history(&mut random, store, Shape { transactions, keys, clients: 4 })

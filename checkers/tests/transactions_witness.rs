@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::tier;
 use crate::transactions_support::generate;
 use crate::transactions_support::oracle::{MOST, Oracle};
 use crate::transactions_support::stores::{self, Shape, Store};
@@ -111,7 +112,7 @@ fn witnesses(workload: Workload, seed: u64) {
         Model::StrictSerializable,
     ];
     let sessions = [Level::StrongSessionReadAtomic, Level::StrongSessionCausal];
-    for case in 0..6_000 {
+    for case in 0..tier::scaled(6_000) {
         let history = if workload == Workload::RwRegister && case % 4 == 0 {
             let shape = Shape { transactions: MOST, keys: 4, clients: 4 };
             stores::history(&mut random, Store::ALL[case / 4 % Store::ALL.len()], shape)
@@ -127,7 +128,12 @@ fn witnesses(workload: Workload, seed: u64) {
         }
     }
     println!("witnesses by size: {sizes:?}");
-    assert!(sizes[1] > 100 && sizes[2] > 1_000 && sizes[3] > 100, "{sizes:?}");
+    assert!(
+        sizes[1] > tier::scaled(100)
+            && sizes[2] > tier::scaled(1_000)
+            && sizes[3] > tier::scaled(100),
+        "{sizes:?}"
+    );
 }
 
 #[test]

@@ -14,6 +14,7 @@ use splitbrain_checkers::versioned::VERSIONED_KV;
 use splitbrain_checkers::{format, notation};
 
 use crate::simulation::{Service, is_linearizable, porcupine, simulate};
+use crate::tier;
 use etcd::Etcd;
 
 const CASES: usize = 6_000;
@@ -69,7 +70,7 @@ fn check(text: &str) -> Validity {
 fn compare<S: Service>(seed: u64, service: impl Fn(&mut ChaCha8Rng) -> S) {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut counts = [0; 3];
-    for _ in 0..CASES {
+    for _ in 0..tier::scaled(CASES) {
         let (service, length) = (service(&mut random), random.random_range(3..=10));
         let calls = simulate(&mut random, &service, length, (0.2, 0.25));
         let (text, truth) = (porcupine(&calls), is_linearizable(&service, &Vec::from_iter(&calls)));
@@ -85,7 +86,10 @@ fn compare<S: Service>(seed: u64, service: impl Fn(&mut ChaCha8Rng) -> S) {
         }
     }
     let [valid, unknown, invalid] = counts;
-    assert!(valid.min(invalid) > CASES / 5 && unknown < CASES / 20, "{counts:?}");
+    assert!(
+        valid.min(invalid) > tier::scaled(CASES) / 5 && unknown < tier::scaled(CASES) / 20,
+        "{counts:?}"
+    );
 }
 
 #[test]

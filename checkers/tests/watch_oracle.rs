@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::tier;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -296,7 +297,7 @@ fn history(case: &Case) -> History {
 fn watches_agree_with_a_search_for_the_log() {
     let mut random = ChaCha8Rng::seed_from_u64(1);
     let (mut ranks, mut anomalies) = ([0; 3], BTreeSet::new());
-    for number in 0..20_000 {
+    for number in 0..tier::scaled(20_000) {
         let mut case = correct(&mut random);
         assert!(number % 10 > 0 || is_correct(&case), "case {number}: {case:?}");
         for _ in 0..random.random_range(0..=2) {
@@ -313,6 +314,6 @@ fn watches_agree_with_a_search_for_the_log() {
         let name = validity.witness().and_then(|it| it.sentence.split(':').next());
         anomalies.extend(name.map(str::to_string));
     }
-    assert!(ranks.iter().all(|count| *count > 1000), "{ranks:?}");
+    assert!(ranks.iter().all(|count| *count > tier::scaled(1000)), "{ranks:?}");
     assert_eq!(anomalies.len(), 12, "{anomalies:?}");
 }

@@ -3,23 +3,41 @@
 #![allow(dead_code, reason = "each test program includes this file and uses a part of it")]
 
 use std::io::{self, Write};
+use std::ops::Div;
 use std::{env, thread};
 
 /// Set by `make test-ci` and `make test-all`.
 const FULL: &str = "SPLITBRAIN_FULL_TESTS";
+/// Set by `make test-all`.
+const ALL_SEEDS: &str = "SPLITBRAIN_ALL_SEEDS";
 
-fn is_full() -> bool {
-    env::var_os(FULL).is_some_and(|value| !value.is_empty())
+fn is_set(variable: &str) -> bool {
+    env::var_os(variable).is_some_and(|value| !value.is_empty())
 }
 
-/// The size of a seeded test: `all` in the upper tiers, and otherwise `sample`.
+/// Whether [`sample`] selects every case.
+pub fn is_full() -> bool {
+    is_set(FULL)
+}
+
+/// Whether [`size`] and [`scaled`] select every case.
+pub fn has_all_seeds() -> bool {
+    is_set(ALL_SEEDS)
+}
+
+/// The size of a seeded test: `all` in `make test-all`, and otherwise `sample`.
 pub fn size<T>(sample: T, all: T) -> T {
-    if is_full() { all } else { sample }
+    if has_all_seeds() { all } else { sample }
+}
+
+/// A number of seeded cases, or a count among them: `all` in `make test-all`, and otherwise a twentieth.
+pub fn scaled<T: Copy + From<u8> + Div<Output = T>>(all: T) -> T {
+    size(all / T::from(20), all)
 }
 
 /// The cases of a sweep: all in the upper tiers, and otherwise every `step`th, from the first.
 pub fn sample<T>(step: usize, cases: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
-    cases.into_iter().step_by(size(step, 1))
+    cases.into_iter().step_by(if is_full() { 1 } else { step })
 }
 
 /// Reports the test as skipped for a missing prerequisite: `return tier::skip("sshd is not installed")`.

@@ -130,13 +130,16 @@ fn blocks_read_as_the_whole_file_does() {
             let bytes = file(&mut random, syntax, workload);
             // A tiny first block may leave open whether the values have keys.
             intact += usize::from(compare(&mut random, &bytes, checker) == [true; 2]);
-            for _ in 0..20 {
+            for _ in 0..crate::tier::size(4, 20) {
                 let mut bytes = bytes.clone();
                 damage(&mut random, &mut bytes);
                 packed += usize::from(compare(&mut random, &bytes, checker)[1]);
             }
         }
-        assert!(intact > 3 && packed > 3, "{syntax} {workload}: {intact} {packed}");
+        assert!(
+            intact > 3 && packed >= crate::tier::scaled(4),
+            "{syntax} {workload}: {intact} {packed}"
+        );
     }
 }
 

@@ -207,7 +207,7 @@ fn write_between_two_ends_of_a_cas() {
 #[test]
 fn slow_write_among_many_cas() {
     // No link of the chain can be missing, or the write could have been there.
-    let count = 3_000;
+    let count = crate::tier::size(300, 3_000);
     let mut operations = vec![write(0, 1, 2), write(-1, 5, 10 * count as u64)];
     operations.extend((0..=count).map(|i| {
         let start = 10 * i as u64 + if i == 0 { 3 } else { 0 };

@@ -1,6 +1,7 @@
 //! E1: agreement, against the values held at every instant.
 
 use super::*;
+use crate::tier;
 
 /// The values of one node's reads from the last one completed by the instant on, if nothing but
 /// one value was seen from then to the end, and something was seen at or after the instant.
@@ -19,7 +20,7 @@ fn held_to_the_end(reads: &[&Operation], instant: u64) -> Option<Value> {
 fn e1_agreement() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     let (mut agreed, mut differ, mut unknown) = (0, 0, 0);
-    for case in 0..CASES {
+    for case in 0..tier::scaled(CASES) {
         let mut reads = Vec::new();
         for node in &nodes() {
             let polls = random.random_range(2..=5);
@@ -81,5 +82,8 @@ fn e1_agreement() {
         }
     }
     println!("E1: {agreed} agreed, {differ} differ, {unknown} unknown");
-    assert!(agreed.min(differ).min(unknown) * 10 >= CASES, "{agreed} {differ} {unknown}");
+    assert!(
+        agreed.min(differ).min(unknown) * 10 >= tier::scaled(CASES),
+        "{agreed} {differ} {unknown}"
+    );
 }

@@ -1,6 +1,7 @@
 //! Counters: E5, with witnesses.
 
 use super::*;
+use crate::tier;
 
 /// The least and the most of all sums with any of the updates that were not answered.
 fn extremes(updates: &[&Operation]) -> (i64, i64) {
@@ -27,7 +28,7 @@ fn counters() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 3);
     let mut bounds = Split::default();
     let mut sizes = [0; 8];
-    for case in 0..CASES {
+    for case in 0..tier::scaled(CASES) {
         let count = random.random_range(0..=6);
         let written: Vec<Operation> = (0..count)
             .map(|_| match random.random_range(0..4) {
@@ -74,6 +75,6 @@ fn counters() {
         }
     }
     println!("updates in a counter's witness: {sizes:?}");
-    assert!(sizes[0] > 100 && sizes[1] > 100 && sizes[3] > 100, "{sizes:?}");
+    assert!([0, 1, 3].iter().all(|&size| sizes[size] > tier::scaled(100)), "{sizes:?}");
     bounds.assert_balanced("counters, E5");
 }

@@ -1,12 +1,13 @@
 //! E6: the same deliveries, the same state.
 
 use super::*;
+use crate::tier;
 
 #[test]
 fn e6_same_deliveries_same_state() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 5);
     let mut split = Split::default();
-    for case in 0..CASES {
+    for case in 0..tier::scaled(CASES) {
         let mut reads = Vec::new();
         for poll in 0..3 {
             for node in &nodes() {

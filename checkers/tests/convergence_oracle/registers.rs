@@ -1,13 +1,14 @@
 //! Registers: E2, E3 and E4.
 
 use super::*;
+use crate::tier;
 
 #[test]
 fn registers() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 1);
     let (mut losses, mut phantoms) = (Split::default(), Split::default());
     let mut resurrections = Split::default();
-    for case in 0..CASES {
+    for case in 0..tier::scaled(CASES) {
         let count = random.random_range(1..=5);
         let some = |random: &mut ChaCha8Rng| match random.random_range(0..=count) {
             0 => Value::Nil,

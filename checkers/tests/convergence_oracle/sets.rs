@@ -1,6 +1,7 @@
 //! Sets: E2, E3 and E4, with witnesses.
 
 use super::*;
+use crate::tier;
 
 fn random_set(random: &mut ChaCha8Rng) -> (Vec<Operation>, [Value; 2]) {
     let count = random.random_range(1..=6);
@@ -35,7 +36,7 @@ fn sets() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let (mut losses, mut back, mut phantoms) =
         (Split::default(), Split::default(), Split::default());
-    for case in 0..CASES {
+    for case in 0..tier::scaled(CASES) {
         let (written, finals) = random_set(&mut random);
         let history = history(&written, polls(&finals));
         let (convergence, finding) = run(&history, DataType::Set, false);

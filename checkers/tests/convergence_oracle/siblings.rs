@@ -1,6 +1,7 @@
 //! Siblings: E2, E3 and E4, with witnesses.
 
 use super::*;
+use crate::tier;
 
 fn random_siblings(random: &mut ChaCha8Rng) -> (Vec<Operation>, [Value; 2]) {
     let count = random.random_range(1..=5);
@@ -100,7 +101,7 @@ fn siblings() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 4);
     let (mut losses, mut back, mut phantoms) =
         (Split::default(), Split::default(), Split::default());
-    for case in 0..CASES {
+    for case in 0..tier::scaled(CASES) {
         let (written, finals) = random_siblings(&mut random);
         let history = history(&written, polls(&finals));
         let (convergence, finding) = run(&history, DataType::Siblings, false);

@@ -1,6 +1,7 @@
 //! Ages and versions behind, against what follows rule by rule, and against every placement.
 
 use super::*;
+use crate::tier;
 
 /// What is certain of each write, worked out rule by rule until nothing changes any more.
 struct Certain<'o> {
@@ -107,7 +108,7 @@ impl<'o> Certain<'o> {
 fn ages_and_versions_behind_are_what_the_definition_says() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 2);
     let (mut stale_total, mut fresh_total, mut deepest) = (0, 0, 0);
-    for case in 0..120_000 {
+    for case in 0..tier::scaled(120_000) {
         let operations = match case % 3 {
             0 => crowded(&mut random, 9),
             _ => random_history(&mut random, 8),
@@ -153,7 +154,7 @@ fn ages_and_versions_behind_are_what_the_definition_says() {
 fn versions_behind_is_the_least_that_any_placement_allows() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED + 3);
     let mut seen = [0; 5];
-    for case in 0..40_000 {
+    for case in 0..tier::scaled(40_000) {
         let operations = crowded(&mut random, 6);
         if measured(&operations, 1).least_k == LeastK::Never {
             continue;
@@ -173,7 +174,10 @@ fn versions_behind_is_the_least_that_any_placement_allows() {
         }
     }
     println!("reads by versions behind: {seen:?}");
-    assert!(seen[0] > 1000 && seen[1] > 1000 && seen[2] > 100, "{seen:?}");
+    assert!(
+        seen[0] > tier::scaled(1000) && seen[1] > tier::scaled(1000) && seen[2] > tier::scaled(100),
+        "{seen:?}"
+    );
 }
 
 /// Tries every order of the effects of the writes and of the read's.

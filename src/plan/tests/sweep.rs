@@ -91,7 +91,7 @@ fn a_plan_of_every_target_fits_80_columns() {
     let plans = tier::sample(4, targets).filter_map(|it| {
         WORKLOADS.iter().find_map(|(name, _)| planned(name, (it.name, None, None)))
     });
-    assert!(plans.inspect(assert_fits).count() >= tier::size(3, 15));
+    assert!(plans.inspect(assert_fits).count() >= if tier::is_full() { 15 } else { 3 });
 }
 
 #[test]

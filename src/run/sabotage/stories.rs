@@ -177,7 +177,7 @@ async fn assert_stories(runs: usize) -> usize {
 
 #[tokio::test(start_paused = true)]
 async fn a_story_names_the_fault_that_triggered_the_bug() {
-    let runs = crate::tier::size(3, BUGS.len());
+    let runs = if crate::tier::is_full() { BUGS.len() } else { 3 };
     assert!(assert_stories(runs).await > runs / 2);
 }
 

@@ -144,7 +144,7 @@ fn assert_visible(fields: &[(Field, Value)], contexts: &[Context], wrap: impl Fn
         }
     }
     assert!(
-        silent.is_empty() && compared >= tier::size(10, fields.len()),
+        silent.is_empty() && compared >= if tier::is_full() { fields.len() } else { 10 },
         "{compared}\n{}",
         silent.join("\n")
     );
