@@ -125,6 +125,11 @@ mod tests {
     #[tokio::test]
     async fn its_network_is_that_of_the_process() {
         let own = fs::read_link("/proc/self/ns/net").unwrap();
+        let enter = words(std::process::id(), &["true"]);
+        let entered = Command::new(&enter[0]).args(&enter[1..]).output().await;
+        if nix::unistd::geteuid().is_root() && !entered.is_ok_and(|it| it.status.success()) {
+            return crate::tier::skip("root cannot enter a network namespace");
+        }
         let machine = NamespaceMachine::new("n1".to_string(), std::process::id());
         match machine.run(&["readlink", "/proc/self/ns/net"], b"").await {
             Ok(output) => assert_eq!(output.text().unwrap().trim(), own.to_str().unwrap()),

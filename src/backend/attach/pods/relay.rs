@@ -134,7 +134,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_response_that_the_server_has_ended_is_complete() {
-        let (stream, _root) = local().await;
+        let Some((stream, _root)) = local().await else { return };
         let (server, relay) = relayed(&stream).await;
         let exchange = async || {
             let mut client = TcpStream::connect(relay).await.unwrap();
@@ -157,7 +157,7 @@ mod tests {
 
     #[tokio::test]
     async fn connections_are_refused_while_the_server_is_down() {
-        let (stream, _root) = local().await;
+        let Some((stream, _root)) = local().await else { return };
         let (server, relay) = relayed(&stream).await;
         let until = async |expected| {
             while TcpStream::connect(relay).await.err().map(|it| it.kind()) != expected {

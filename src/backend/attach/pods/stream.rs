@@ -290,11 +290,17 @@ pub(super) mod tests {
 
     use super::*;
 
-    /// A stream to this host.
-    pub async fn local() -> (Arc<Stream>, TempDir) {
+    /// A stream to this host. Without Perl and the modules of [`PROGRAM`], the test is reported as skipped.
+    pub async fn local() -> Option<(Arc<Stream>, TempDir)> {
+        let modules = String::from_iter(PROGRAM.lines().filter(|line| line.starts_with("use ")));
+        let loaded = Command::new("perl").args(["-e", &modules]).output().await;
+        if !loaded.is_ok_and(|output| output.status.success()) {
+            crate::tier::skip("Perl is not installed");
+            return None;
+        }
         let (root, mut perl) = (TempDir::new().unwrap(), Command::new("perl"));
         perl.args(["-e", PROGRAM]).arg(root.path());
-        (Stream::open(perl).await.unwrap(), root)
+        Some((Stream::open(perl).await.unwrap(), root))
     }
 
     pub async fn sever(stream: &Arc<Stream>) {
@@ -303,7 +309,7 @@ pub(super) mod tests {
 
     #[tokio::test]
     async fn programs_run_concurrently_with_their_own_input_output_and_status() {
-        let (stream, _root) = local().await;
+        let Some((stream, _root)) = local().await else { return };
         let (waiting, input) =
             (stream.start(&["cat"]), Vec::from_iter((0..=255).cycle().take(3 << 20)));
         let output =
@@ -320,7 +326,7 @@ pub(super) mod tests {
 
     #[tokio::test]
     async fn the_end_of_the_stream_fails_open_and_later_channels() {
-        let (stream, _root) = local().await;
+        let Some((stream, _root)) = local().await else { return };
         let waiting = stream.start(&["cat"]);
         sever(&stream).await;
         assert!(!stream.is_open() && waiting.next().await.is_err());
