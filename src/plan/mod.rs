@@ -53,8 +53,9 @@ pub(crate) use load::settings::{Setting, load_settings};
 pub(crate) use load::soak::warnings as soak_warnings;
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
-    load_admin_operations, load_faults, load_for_session, load_labelled_matrix, load_proposal,
-    load_recipe_needs, load_spec, load_target_spec, load_with_command, search_space,
+    load_admin_operations, load_faults, load_for_session, load_labelled_matrix,
+    load_minimum_version, load_proposal, load_recipe_needs, load_spec, load_target_spec,
+    load_with_command, search_space,
 };
 pub use output::schema::schema;
 #[cfg(test)]

@@ -47,7 +47,7 @@ needs:
   - { program: etcdctl, debian: etcd-client, for: members }
 versions:
   go: go.etcd.io/etcd/server/v3
-  supported: "3.5.0.."
+  supported: "3.4.0.."           # the Go module begins with 3.5
   programs: etcd
   # https://etcd.io/docs/v3.7/upgrades/
   upgrades: { "3.5.32..3.5": "3.6", "3.6.11..3.6": "3.7" }

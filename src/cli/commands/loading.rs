@@ -12,7 +12,7 @@ use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 
 use super::criteria::{REPLACE_VERDICT, has_verdict};
-use super::{again, command, discover, images, refuse};
+use super::{again, command, discover, images, outdated, refuse};
 use crate::backend::access::docker;
 use crate::backend::attach;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
@@ -223,6 +223,7 @@ pub fn programs_present(target: &TargetSpec, written: &TargetRef) -> Result<(), 
     }
     let missing: Vec<Need> = missing_programs(target).iter().map(for_this_host).collect();
     if missing.is_empty() {
+        outdated::warn(target, written);
         return images::require(target);
     }
     let mut text = format!("cannot start {} on this host:", target.name);

@@ -31,6 +31,7 @@ pub(crate) mod loading;
 pub(crate) use loading::with_registry;
 pub mod matrix;
 pub mod memory;
+mod outdated;
 pub(crate) mod outlook;
 pub mod plan;
 pub(super) mod prune;

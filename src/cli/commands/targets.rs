@@ -1,9 +1,10 @@
 //! `splitbrain targets install`: installs the programs that targets need.
 
-use super::{fault, loading, refuse};
+use super::{fault, loading, outdated, refuse};
 pub use crate::cli::compat::commands::install;
 use crate::cli::{InstallArguments, TargetArgs, TargetUse};
 use crate::install::{Steps, is_satisfied};
+use crate::plan::load_target_spec;
 use crate::spec::Need;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -22,6 +23,11 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit
     }
     let installation = Steps::of(&needs, &is_satisfied);
     if installation.is_empty() {
+        for name in &names {
+            if let Ok(target) = load_target_spec(name, &[], &loading::registry()) {
+                outdated::warn(&target, name);
+            }
+        }
         let names: Vec<String> = names.iter().map(ToString::to_string).collect();
         println!("already installed: {}", names.join(", "));
         return Exit::Valid;

@@ -35,6 +35,7 @@ use crate::plan::workload::expectations;
 use crate::plan::workload::maelstrom::MaelstromRun;
 use crate::plan::yaml::fields::Reader;
 use crate::spec::command::UserCommand;
+use crate::spec::versions::MinimumVersion;
 use crate::spec::{
     Need, NodeSpec, RunRequest, RunSpec, TargetRef, TargetSpec, WorkloadSpec, built_in,
 };
@@ -246,6 +247,15 @@ pub(crate) fn load_admin_operations(
         let settings = recipe.choose([(line, &arguments.named.set[..])]);
         Some(recipe.cluster(&name, &settings).admin.into_keys().collect())
     })
+}
+
+/// The oldest installed server that a target supports. `None` also if its recipe cannot be read.
+pub(crate) fn load_minimum_version(
+    target: &TargetRef,
+    registry: &Registry,
+) -> Option<MinimumVersion> {
+    let request = RunRequest { target: target.clone(), ..RunRequest::default() };
+    from_recipe(&request, registry, |_, _, _, (_, recipe)| Some(recipe.versions.minimum())).ok()?
 }
 
 /// What is to be measured of a target.

@@ -39,6 +39,15 @@ pub(crate) struct Build {
     pub release: Option<ReleaseSource>,
 }
 
+/// The oldest version of its server that a recipe supports.
+#[derive(Debug, Clone)]
+pub(crate) struct MinimumVersion {
+    pub program: String,
+    pub version: Version,
+    /// Whether `@` can install another version.
+    pub has_releases: bool,
+}
+
 /// Where the releases of a server are published.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -9,7 +9,7 @@ use super::layer::Layer;
 use super::recipe::{Condition, range};
 use super::template::Template;
 use crate::faults::restart::Settings;
-use crate::spec::versions::{Build, PackageRegistry, ReleaseSource, VersionRange};
+use crate::spec::versions::{Build, MinimumVersion, PackageRegistry, ReleaseSource, VersionRange};
 use crate::spec::{Need, quoted};
 pub use read::FIELD;
 pub use select::rebase;
@@ -103,6 +103,15 @@ impl VersionsSection {
     pub fn allow(&self, settings: &Settings) -> bool {
         self.requirements().flat_map(|(_, requires)| requires).all(|(name, accepted)| {
             settings.get(name).is_none_or(|value| range::allows(accepted, value))
+        })
+    }
+
+    /// What the recipe requires of an installed server.
+    pub fn minimum(&self) -> Option<MinimumVersion> {
+        Some(MinimumVersion {
+            program: self.programs.first()?.clone(),
+            version: self.supported.as_ref()?.lowest.clone(),
+            has_releases: self.package.is_some(),
         })
     }
 
