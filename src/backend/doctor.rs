@@ -108,6 +108,24 @@ pub fn examine() -> Vec<Check> {
     checks
 }
 
+/// Why no sandbox can start on this host, with the fix. Partitions also require a firewall.
+///
+/// # Panics
+/// As [`examine`].
+pub(crate) fn sandbox_obstacle(has_partitions: bool) -> Option<String> {
+    let tried = throwaway(|_| {
+        let mut checks = vec![ip_check()];
+        checks.extend(has_partitions.then(|| rule_check("iptables", Ipv4Addr::LOCALHOST.into())));
+        checks.into_iter().find(|check| check.status == Status::Fail)
+    });
+    match tried {
+        Ok(failed) => failed.map(|Check { name, found, mend, .. }| {
+            format!("the sandbox requires {name}: {found}\nTo fix it: {}", mend.unwrap_or_default())
+        }),
+        Err(refusal) => Some(refusal.to_string()),
+    }
+}
+
 /// Whether runs are possible: nothing failed.
 pub fn healthy(checks: &[Check]) -> bool {
     checks.iter().all(|check| check.status != Status::Fail)
@@ -196,14 +214,8 @@ fn attempt(program: &str, arguments: &str) -> Result<(), String> {
 fn examine_inside(inside: &Inside) -> Vec<Check> {
     // First, because the others start threads.
     let clocks = clocks(inside);
-    let ip = match version("ip") {
-        Ok(version) => match attempt("ip", "link set lo up") {
-            Ok(()) => Check::ok("ip", version),
-            Err(error) => Check::not(Status::Fail, "ip", error, NET_ADMIN),
-        },
-        Err(error) => Check::not(Status::Fail, "ip", error.to_string(), IPROUTE2),
-    };
-    let mut checks = vec![ip, probe_check(), rule_check("iptables", Ipv4Addr::LOCALHOST.into())];
+    let mut checks =
+        vec![ip_check(), probe_check(), rule_check("iptables", Ipv4Addr::LOCALHOST.into())];
     checks.push(if fs::exists("/proc/sys/net/ipv6").unwrap_or(false) {
         ipv6_check()
     } else {
@@ -218,6 +230,16 @@ fn examine_inside(inside: &Inside) -> Vec<Check> {
     checks.push(optional("/dev/fuse", "power cuts, disk faults and `file` triggers", fuse, FUSE));
     checks.push(clocks);
     checks
+}
+
+fn ip_check() -> Check {
+    match version("ip") {
+        Ok(version) => match attempt("ip", "link set lo up") {
+            Ok(()) => Check::ok("ip", version),
+            Err(error) => Check::not(Status::Fail, "ip", error, NET_ADMIN),
+        },
+        Err(error) => Check::not(Status::Fail, "ip", error.to_string(), IPROUTE2),
+    }
 }
 
 /// Whether a program can be given another time than the machine has.

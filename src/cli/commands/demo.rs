@@ -13,6 +13,7 @@ use splitbrain_checkers::verdict::Kind as VerdictKind;
 use super::loading::with_registry;
 use super::{fault, now, refuse, unwritable};
 use crate::analysis::Summary;
+use crate::backend::doctor::sandbox_obstacle;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
 use crate::cli::DemoArguments;
@@ -139,6 +140,9 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         Ok(modes) => modes,
         Err(what) => return refuse(what),
     };
+    if let Some(obstacle) = sandbox_obstacle(modes.iter().any(|mode| mode.workload != "single")) {
+        return fault(obstacle);
+    }
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let at_once = arguments.at_once.unwrap_or_else(|| {
         // Half of a core is enough for a mode: its clients are paced.
