@@ -7,14 +7,15 @@ PREFIX ?= /usr/local
 # Most shells do not expand the tilde in `PREFIX=~/.local`.
 expand = $(patsubst ~,$(HOME),$(patsubst ~/%,$(HOME)/%,$(1)))
 BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
-# Without Rust nothing is installed, and the host check that follows fails.
+# Without Rust nothing is installed, and the host check that follows fails. `demo` and `test` continue if the
+# installation fails, because they can do without a sandbox.
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
-BUILD_QUICK = cargo build $(BUILD_FLAGS) && scripts/link-quick-build "$(BUILT)"
+BUILD_QUICK = scripts/compile build $(BUILD_FLAGS) && scripts/link-quick-build "$(BUILT)"
 
-.PHONY: demo build install targets test prepare-ci test-ci test-all style lint msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
+.PHONY: demo build install targets test test-restricted prepare-ci test-ci test-all style lint lint-benches msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix bench fuzz clean
 
 # FEATURES has Cargo's flags for the drivers. The upper tiers, their parts and the lints default to all drivers.
-FULL_GOALS := prepare-ci test-ci test-all targets tested suite whole parts attached lint $(if $(UPDATE_DOCS),docs)
+FULL_GOALS := prepare-ci test-ci test-all targets tested suite whole parts attached lint lint-benches $(if $(UPDATE_DOCS),docs)
 $(FULL_GOALS): FEATURES ?= --all-features
 
 # Windows has no uname.
@@ -28,10 +29,10 @@ export CARGO_BUILD_JOBS ?= 1
 endif
 
 demo:
-	$(DEPENDENCIES) run
+	$(DEPENDENCIES) run || true
 	@scripts/check-host demo $(QUICK)
 	$(BUILD_QUICK)
-	$(QUICK) demo
+	@scripts/demo/run $(QUICK)
 else
 demo:
 	$(error splitbrain requires Linux. On $(SYSTEM), run its Docker image: see "Docker" in docs/install.md)
@@ -41,7 +42,7 @@ endif
 build:
 	$(DEPENDENCIES) run
 	@scripts/check-host build $(BINARY)
-	cargo build --release --locked $(FEATURES)
+	scripts/compile build --release --locked $(FEATURES)
 
 IS_WRITABLE = mkdir -p $(BINDIR) 2>/dev/null && [ -w $(BINDIR) ]
 
@@ -63,25 +64,29 @@ targets: tested
 
 # The first tier: the tests without a cluster, and the runs in .config/first-tier.txt. It needs no root.
 test:
-	$(DEPENDENCIES) test
+	$(DEPENDENCIES) test || true
 	@scripts/check-host test $(QUICK)
 	$(BUILD_QUICK)
 	$(FIRST_TIER) all $(QUICK) "$(ONLY)" $(FEATURES)
 
-# The second tier: real databases, existing clusters, Chromium, all drivers and all cases of the sampled tests.
+# The first tier's tests that touch the host, as in a container without privileges. Run `make test` first.
+test-restricted:
+	scripts/tiers/restricted python3 -B scripts/tiers/first.py host $(QUICK) "$(ONLY)" $(FEATURES)
+
+# The second tier: real databases, existing clusters, Chromium, all drivers, the slow unit tests and whole sweeps.
 # It does not repeat the first tier's sandbox runs, doctests and tests of checkers/, which need no driver.
 test-ci prepare-ci: PACKAGES = --workspace --exclude splitbrain-checkers
 test-ci prepare-ci: TARGETS = $(SAMPLE)
 test-ci: PROFILE = ci
-test-ci: EXCLUDED = $(shell awk '/^(sandbox|fuse) / { printf "binary(whole) & test(%s) | ", $$2 }' .config/first-tier.txt) none()
+test-ci: EXCLUDED = $(shell awk '/^(sandbox|clock|fuse) / { printf "binary(whole) & test(%s) | ", $$2 }' .config/first-tier.txt) none()
 
 # Builds and installs what the second tier needs, so that `make test` skips nothing in CI.
 prepare-ci:
 	$(DEPENDENCIES) test-ci
 	$(MAKE) targets PACKAGES="$(PACKAGES)" FEATURES="$(FEATURES)" TARGETS="$(TARGETS)"
 
-# The third tier has all tests, with the long ones, `msrv`, `semver` and all databases. It tests the program of
-# `make package`. `matrix` includes MongoDB only if mongod or a conda client is installed.
+# The third tier has all tests, with all seeds, the long tests, `lint`, `msrv`, `semver` and all databases. It tests
+# the program of `make package`. `matrix` includes MongoDB only if mongod or a conda client is installed.
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
 test-all matrix: TARGETS += etcd-3.6 patroni galera dgraph hbase $(if $(HAS_MONGODB),mongodb) $(if $(HAS_CONDA),seaweedfs mysql-group)
@@ -91,8 +96,9 @@ test-all: export SPLITBRAIN = $(ABSOLUTE_BUILT)/$(MUSL)/release/splitbrain
 test-all: export SPLITBRAIN_PACKAGES = $(ABSOLUTE_BUILT)/packages
 bugs: export SPLITBRAIN = $(ABSOLUTE_BUILT)/release/splitbrain
 
-# Tests run all their cases, and fail if a prerequisite is missing (tests/shared/tier.rs).
+# Sweeps run all their cases, and tests fail if a prerequisite is missing (tests/shared/tier.rs).
 test-ci test-all: export SPLITBRAIN_FULL_TESTS = 1
+test-all: export SPLITBRAIN_ALL_SEEDS = 1
 
 # `make test-all SHARD=1/4` runs the first quarter of the tests.
 test-ci test-all:
@@ -104,7 +110,7 @@ test-ci test-all:
 	@scripts/as-root true
 	$(if $(LONG),$(TEST) --doc)
 	$(call nextest,$(ALL_TESTS))
-	$(if $(LONG),$(MAKE) msrv semver)
+	$(if $(LONG),$(MAKE) lint msrv semver)
 
 PACKAGES := --workspace
 BUILD_FLAGS = $(PACKAGES) --profile quick --locked $(FEATURES)
@@ -123,7 +129,7 @@ nextest = scripts/nextest $(PROFILE) $(subst --profile,--cargo-profile,$(BUILD_F
 # Builds all tests, and the program with all drivers.
 tested:
 	scripts/install-dependencies run
-	$(TEST) $(ALL_TESTS) --no-run
+	scripts/compile test $(BUILD_FLAGS) $(ALL_TESTS) --no-run
 	@scripts/link-quick-build "$(BUILT)"
 
 style:
@@ -132,14 +138,20 @@ style:
 	scripts/check-javascript
 	scripts/check-python
 	scripts/check-shell
+	scripts/check-workflows
 
 # Lints change with every Rust release, so they are no part of `make test`. .ci/run names the toolchain.
-CLIPPY := cargo clippy --workspace --profile quick --locked
+CLIPPY := scripts/compile clippy --workspace --profile quick --locked
 
 lint: style
 	$(CLIPPY) $(FEATURES) --all-targets -- --deny warnings
 	$(CLIPPY) $(FEATURES) --test '*' -- --deny warnings
 	$(CLIPPY) --no-default-features --features splitbrain-targets/libraries --lib --examples -- --deny warnings
+
+# .ci/run lints while it compiles, which leaves only the benchmarks. Those of checkers/ are slow to optimise.
+lint-benches:
+	scripts/compile build --workspace --exclude splitbrain-checkers --profile quick --locked $(FEATURES) --bench '*'
+	scripts/compile check --package splitbrain-checkers --profile quick --locked --bench '*'
 
 # Checks the workspace with the `rust-version` of Cargo.toml. In `make lint`, clippy's `incompatible_msrv`
 # finds newer library functions, but not newer syntax or trait implementations.
@@ -214,7 +226,7 @@ MUSL := $(shell uname -m)-unknown-linux-musl
 package:
 	scripts/install-dependencies package
 	! command -v rustup >/dev/null || rustup target add $(MUSL)
-	cargo build --release --locked --all-features --target $(MUSL) --bin splitbrain --example manual
+	scripts/compile build --release --locked --all-features --target $(MUSL) --bin splitbrain --example manual
 	scripts/package "$(BUILT)/$(MUSL)/release" "$(BUILT)/packages"
 
 # The Docker image `splitbrain`. `make image BASE=IMAGE` selects another base.

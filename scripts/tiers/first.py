@@ -1,25 +1,36 @@
 """Runs the first tier with `cargo test`, which needs no further tool, and prints its summary.
 
-    first.py all|unit|CRATE BINARY FILTER [FEATURE-FLAG...]
+    first.py all|unit|host|CRATE BINARY FILTER [FEATURE-FLAG...]
 
-`unit` omits the end-to-end tests of .config/first-tier.txt, and the name of a crate selects its unit tests. FILTER
-has parts of the tests' names, and may be empty. Run it in the repository's root.
+`unit` omits the end-to-end tests of .config/first-tier.txt, `host` omits the tests that only compute, and the name
+of a crate selects its unit tests. FILTER has parts of the tests' names, and may be empty. Run it in the repository's root.
 """
 
+import io
+import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import TextIO
 
 from summary import NOTICE, Summary
 
-CARGO = ["cargo", "test", "--profile=quick", "--locked", "--color=never", "--no-fail-fast"]
+TEST = ["test", "--profile=quick", "--locked", "--color=never", "--no-fail-fast"]
+CARGO = ["cargo", *TEST]
+COMPILE = [str(Path(__file__).parent.parent / "compile"), *TEST, "--no-run"]
 SELECTION = Path(".config/first-tier.txt")
+SLOW = Path(".config/slow-tests.txt")
+IS_FULL = bool(os.environ.get("SPLITBRAIN_FULL_TESTS"))
 WITHOUT_CHECKERS = ["--workspace", "--exclude=splitbrain-checkers"]
 UNITS = [*WITHOUT_CHECKERS, "--lib", "--bins", "--test=compat", "--test=docs"]
 CHECKER_UNITS = ["--package=splitbrain-checkers", "--lib", "--config=.config/checker-units.toml"]
+# The modules of src/ whose tests only compute.
+PURE_MODULES = ("analysis::", "plan::", "report::", "run::sabotage::", "spec::", "workload::")
 PROGRAM = re.compile(r"^ +(?:Running .*/(\w+)-\w+\)|Doc-tests (\w+))$")
 START = re.compile(r"^test (.+?)(?: - should panic)? \.\.\. ")
 # With one thread, the output of a test separates its name from its result.
@@ -27,7 +38,7 @@ RESULT = re.compile(r"(?:^| \.\.\. )(ok|FAILED|ignored)(?:, (.*))?$")
 THIRD_TIER = "long: make test-all"
 
 
-def run(command: list[str], summary: Summary) -> None:
+def run(command: list[str], summary: Summary, output: TextIO = sys.stdout) -> None:
     """Runs `cargo test`, forwards its output and adds its results."""
     program = test = ""
     failures = len(summary.failed)
@@ -35,7 +46,7 @@ def run(command: list[str], summary: Summary) -> None:
         command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace"
     ) as cargo:
         for line in cargo.stdout or ():
-            print(line, end="", flush=True)
+            print(line, end="", file=output, flush=True)
             if match := PROGRAM.match(line):
                 program = match[1] or match[2]
             elif match := NOTICE.match(line):
@@ -50,69 +61,113 @@ def run(command: list[str], summary: Summary) -> None:
                 elif match[2] != THIRD_TIER:
                     summary.skipped[test] = match[2] or "ignored"
                 test = ""
+    # Only the main thread gets the interrupt from Python.
+    if cargo.returncode == -signal.SIGINT:
+        raise KeyboardInterrupt
     if cargo.returncode != 0 and len(summary.failed) == failures:
         summary.failed.add(f"`{' '.join(command)}` exited with {cargo.returncode}")
 
 
-def selection(whole: list[str]) -> dict[str, str]:
-    """The selected end-to-end tests, each with its prerequisite."""
+def listed(command: list[str]) -> set[str]:
+    """The tests of a command that ends in `--`, without the ignored ones."""
 
-    def listed(*flags: str) -> set[str]:
-        text = subprocess.check_output([*whole, "--list", *flags], text=True)
+    def names(*flags: str) -> set[str]:
+        text = subprocess.check_output([*command, "--list", *flags], text=True, stderr=subprocess.DEVNULL)
         return set(re.findall(r"^(.*): test$", text, re.MULTILINE))
 
-    known = listed() - listed("--ignored")
-    selected: dict[str, str] = {}
-    for number, line in enumerate(SELECTION.read_text().splitlines(), 1):
+    return names() - names("--ignored")
+
+
+def select(file: Path, known: set[str]) -> dict[str, list[str]]:
+    """The tests whose names contain the last word of a line, each with the words before it."""
+    selected: dict[str, list[str]] = {}
+    for number, line in enumerate(file.read_text().splitlines(), 1):
         if line and not line.startswith("#"):
-            prerequisite, part = line.split()
+            *words, part = line.split()
             names = [name for name in known if part in name]
             if not names:
-                sys.exit(f"{SELECTION}:{number}: no test matches `{part}`. Update the line.")
-            selected.update(dict.fromkeys(names, prerequisite))
+                sys.exit(f"{file}:{number}: no test matches `{part}`. Update the line.")
+            selected.update(dict.fromkeys(names, words))
     return selected
 
 
+def clock_obstacle(binary: str) -> str | None:
+    checks = subprocess.run([binary, "doctor", "--json"], capture_output=True, check=False).stdout
+    return next((it["found"] for it in json.loads(checks) if it["name"] == "clocks" and it["status"] != "ok"), None)
+
+
 def run_end_to_end(cargo: list[str], binary: str, parts: list[str], summary: Summary) -> None:
-    host = subprocess.run(["scripts/check-host", "sandbox", binary], capture_output=True, text=True, check=False)
+    host = subprocess.run(["scripts/check-host", "sandbox", binary], capture_output=True, check=False)
     sandbox = "this host does not allow the sandbox" if host.returncode else None
     missing = {
         "nothing": None,
         "sandbox": sandbox,
+        "clock": sandbox or clock_obstacle(binary),
         "fuse": sandbox or (None if os.access("/dev/fuse", os.W_OK) else "/dev/fuse is not writable"),
         "etcd": sandbox or (None if shutil.which("etcd") else "etcd is not installed"),
     }
     whole = [*cargo, "--test=whole", "--"]
-    selected = {name: needs for name, needs in selection(whole).items() if any(it in name for it in parts or [""])}
-    for name, prerequisite in selected.items():
-        if reason := missing[prerequisite]:
+    selected = select(SELECTION, listed(whole))
+    selected = {name: needs for name, needs in selected.items() if any(it in name for it in parts or [""])}
+    for name, [prerequisite] in selected.items():
+        if (reason := missing[prerequisite]) and IS_FULL:
+            summary.failed.add(f"whole {name}: {reason}")
+        elif reason:
             summary.skipped[f"whole {name}"] = reason
     clusters = int(os.environ.get("RUST_TEST_THREADS", "2"))
     # A script that one thread writes cannot be executed while another thread forks. etcd needs two CPUs.
-    for group, threads in (["nothing"], 1), (["sandbox", "fuse"], clusters), (["etcd"], 1):
-        if names := [name for name, needs in selected.items() if needs in group and not missing[needs]]:
+    for group, threads in (["nothing"], 1), (["sandbox", "clock", "fuse"], clusters), (["etcd"], 1):
+        if names := [name for name, [needs] in selected.items() if needs in group and not missing[needs]]:
             run([*whole, f"--test-threads={threads}", "--exact", *names], summary)
     if sandbox:
-        print(f"{host.stderr}NOT TESTED: partitions, faults and whole runs, because {sandbox}.")
+        print(f"NOT TESTED: partitions, faults and whole runs, because {sandbox}.")
+
+
+def run_units(cargo: list[str], scope: str, parts: list[str], summary: Summary) -> None:
+    units = [*cargo, *UNITS, "--"]
+    if parts:
+        run([*units, *parts], summary)
+        return
+    known = listed(units)
+    slow = select(SLOW, known)
+    omitted = set() if IS_FULL else set(slow)
+    if scope == "host":
+        omitted.update(name for name in known if name.startswith(PURE_MODULES))
+    run([*units, "--exact", *(f"--skip={name}" for name in sorted(omitted))], summary)
+
+
+def run_checkers(cargo: list[str], binary: str, parts: list[str], summary: Summary) -> str:
+    """Returns the output. Its own directory lets the first command run while Cargo locks the main one."""
+    output = io.StringIO()
+    run(["nice", *CARGO, *checker_units(binary), "--", *parts], summary, output)
+    run(["nice", *cargo, "--workspace", "--test=oracles", "--", *parts], summary, output)
+    return output.getvalue()
+
+
+def checker_units(binary: str) -> list[str]:
+    return [*CHECKER_UNITS, f"--target-dir={Path(binary).parent.parent / 'checker-units'}"]
 
 
 def run_scope(scope: str, binary: str, parts: list[str], features: list[str], summary: Summary) -> None:
     cargo = [*CARGO, *features]
-    if scope not in ("all", "unit"):
-        flags = CHECKER_UNITS if scope == "splitbrain-checkers" else [f"--package={scope}", "--lib"]
+    if scope not in ("all", "unit", "host"):
+        flags = checker_units(binary) if scope == "splitbrain-checkers" else [f"--package={scope}", "--lib"]
         run([*cargo, *flags, "--", *parts], summary)
         return
-    # The other programs compile beside the root crate's unit tests, which occupy one CPU for minutes.
-    if status := subprocess.call([*cargo, "--no-run", *UNITS, *(["--test=whole"] if scope == "all" else [])]):
-        sys.exit(status)
-    for command in (
-        [*cargo, *UNITS],
-        [*CARGO, *CHECKER_UNITS],
-        [*cargo, "--workspace", "--test=oracles"],
-        [*cargo, "--workspace", "--doc"],
-    ):
-        run([*command, "--", *parts], summary)
-    if scope == "all":
+    with ThreadPoolExecutor() as pool:
+        # The checkers are tested beside the compilation of the root crate's unit tests, which occupies one CPU
+        # for minutes. One job means that memory is short.
+        is_beside = scope != "host" and os.environ.get("CARGO_BUILD_JOBS") != "1"
+        beside = Summary()
+        checkers = pool.submit(run_checkers, cargo, binary, parts, beside) if is_beside else None
+        if status := subprocess.call([*COMPILE, *features, *UNITS, *([] if scope == "unit" else ["--test=whole"])]):
+            sys.exit(status)
+        run_units(cargo, scope, parts, summary)
+        if scope != "host":
+            print(checkers.result() if checkers else run_checkers(cargo, binary, parts, beside), flush=True)
+            summary.add(beside)
+            run([*cargo, "--workspace", "--doc", "--", *parts], summary)
+    if scope != "unit":
         run_end_to_end([*cargo, *WITHOUT_CHECKERS], binary, parts, summary)
 
 

@@ -24,6 +24,12 @@ class Summary:
         else:
             self.retries.append(f"{test}: {reason[:200]}")
 
+    def add(self, other: "Summary") -> None:
+        self.successful |= other.successful
+        self.failed |= other.failed
+        self.skipped |= other.skipped
+        self.retries += other.retries
+
     def __str__(self) -> str:
         skipped = self.skipped.keys() - self.failed
         passed = self.successful - skipped - self.failed

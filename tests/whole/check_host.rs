@@ -17,6 +17,9 @@ impl FakeHost {
     fn new() -> FakeHost {
         let host = FakeHost(tempfile::tempdir().unwrap());
         host.program("cargo", "echo cargo 1.1000.0-nightly");
+        for program in ["cc", "ip", "iptables", "python3"] {
+            host.program(program, "true");
+        }
         host.program("id", "echo 1000");
         host.program("nproc", "echo 2");
         host.file("proc/meminfo", "MemAvailable:    8000000 kB\n");
@@ -51,7 +54,7 @@ impl FakeHost {
     /// Returns standard error.
     #[track_caller]
     fn check(&self, exit: i32, expected: &[&str]) -> String {
-        self.check_goal("demo", exit, expected)
+        self.check_goal("sandbox", exit, expected)
     }
 
     #[track_caller]
@@ -69,9 +72,30 @@ impl FakeHost {
 #[test]
 fn only_the_first_build_gets_an_estimate() {
     let host = FakeHost::new();
-    host.check(0, &["minutes on 2 CPUs"]);
+    host.check_goal("demo", 0, &["minutes on 2 CPUs"]);
     host.program("binary", "true");
-    assert_eq!(host.check(0, &[]), "");
+    assert_eq!(host.check_goal("demo", 0, &[]), "");
+    host.check_goal("test", 0, &["minutes on 2 CPUs"]);
+    host.file("deps/docs-1.d", "");
+    assert!(!host.check_goal("test", 0, &[]).contains("minutes"));
+}
+
+#[test]
+fn the_estimate_counts_jobs() {
+    let host = FakeHost::new();
+    host.program("nproc", "echo 8");
+    let mut check = host.script("check-host");
+    let output = check.args(["demo", "none"]).env("CARGO_BUILD_JOBS", "1").output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("minutes on 1 CPU"), "{output:?}");
+}
+
+#[test]
+fn the_demo_and_the_tests_continue_without_a_sandbox() {
+    let host = FakeHost::new();
+    host.deny("*");
+    host.check_goal("demo", 0, &["docker run", "rust:1-bookworm make demo", "recorded runs"]);
+    host.check_goal("test", 0, &["make test", "Partitions, faults and whole runs will not"]);
+    host.check_goal("test-ci", 254, &["error: cannot create"]);
 }
 
 #[test]
@@ -79,22 +103,35 @@ fn all_problems_are_reported_together() {
     let host = FakeHost::new();
     host.program("cargo", "echo cargo 1.9.0");
     host.deny("*bridge*|*veth*|*iptables*");
-    host.check(254, &["version 1.9.0", "modprobe -a bridge", "modprobe -a veth", "xt_comment"]);
+    let problems = ["version 1.9.0", "modprobe -a bridge", "modprobe -a veth", "xt_comment"];
+    host.check_goal("demo", 254, &problems);
 
     host.program("cargo", "exit 127");
     host.deny("*");
     host.file("proc/sys/user/max_user_namespaces", "0\n");
-    host.check(254, &["cargo is missing", "denied", "max_user_namespaces=15000"]);
+    host.check_goal("demo", 254, &["cargo is missing", "denied", "max_user_namespaces=15000"]);
 }
 
 #[test]
-fn the_oldest_supported_rust_and_low_memory_are_accepted() {
+fn the_oldest_supported_rust_is_accepted() {
     let host = FakeHost::new();
     host.program("cargo", concat!("echo cargo ", env!("CARGO_PKG_RUST_VERSION"), ".0"));
-    host.file("proc/meminfo", "MemAvailable:    2000000 kB\n");
-    host.check(0, &["warning: 2048 MB"]);
+    host.check_goal("demo", 0, &[]);
+}
+
+#[test]
+fn too_little_memory_and_swap_stop_the_first_build() {
+    let host = FakeHost::new();
+    host.file("proc/meminfo", "MemAvailable: 2000000 kB\nSwapFree: 1000000 kB\n");
+    host.check_goal("demo", 254, &["only 3072 MB"]);
+    host.check_goal("test", 254, &["only 3072 MB"]);
+    host.file("proc/meminfo", "MemAvailable: 2000000 kB\nSwapFree: 6000000 kB\n");
+    host.check_goal("test", 0, &[]);
     host.file("sys/fs/cgroup/memory.max", "1000000000\n");
-    host.check(0, &["warning: 1000 MB"]);
+    host.file("sys/fs/cgroup/memory.swap.max", "500000000\n");
+    host.check_goal("demo", 254, &["only 1500 MB"]);
+    host.program("binary", "true");
+    host.check_goal("demo", 0, &[]);
 }
 
 #[test]

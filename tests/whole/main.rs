@@ -32,6 +32,7 @@ mod cuts;
 mod data_dir;
 mod deletes;
 mod demo;
+mod demo_without_sandbox;
 mod disks;
 mod eventual;
 mod external;

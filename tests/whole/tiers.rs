@@ -29,6 +29,8 @@ fn the_first_tier_counts_skips_failures_and_crashes() {
         let script =
             format!("#!/bin/sh\ncase $* in *--doc*) ;; *) exit;; esac\necho '{OUTPUT}'\n{ending}");
         fs::set_permissions(scene.file("cargo", &script), Permissions::from_mode(0o755)).unwrap();
+        fs::create_dir(scene.path().join(".config")).unwrap();
+        scene.file(".config/slow-tests.txt", "");
         let expected = (failed, format!("1 passed, {failed} failed, 2 skipped"));
         assert_eq!(summary(&scene, "first.py", &["unit", "splitbrain", ""]), expected);
         let (code, line) = summary(&scene, "first.py", &["splitbrain", "splitbrain", "typo"]);
