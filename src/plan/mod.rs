@@ -17,7 +17,7 @@
 //! | `workload` | reads a workload and adapts it to the cluster |
 //! | `format` | defines `plan.yaml`, and converts it to and from the spec |
 //! | `load` | runs the stages: read, adapt, validate, resolve |
-//! | `output` | writes `plan.yaml`, workload files, schemas and the summary |
+//! | `output` | writes `plan.yaml`, workload files, schemas, the summary and the notes before a run |
 
 mod arguments;
 mod compat;
@@ -50,6 +50,7 @@ pub use load::kinds::Kind;
 pub(crate) use load::kinds::kind_of_file;
 pub(crate) use load::planner::Planner;
 pub(crate) use load::settings::{Setting, load_settings};
+#[cfg(test)]
 pub(crate) use load::soak::warnings as soak_warnings;
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
@@ -62,8 +63,9 @@ pub use output::schema::schema;
 pub(crate) use output::schema::validator::violations;
 pub use output::workload_file::in_yaml;
 pub(crate) use output::workload_file::{name_drawn_nodes, target_fields, workload_yaml};
-pub(crate) use output::{plan_file, summary};
+pub(crate) use output::{outlook, plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
+#[cfg(test)]
 pub(crate) use rules::warnings::warnings as limit_warnings;
 #[cfg(test)]
 pub(crate) use target::attached::kube::tests::plan_on_pods;

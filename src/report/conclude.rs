@@ -18,7 +18,7 @@ use crate::store::{BADGE, COST, FINDINGS, JUNIT, RunFolder, SUMMARY, VERDICT};
 use crate::support::exit::Exit;
 use crate::support::memory;
 use crate::support::screen::{Detail, Screen, say};
-pub use no_verdict::NoVerdict;
+pub use no_verdict::{ABORTED, INTERRUPTED, NoVerdict};
 
 /// What a run came to.
 pub struct Conclusion {

@@ -1,5 +1,6 @@
 //! Searches for a fault schedule that fails, and shrinks it.
 //!
+//! - `search`: runs the seeds on the `clusters`, and keeps the `findings`. `assessment` decides whether a run counts
 //! - `explore`: draws the case of each seed: `episodes` of the `faults` on the target's `menu`, and a `load`
 //! - `goal`, `catalog`: what can be tested, by the `effects` of the faults, the `states` and the `audit`
 //! - `scheduler`: which goal comes next
@@ -12,7 +13,7 @@
 //! - `minimise`: from a failing case to the smallest one, in the steps of `shrink` and `nodes`
 //! - `coverage`, `reach`: what the runs exercised
 //! - `record`: `hunt.json`, the result of one part
-//! - `report`: the findings for the terminal, their `table`, and `hunt.html`
+//! - `report`: the findings for the terminal, their `table`, and `hunt.html`. `ending` prints them
 //! - `directory`: the files of a hunt, and the copies of the newest
 //! - `collect`: combines the parts of a hunt
 //!
@@ -23,17 +24,21 @@
 //! in that half is reported as an overload. A hunt can overrun `--for` by one episode, its recovery and the
 //! final reads.
 
+mod assessment;
 mod audit;
 mod catalog;
+mod clusters;
 mod collect;
 mod coverage;
 mod crash_points;
 mod directory;
 mod effects;
+pub mod ending;
 mod episodes;
 mod explore;
 mod failure;
 mod faults;
+mod findings;
 mod goal;
 mod identity;
 mod load;
@@ -49,6 +54,7 @@ mod record;
 pub mod report;
 mod scale;
 mod scheduler;
+mod search;
 mod services;
 mod shrink;
 mod states;
@@ -59,6 +65,7 @@ mod tests;
 mod trigger;
 
 pub use super::rate::Rate;
+pub use clusters::Clusters;
 pub use collect::{Collection, Together, collect};
 pub use coverage::{Coverage, VerifiedFault, verified_faults};
 pub use directory::HuntDirectory;
@@ -71,5 +78,6 @@ pub use minimise::{Stage, Trials, minimise};
 pub use observation::Observation;
 pub(crate) use record::RECORD;
 pub use record::{Asked, Ended, MOST_PARTS, Part, Record, Shown, Subject, found, has_result};
+pub use search::Search;
 pub use shrink::{Case, around, with_repeats};
 pub use trigger::Trigger;

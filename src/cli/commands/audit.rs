@@ -5,7 +5,7 @@ use std::path::Path;
 use splitbrain_checkers::verdict::Kind;
 
 use super::loading::{self, host_rejection, missing_programs, programs_present, with_registry};
-use super::{command, consent, discover, fault, now, refuse, runtime, unwritable};
+use super::{command, consent, discover, harness_error, now, refuse, runtime, unwritable};
 use crate::backend::attach;
 use crate::campaign::audit::{
     Audit, Planned, Schedule, Scorecard, Subject, Unsupported, battery, report,
@@ -101,7 +101,7 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
             user_command.as_ref(),
         ),
     };
-    let (schedules, interrupt) = (&schedules, &Interrupt::listen().map_err(fault)?);
+    let (schedules, interrupt) = (&schedules, &Interrupt::listen().map_err(harness_error)?);
     let audit =
         Audit { subject, schedules, without_leader, planner, folder: &folder, at_once, interrupt };
     Ok(conclude(&audit.run(), folder.path(), arguments.json))
@@ -113,7 +113,7 @@ pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
     if json {
         match serde_json::to_string_pretty(card) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
     } else {
         let here = std::env::current_dir().unwrap_or_default();
@@ -122,7 +122,7 @@ pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
     }
     match written {
         Ok(()) => card.exit(),
-        Err(error) => fault(format!("{}: {error:#}", directory.display())),
+        Err(error) => harness_error(format!("{}: {error:#}", directory.display())),
     }
 }
 

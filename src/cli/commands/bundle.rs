@@ -6,14 +6,14 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use clap::Args;
 
 use super::loading::registry;
-use super::recorded::{self, Kind};
 use super::suite::MOST_TIMES;
-use super::{fault, refuse, unwritable};
+use super::{harness_error, refuse, unwritable};
 use crate::analysis::soak::Rounds;
 use crate::analysis::{Status, Workloads};
 use crate::campaign::bundle::issue::{self, ISSUE};
 use crate::campaign::bundle::{Bundle, Control, Options, Verification, suspects};
 use crate::campaign::hunt::{Failure, Record, report};
+use crate::campaign::recorded::{self, Kind};
 use crate::plan::{Planner, load_target_spec, load_with_command};
 use crate::spec::versions::Build;
 use crate::spec::{RunRequest, RunSpec, TargetRef};
@@ -75,7 +75,7 @@ struct Prepared {
 pub(crate) fn execute(arguments: &BundleArgs) -> Exit {
     match prepare(arguments) {
         Ok(prepared) => {
-            write(prepared, arguments).unwrap_or_else(|error| fault(format!("{error:#}")))
+            write(prepared, arguments).unwrap_or_else(|error| harness_error(format!("{error:#}")))
         }
         Err(error) => refuse(format!("{error:#}")),
     }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::run::{self, RunSettings};
-use super::{again, consent, fault, runtime, unwritable};
+use super::{consent, harness_error, replay, runtime, unwritable};
 use crate::campaign::child_runs::{Digest, Outcome, RunError};
 use crate::campaign::hunt::Failure;
 use crate::cli::CommandOptions;
@@ -57,7 +57,7 @@ pub(super) fn flags(data_dir: Option<&Path>) -> Vec<OsString> {
 pub(crate) fn execute(arguments: &ChildRunArgs) -> Exit {
     match serde_json::to_string(&outcome(arguments)) {
         Ok(text) => println!("{text}"),
-        Err(error) => return fault(error),
+        Err(error) => return harness_error(error),
     }
     Exit::Valid
 }
@@ -71,7 +71,7 @@ fn outcome(
     plan.command = command.given().map(|it| UserCommand { allow: allow.clone(), ..it });
     if plan.target.is_attached() {
         // Earlier runs may have restarted containers.
-        again::find_nodes_again(&mut plan).map_err(RunError::new)?;
+        replay::find_nodes_again(&mut plan).map_err(RunError::new)?;
         let runtime = runtime().map_err(|_| RunError::new("cannot start the async runtime"))?;
         consent::check(&plan, &runtime).map_err(RunError::new)?;
         consent::fit_to_cluster(&mut plan, &runtime).map_err(RunError::new)?;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::loading::with_registry;
-use super::{fault, refuse};
+use super::{harness_error, refuse};
 use crate::cli::{RunOptions, SuperviseArguments};
 use crate::faults::FaultSpec;
 use crate::plan::{load_faults, program};
@@ -70,7 +70,7 @@ pub(super) fn console(plan: &mut RunSpec) -> Result<Option<Console>, Exit> {
 /// Rejects a command that cannot be executed, and one that only a recorded run names: a run directory
 /// may come from anywhere.
 pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Result<(), Exit> {
-    let is_recorded = super::again::recorded(workload).is_some();
+    let is_recorded = crate::campaign::recorded::stored_plan(workload).is_some();
     if is_recorded && !options.allow_shell {
         reject_stored_shell(plan).map_err(refuse)?;
     }
@@ -124,5 +124,6 @@ pub fn supervise(arguments: &SuperviseArguments) -> Exit {
     let Some((program, rest)) = arguments.command.split_first() else {
         return refuse("no command");
     };
-    supervisor::supervise(program, rest, arguments.sandbox).map_or_else(fault, |()| Exit::Valid)
+    supervisor::supervise(program, rest, arguments.sandbox)
+        .map_or_else(harness_error, |()| Exit::Valid)
 }

@@ -6,8 +6,9 @@ use std::path::Path;
 use serde::Serialize;
 use splitbrain_checkers::verdict::Kind;
 
-use super::{fault, recorded, refuse};
+use super::{harness_error, refuse};
 use crate::analysis::{Outcome, RunData, Status, Summary, Workloads, asks_for_cap};
+use crate::campaign::recorded;
 use crate::cli::CompareArguments;
 use crate::report::compare::{self as report, Comparison};
 use crate::report::conclude::NoVerdict;
@@ -86,7 +87,7 @@ fn explained_exit(pair: Pair) -> Exit {
 }
 
 fn print_json(value: &impl Serialize) -> Result<(), Exit> {
-    println!("{}", serde_json::to_string_pretty(value).map_err(fault)?);
+    println!("{}", serde_json::to_string_pretty(value).map_err(harness_error)?);
     Ok(())
 }
 
@@ -155,7 +156,7 @@ fn judged(path: &Path, json: bool) -> Result<Workloads, Exit> {
     let mut views = plan.views();
     recorded::require_workload(&views, selected).map_err(refuse)?;
     views.retain(|view| selected.is_none() || view.member.as_deref() == selected);
-    Workloads::judge(&folder, views).map_err(|error| fault(format!("{shown}: {error:#}")))
+    Workloads::judge(&folder, views).map_err(|error| harness_error(format!("{shown}: {error:#}")))
 }
 
 #[cfg(test)]

@@ -9,10 +9,11 @@ use std::path::PathBuf;
 use splitbrain_checkers::history::Name;
 use tokio::runtime::Runtime;
 
-use super::{outlook, refuse, runtime};
+use super::{refuse, runtime};
 use crate::backend::attach::{self, discovery};
 use crate::drivers;
 use crate::faults::{FaultSpec, NodeState, Timing};
+use crate::plan::outlook;
 use crate::plan::{plan_file, stopped_containers};
 use crate::spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, Survey, quoted};
 use crate::support::exit::Exit;

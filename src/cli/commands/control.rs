@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::json;
 
 use super::shell::run_directories;
-use super::{fault, refuse};
+use super::{harness_error, refuse};
 use crate::cli::messages::rendered_errors;
 use crate::cli::{ControlArguments, InjectArguments, RevertArguments};
 use crate::run::console::protocol::{
@@ -51,7 +51,7 @@ fn send(arguments: &ControlArguments, request: &Request) -> Exit {
                     Exit::BadArguments
                 }
                 (Response::Rejected(_), None) => refuse(error),
-                _ => fault(error),
+                _ => harness_error(error),
             };
         }
         Response::NotReady { reverted, reason } => {

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::run::{RunSettings, play};
-use super::{fault, loading, refuse};
+use super::{harness_error, loading, refuse};
 use crate::analysis::cost::{WORKLOAD, obstacle};
 use crate::analysis::{Purpose, RunData, Status, regions};
 pub use crate::cli::compat::commands::cost;
@@ -60,7 +60,7 @@ fn say_regions(data: &RunData, json: bool) -> Exit {
 fn print(json: Option<&impl Serialize>, text: impl Fn() -> String, status: Status) -> Exit {
     match json.map(serde_json::to_string_pretty) {
         Some(Ok(json)) => println!("{json}"),
-        Some(Err(error)) => return fault(error),
+        Some(Err(error)) => return harness_error(error),
         None => print!("{}", text()),
     }
     status.into()

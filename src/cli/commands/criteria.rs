@@ -1,7 +1,8 @@
 //! The flags that change how a recorded plan is judged. `report` and a replay apply them alike.
 
 use super::loading::with_registry;
-use super::{recorded, refuse};
+use super::refuse;
+use crate::campaign::recorded;
 use crate::plan::add_expectations;
 use crate::spec::expect::Expectation;
 use crate::spec::{FailoverFlags, Overrides, RunSpec, Tolerance};

@@ -11,7 +11,7 @@ use std::slice;
 use splitbrain_checkers::verdict::Kind as VerdictKind;
 
 use super::loading::with_registry;
-use super::{fault, now, refuse, unwritable};
+use super::{harness_error, now, refuse, unwritable};
 use crate::analysis::Summary;
 use crate::backend::doctor::sandbox_obstacle;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
@@ -141,7 +141,7 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         Err(what) => return refuse(what),
     };
     if let Some(obstacle) = sandbox_obstacle(modes.iter().any(|mode| mode.workload != "single")) {
-        return fault(obstacle);
+        return harness_error(obstacle);
     }
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());
     let at_once = arguments.at_once.unwrap_or_else(|| {
@@ -161,7 +161,7 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         };
     let interrupt = match Interrupt::listen() {
         Ok(interrupt) => interrupt,
-        Err(error) => return fault(error),
+        Err(error) => return harness_error(error),
     };
     let mut outcomes = child_runs::play(&runs, at_once, &interrupt, &|_, _| {});
     repeat_undecided(&runs, &mut outcomes, &interrupt);
@@ -268,7 +268,10 @@ fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bo
                 match design(mode, summary, results) {
                     Ok(design) => designs.push(design),
                     Err(error) => {
-                        return fault(format!("cannot read the verdict of {}: {error}", mode.name));
+                        return harness_error(format!(
+                            "cannot read the verdict of {}: {error}",
+                            mode.name
+                        ));
                     }
                 }
             }
@@ -286,12 +289,12 @@ fn conclude(finished: Vec<(&Mode, Outcome)>, seed: u64, results: &Path, json: bo
         write_atomically(results, PAGE, page.as_bytes()).map_err(|error| error.to_string())
     });
     if let Err(error) = written {
-        return fault(format!("{}: {error}", page_path.display()));
+        return harness_error(format!("{}: {error}", page_path.display()));
     }
     if json {
         match serde_json::to_string_pretty(&demo.designs) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
     } else {
         print!("{}", demo.table(Screen::stdout()));

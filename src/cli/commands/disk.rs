@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use super::fault;
+use super::harness_error;
 use crate::sandbox::serve_disk;
 use crate::support::exit::Exit;
 
 pub fn serve(folder: &Path, behind: &Path) -> Exit {
     match serve_disk(folder, behind) {
         Ok(()) => Exit::Valid,
-        Err(error) => fault(error),
+        Err(error) => harness_error(error),
     }
 }

@@ -4,7 +4,7 @@
 mod target_file;
 
 use super::loading::{self, existing_cluster};
-use super::{discover, fault, refuse, runtime};
+use super::{discover, harness_error, refuse, runtime};
 use crate::backend::attach::{self, discovery};
 use crate::backend::doctor::{Check, Status, examine, healthy, render};
 pub use crate::cli::compat::commands::doctor;
@@ -28,7 +28,7 @@ pub(crate) fn execute(target: &TargetArgs, stated: &FailoverFlags, json: bool) -
         checks.extend(file.map(|text| Check::ok("target file", text)));
         match serde_json::to_string_pretty(&checks) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
     } else if let Some(file) = file {
         eprint!("{}", render(&checks, Screen::stderr().columns));
@@ -128,7 +128,7 @@ fn of_a_cluster(
     if !target.has_pods() {
         runtime.block_on(discovery::survey(&mut target)).map_err(refuse)?;
     }
-    let mut checks = runtime.block_on(attach::examine_cluster(&target)).map_err(fault)?;
+    let mut checks = runtime.block_on(attach::examine_cluster(&target)).map_err(harness_error)?;
     for (label, found) in target.overview() {
         checks.retain(|it| it.name != label || it.status != Status::Ok);
         checks.push(Check::ok(label, found));

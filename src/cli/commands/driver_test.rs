@@ -7,7 +7,7 @@ use std::path::Path;
 use tokio::sync::mpsc;
 
 use super::loading::{programs_present, target};
-use super::{fault, refuse};
+use super::{harness_error, refuse};
 use crate::backend::cluster::references::Expanded;
 use crate::backend::cluster::{Reporting, RunningCluster, wiring};
 use crate::backend::doctor::{Check, render};
@@ -53,7 +53,7 @@ pub(crate) fn execute(arguments: &DriverTestArgs) -> Exit {
             std::process::exit(test(Some(&inside), &target, arguments.json) as i32)
         }
         Ok(Side::Outside { exit_code }) => std::process::exit(exit_code),
-        Err(refusal) => fault(format!("{refusal}\nRun `splitbrain doctor` for details.")),
+        Err(refusal) => harness_error(format!("{refusal}\nRun `splitbrain doctor` for details.")),
     }
 }
 
@@ -67,13 +67,13 @@ fn test(inside: Option<&Inside>, target: &TargetSpec, json: bool) -> Exit {
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
-        Err(error) => return fault(format!("cannot start a runtime: {error}")),
+        Err(error) => return harness_error(format!("cannot start a runtime: {error}")),
     };
     let checks = runtime.block_on(checks(inside, target, folder.path()));
     // Ends the programs of an external driver.
     drop(runtime);
     let exit = match &checks {
-        Err(why) => fault(why),
+        Err(why) => harness_error(why),
         Ok(checks) => say(checks, json),
     };
     if exit != Exit::Valid {
@@ -85,7 +85,7 @@ fn test(inside: Option<&Inside>, target: &TargetSpec, json: bool) -> Exit {
 fn say(checks: &[Check], json: bool) -> Exit {
     match serde_json::to_string_pretty(checks) {
         Ok(text) if json => println!("{text}"),
-        Err(error) if json => return fault(error),
+        Err(error) if json => return harness_error(error),
         _ => print!("{}", render(checks, Screen::stdout().columns)),
     }
     if failed(checks) { Exit::Invalid } else { Exit::Valid }

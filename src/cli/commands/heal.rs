@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
 
 use super::loading::{existing_cluster, with_registry};
-use super::{fault, runtime};
+use super::{harness_error, runtime};
 use crate::backend::attach::pods::agent_to_heal;
 use crate::backend::attach::{
     clear_marks, keeper, mend_host, open_machines, restore, start_containers,
@@ -33,7 +33,7 @@ pub(crate) fn execute(target: &TargetArgs) -> Exit {
         Err(exit) => return exit,
     };
     if let Err(error) = start_stopped(target, &runtime) {
-        return fault(error);
+        return harness_error(error);
     }
     let target = match existing_cluster(target, TargetUse::Heal) {
         Ok(target) => target,
@@ -52,7 +52,7 @@ pub(crate) fn execute(target: &TargetArgs) -> Exit {
     for machine in healed {
         match machine {
             Ok(healed) => print(&healed),
-            Err(error) => exit = fault(error),
+            Err(error) => exit = harness_error(error),
         }
     }
     exit
@@ -103,7 +103,7 @@ fn start_stopped(flags: &TargetArgs, runtime: &Runtime) -> Result<(), keeper::Ke
 pub(crate) fn start_container(socket: &Path, id: &str, started: &str) -> Exit {
     match runtime().map(|runtime| runtime.block_on(restore(socket, id, started))) {
         Ok(Ok(())) => Exit::Valid,
-        Ok(Err(error)) => fault(error),
+        Ok(Err(error)) => harness_error(error),
         Err(exit) => exit,
     }
 }
@@ -143,7 +143,7 @@ pub fn sweep(run: &Path) -> Exit {
             let _ = writeln!(io::stdout(), "{left}");
             Exit::Valid
         }
-        Err(error) => fault(error),
+        Err(error) => harness_error(error),
     }
 }
 
@@ -155,7 +155,7 @@ pub fn unmark(ports: &[u16]) -> Exit {
             println!("cleared the marks of {count} connections");
             Exit::Valid
         }
-        Err(error) => fault(format!(
+        Err(error) => harness_error(format!(
             "cannot change connection marks: {error}. This requires a kernel module: \
              modprobe nf_conntrack_netlink"
         )),

@@ -1,40 +1,35 @@
 //! `splitbrain hunt`: searches for fault schedules that fail, then shrinks them. Also plans a hunt for
 //! several machines and collects their results.
 
-mod assessment;
-mod clusters;
 mod collected;
-pub(super) mod ending;
-mod findings;
 mod host;
-mod search;
 #[cfg(test)]
 mod tests;
 
 use std::io;
+use std::path::Path;
 
 use super::consent::{self, Faults};
 use super::loading::{programs_present, registry, require_one_version, with_registry};
-use super::{command, discover, fault, print_plan, refuse, unwritable};
+use super::{command, discover, harness_error, print_plan, refuse, unwritable};
 use crate::backend::attach;
 use crate::campaign::control::Controls;
 use crate::campaign::hunt::{
-    Asked, Case, Coverage, Explorer, HuntDirectory, Measurements, Part, Subject, report,
+    Asked, Case, Clusters, Coverage, Explorer, HuntDirectory, Measurements, Part, Search, Subject,
+    ending, report,
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::AtOnce;
 pub use crate::cli::compat::commands::{hunt, hunt_with};
 use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
 use crate::plan::search_space::{DEFAULT, HuntInput, SearchSpace};
-use crate::plan::{Planner, load_target_spec};
+use crate::plan::{Planner, load_target_spec, outlook};
 use crate::spec::{RunRequest, RunSpec};
 use crate::support::duration;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::text::plain;
-use clusters::Clusters;
 use host::Host;
-use search::Search;
 
 pub(crate) fn execute(
     target: &TargetArgs,
@@ -130,8 +125,8 @@ fn hunted(
     clusters.may_fail_fast &= !asked.keep_going || input.plan().workload.clients == 0;
     let clusters = &clusters;
     let shared = part.folder(&arguments.results.join("hunt"));
-    let unwritten = |error: io::Error| fault(unwritable(&shared, &error));
-    let interrupt = &Interrupt::listen().map_err(fault)?;
+    let unwritten = |error: io::Error| harness_error(unwritable(&shared, &error));
+    let interrupt = &Interrupt::listen().map_err(harness_error)?;
     let directory = &HuntDirectory::create(&shared, subject(input.plan())).map_err(unwritten)?;
     let (plan, set) = (input.plan(), clusters.settings(&Case::of(input.plan())));
     let controls = &Controls { plan, set, planner, directory: directory.path(), interrupt };
@@ -157,6 +152,14 @@ fn hunted(
         restarts_after_crash: asked.keep_going && has_kills && !plan.target.is_attached(),
     };
     search.run().map_err(unwritten)
+}
+
+/// `splitbrain report` for the directory of a hunt.
+pub(super) fn reopen(directory: &Path) -> Exit {
+    ending::conclude(directory, None).unwrap_or_else(|error| match error.kind() {
+        io::ErrorKind::InvalidData => refuse(format!("{}: {error}", directory.display())),
+        _ => harness_error(format!("{}: {error}", directory.display())),
+    })
 }
 
 /// Rejects what every run would reject.
@@ -197,7 +200,7 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
     changes.retain(|it| {
         it.kind != crate::spec::ChangeKind::Adaptation || matches!(input, HuntInput::Scheduled(_))
     });
-    super::outlook::say_changes(&changes);
+    outlook::say_changes(&changes);
     let is_own_recipe = target.folder.is_some()
         && target.driver.is_some()
         && !target.is_attached()

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use nix::libc;
 
-use super::fault;
+use super::harness_error;
 use crate::report::soak::add_round;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
@@ -25,6 +25,6 @@ pub(crate) fn execute(run: &Path, number: usize) -> Exit {
             );
             outcome.status.into()
         }
-        Err(error) => fault(format!("{error:#}")),
+        Err(error) => harness_error(format!("{error:#}")),
     }
 }

@@ -1,6 +1,6 @@
 //! `splitbrain list`: targets, workloads, data types, faults, checkers, metrics and earlier runs.
 
-pub(super) mod runs;
+mod runs;
 mod settings;
 mod workloads;
 
@@ -12,7 +12,7 @@ use serde::Serialize;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
 
-use super::{fault, loading, refuse};
+use super::{harness_error, loading, refuse};
 use crate::cli::Listing;
 pub use crate::cli::compat::commands::list;
 use crate::faults::partition::PARTITION;
@@ -219,7 +219,7 @@ pub(crate) fn execute(arguments: &ListArgs) -> Exit {
 fn print(data: &impl Serialize, lines: &[String], json: bool) -> Exit {
     match json.then(|| serde_json::to_string_pretty(data)) {
         Some(Ok(text)) => println!("{text}"),
-        Some(Err(error)) => return fault(error),
+        Some(Err(error)) => return harness_error(error),
         None => println!("{}", lines.join("\n")),
     }
     Exit::Valid

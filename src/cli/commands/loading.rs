@@ -12,9 +12,10 @@ use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 
 use super::criteria::{REPLACE_VERDICT, has_verdict};
-use super::{again, command, discover, images, outdated, refuse};
+use super::{command, discover, images, outdated, refuse, replay};
 use crate::backend::access::docker;
 use crate::backend::attach;
+use crate::campaign::recorded::stored_plan;
 use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
 use crate::install::{for_this_host, is_satisfied};
 use crate::plan::{
@@ -72,14 +73,14 @@ pub(super) fn planned_by(
     let request = &mut request.clone();
     options.overrides().apply(request);
     request.tolerance = Tolerance { assume: options.assume, ..options.diverges.tolerance() };
-    let recorded = again::recorded(&request.workload);
+    let recorded = stored_plan(&request.workload);
     if options.replace_verdict && !(recorded.is_some() && has_verdict(&request.expect)) {
         return Err(refuse(format!(
             "`{REPLACE_VERDICT}` requires a run directory and a verdict, as in `run DIR --expect CP {REPLACE_VERDICT}`"
         )));
     }
     if let Some(file) = recorded {
-        let mut planned = again::planned(&file, request, options.replace_verdict)?;
+        let mut planned = replay::planned(&file, request, options.replace_verdict)?;
         command::replace(&mut planned.plan, options);
         if planned.plan.has_members() && planned.plan.command.is_some() {
             return Err(refuse(

@@ -8,7 +8,7 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::{is_left_out, left_out};
 
 use super::loading::{missing_programs, registry, with_registry};
-use super::{fault, now, print_plan, refuse, unwritable};
+use super::{harness_error, now, print_plan, refuse, unwritable};
 use crate::analysis::cost;
 use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS, RunError};
 use crate::campaign::interrupt::Interrupt;
@@ -87,7 +87,7 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
                 screen::say("splitbrain: interrupted. Run the same command again to resume.");
                 return exit;
             }
-            Err(error) => return fault(format!("cannot read the runs: {error}")),
+            Err(error) => return harness_error(format!("cannot read the runs: {error}")),
         }
     } else {
         left_out.iter().for_each(|run| eprintln!("splitbrain: skipped {run}"));
@@ -281,7 +281,7 @@ fn drawn(systems: &[System], results: &Path) -> anyhow::Result<[String; 4]> {
 fn conclude(systems: &[System], arguments: &MatrixArguments, results: &Path) -> Exit {
     let [json, page, cuts, uncut] = match drawn(systems, results) {
         Ok(drawn) => drawn,
-        Err(error) => return fault(error),
+        Err(error) => return harness_error(error),
     };
     for (name, text) in [
         ("matrix.json", &json),
@@ -290,7 +290,7 @@ fn conclude(systems: &[System], arguments: &MatrixArguments, results: &Path) -> 
         ("matrix-cost.svg", &uncut),
     ] {
         if let Err(error) = write_atomically(results, name, text.as_bytes()) {
-            return fault(format!("{}: {error}", results.join(name).display()));
+            return harness_error(format!("{}: {error}", results.join(name).display()));
         }
     }
     if let Some(readme) = &arguments.readme

@@ -1,6 +1,5 @@
 //! One file per command of the command line.
 
-mod again;
 pub(super) mod agent_image;
 pub mod audit;
 pub(super) mod bundle;
@@ -32,11 +31,10 @@ pub(crate) use loading::with_registry;
 pub mod matrix;
 pub mod memory;
 mod outdated;
-pub(crate) mod outlook;
 pub mod plan;
 pub(super) mod prune;
-mod recorded;
 pub mod reference_node;
+mod replay;
 pub mod report;
 pub mod run;
 pub mod schema;
@@ -52,7 +50,7 @@ use std::path::Path;
 
 use tokio::runtime::{Builder, Runtime};
 
-use crate::campaign::schedulers;
+use crate::campaign::job_files;
 use crate::cli::Planning;
 use crate::support::exit::Exit;
 use crate::support::screen::say;
@@ -65,13 +63,13 @@ fn now() -> String {
 /// Where a command waits for clusters and machines.
 fn runtime() -> Result<Runtime, Exit> {
     let runtime = Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| fault(format!("cannot start the async runtime: {error}")))
+    runtime.map_err(|error| harness_error(format!("cannot start the async runtime: {error}")))
 }
 
 /// Prints what makes these runs, each given as the words of its command.
 fn print_plan(planning: &Planning, commands: &[Vec<String>]) -> Exit {
     let image = planning.image.as_deref().unwrap_or_default();
-    match schedulers::planned(planning.plan.flatten(), commands, image) {
+    match job_files::planned(planning.plan.flatten(), commands, image) {
         Ok(text) => {
             print!("{text}");
             Exit::Valid
@@ -93,7 +91,7 @@ fn unwritable(results: &Path, error: &io::Error) -> String {
 }
 
 /// Says that the harness or the cluster failed, on standard error.
-fn fault(what: impl Display) -> Exit {
+fn harness_error(what: impl Display) -> Exit {
     say(format!("splitbrain: {what}"));
     Exit::HarnessFault
 }

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::loading::{Planned, planned_with, request};
-use super::{command, consent, images, outlook};
+use super::{command, consent, images};
 use crate::backend::attach;
 pub use crate::cli::compat::commands::{plan, plan_with};
 use crate::cli::{PlanArguments, RunOptions, TargetArgs};
 use crate::faults::FaultSpec;
 use crate::faults::partition::ruleset::{Block, Ruleset, Ticket};
 use crate::faults::partition::{restore_command, rules};
+use crate::plan::outlook;
 use crate::plan::search_space;
 use crate::plan::summary::{brief, printed};
 use crate::sandbox::{DataDirectory, Family};

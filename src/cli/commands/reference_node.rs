@@ -8,7 +8,7 @@ use splitbrain_targets::reference::{
     AdminArguments, Arguments, MemberArguments, administer, change_member, serve as serve_node,
 };
 
-use super::fault;
+use super::harness_error;
 pub use crate::cli::compat::commands::hidden;
 use crate::support::exit::Exit;
 
@@ -33,10 +33,10 @@ fn run<E: Display>(work: impl Future<Output = Result<(), E>>) -> Exit {
     // One thread: several clusters share the cores.
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return fault(error),
+        Err(error) => return harness_error(error),
     };
     match runtime.block_on(work) {
         Ok(()) => Exit::Valid,
-        Err(error) => fault(error),
+        Err(error) => harness_error(error),
     }
 }

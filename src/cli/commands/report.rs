@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 use clap::Args;
 
 use super::criteria::{Criteria, has_verdict};
-use super::recorded::{self, Kind};
 use super::run::print_conclusion;
-use super::{audit, fault, hunt, refuse};
+use super::{audit, harness_error, hunt, refuse};
 use crate::campaign::audit::Scorecard;
+use crate::campaign::recorded::{self, Kind};
 use crate::cli::DivergesOption;
 pub use crate::cli::compat::commands::report;
 use crate::plan::rounds;
@@ -82,7 +82,7 @@ pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
             Ok(None) => refuse(format!("{shown}: the audit has been removed")),
             Err(error) => refuse(format!("{shown}: cannot read the audit: {error}")),
         },
-        Kind::Hunt => hunt::ending::report(&directory),
+        Kind::Hunt => hunt::reopen(&directory),
     };
     let page = directory.join(kind.page());
     if arguments.open
@@ -151,6 +151,6 @@ fn report_run(directory: &Path, criteria: &Criteria, cuts_per_year: Option<u32>)
             print_conclusion(&conclusion, cuts_per_year);
             conclusion.exit()
         }
-        Err(error) => fault(format!("{}: {error:#}", folder.path().display())),
+        Err(error) => harness_error(format!("{}: {error:#}", folder.path().display())),
     }
 }

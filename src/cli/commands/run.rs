@@ -7,14 +7,14 @@ use nix::sys::signal::Signal;
 
 use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
-use super::outlook::{outlook, target_warnings};
-use super::{again, command, consent, discover, fault, images, refuse, unwritable};
+use super::{command, consent, discover, harness_error, images, refuse, replay, unwritable};
 use crate::analysis::{ClusterOutcome, Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
 pub use crate::cli::compat::commands::{played, run, run_with};
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
-use crate::report::conclude::{Conclusion, NoVerdict, conclude_views};
+use crate::plan::outlook::{outlook, pod_advice, say_changes, target_warnings};
+use crate::report::conclude::{ABORTED, Conclusion, INTERRUPTED, NoVerdict, conclude_views};
 use crate::report::downtime::of_cuts_a_year;
 use crate::report::terminal::terminal;
 use crate::run::console::Console;
@@ -26,10 +26,6 @@ use crate::store::{CLUSTER, Ending, PURPOSE, RunFolder, SQL_ERRORS};
 use crate::support::error::UNWRITTEN_HISTORY;
 use crate::support::exit::Exit;
 use crate::support::screen::{self, Detail, Screen};
-
-/// How the stored reason for no verdict begins if the user ended the run.
-pub(super) const ABORTED: &str = "aborted";
-pub(super) const INTERRUPTED: &str = "interrupted";
 
 /// Where a run keeps its results, and how it prints them.
 pub(super) struct RunSettings<'a> {
@@ -108,10 +104,10 @@ pub(super) fn play(
     let folder = RunFolder::for_run(settings.results, &plan)
         .map_err(|error| refuse(unwritable(settings.results, &error)))?;
     if purpose != Purpose::Test {
-        folder.write_json(PURPOSE, &purpose).map_err(fault)?;
+        folder.write_json(PURPOSE, &purpose).map_err(harness_error)?;
     }
     // A replaced pod cannot be recognised afterwards.
-    let advice = super::outlook::pod_advice(&plan.target);
+    let advice = pod_advice(&plan.target);
     let survey = plan.target.survey.clone();
     let conclusion =
         record(plan, resources, &folder, settings, console).map_err(|(exit, why)| {
@@ -126,7 +122,7 @@ pub(super) fn play(
         })?;
     // The rows as recorded: the analysis merges them with overlapping faults.
     let rows = folder.partitions().unwrap_or_default();
-    for difference in again::differences(&cut_before, &rows) {
+    for difference in replay::differences(&cut_before, &rows) {
         screen::say(format!("splitbrain: {difference}"));
     }
     Ok(conclusion)
@@ -141,7 +137,7 @@ pub(super) fn say_notes(plan: &RunSpec, notes: Vec<String>, name: Option<&str>) 
         return;
     }
     name.iter().for_each(|name| screen::say(format!("{name}:")));
-    super::outlook::say_changes(&changes);
+    say_changes(&changes);
     notes.iter().for_each(|note| screen::say(format!("splitbrain: {note}")));
 }
 
@@ -240,7 +236,9 @@ pub(super) fn record(
         match sandbox::enter_with(images::ids(&plan.target)) {
             Ok(Side::Inside(inside)) => {
                 if let Some(Err(error)) = data.as_ref().map(|it| it.mount(&inside)) {
-                    std::process::exit(fault(format!("cannot mount `--data-dir`: {error}")) as i32);
+                    std::process::exit(
+                        harness_error(format!("cannot mount `--data-dir`: {error}")) as i32,
+                    );
                 }
                 if let Some(groups) = memory {
                     inside.limit_memory(groups);
@@ -320,12 +318,12 @@ fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, Stri
 fn without_verdict(settings: &RunSettings, folder: &RunFolder, exit: Exit, why: &str) -> Exit {
     let none = NoVerdict::of(folder, why);
     if let Err(error) = none.write(folder) {
-        fault(format!("{}: {error:#}", folder.path().display()));
+        harness_error(format!("{}: {error:#}", folder.path().display()));
     }
     if settings.json {
         match serde_json::to_string_pretty(&none) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
     }
     exit
@@ -335,7 +333,7 @@ pub(super) fn say(settings: &RunSettings, conclusion: &Conclusion) -> Exit {
     if settings.json {
         match serde_json::to_string_pretty(&conclusion.summary_file()) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
         for downtime in yearly_downtimes(conclusion.workloads.data(), settings.cuts_per_year) {
             screen::say(format!("splitbrain: {downtime}"));

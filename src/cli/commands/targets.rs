@@ -1,6 +1,6 @@
 //! `splitbrain targets install`: installs the programs that targets need.
 
-use super::{fault, loading, outdated, refuse};
+use super::{harness_error, loading, outdated, refuse};
 pub use crate::cli::compat::commands::install;
 use crate::cli::{InstallArguments, TargetArgs, TargetUse};
 use crate::install::{Steps, is_satisfied};
@@ -48,7 +48,7 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit
     });
     let missing = Steps::of(&needs, &is_satisfied);
     if exit == Exit::Valid && !missing.is_empty() {
-        return fault(format!(
+        return harness_error(format!(
             "the installation finished, but programs are still missing:\n{missing}"
         ));
     }

@@ -33,6 +33,10 @@ impl Planner {
         Planner { registry, command, hunt_command: OnceCell::new(), cache: Cache::default() }
     }
 
+    pub fn registry(&self) -> &Registry<'static> {
+        &self.registry
+    }
+
     /// The plan that `splitbrain run` makes for the request.
     pub fn plan(&self, request: &RunRequest) -> Result<RunSpec, Mistakes> {
         self.load(request, Purpose::Run(self.command.clone()))

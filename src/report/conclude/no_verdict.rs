@@ -8,6 +8,10 @@ use crate::analysis::Outcome;
 use crate::report::{badge, junit};
 use crate::store::{BADGE, Ending, JUNIT, RunFolder, VERDICT};
 
+/// How the stored reason for no verdict begins if the user ended the run.
+pub const ABORTED: &str = "aborted";
+pub const INTERRUPTED: &str = "interrupted";
+
 /// What `run --json` prints then, and `verdict.json` has in the verdict's place.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct NoVerdict {

@@ -11,7 +11,7 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::format::ProblemKind;
 
 use super::{Answer, Refusal, Request, compact, runs};
-use crate::cli::commands::{fault, refuse};
+use crate::cli::commands::{harness_error, refuse};
 use crate::support::exit::Exit;
 use crate::support::progress;
 use crate::support::screen::wrap_beside;
@@ -67,7 +67,7 @@ pub(super) fn check(checker: &Checker, arguments: &Request<'_>) -> Exit {
     if arguments.json {
         match serde_json::to_string_pretty(&rows) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
     } else {
         let mut unread: Vec<&&Path> =

@@ -31,7 +31,7 @@ use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::Level;
 use splitbrain_checkers::versioned::VERSIONED_KV;
 
-use super::{fault, refuse};
+use super::{harness_error, refuse};
 use crate::analysis::check::{
     Beginning, ReadError, clue, incomplete, isolation_notes, read_recorded, run_from,
 };
@@ -127,11 +127,11 @@ pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
         let part = part.as_ref().and_then(|part| part.as_ref().ok()?.as_ref());
         match serde_json::to_string_pretty(&Answer { part, ..answer }) {
             Ok(text) => println!("{text}"),
-            Err(error) => return fault(error),
+            Err(error) => return harness_error(error),
         }
     }
     match part {
-        Some(Err(error)) => return fault(format!("--shrink: {error}")),
+        Some(Err(error)) => return harness_error(format!("--shrink: {error}")),
         Some(Ok(Some(part))) if !arguments.json => println!("{part}"),
         Some(Ok(None)) if !arguments.json => println!("{}", shrink::why_none(&finding.validity)),
         _ => {}
@@ -140,7 +140,7 @@ pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
     match (html, checked) {
         (Some(file), Checked::General(examined)) => {
             if let Err(error) = page::write(file, examined, checker, arguments) {
-                return fault(format!("--html {}: {error}", file.display()));
+                return harness_error(format!("--html {}: {error}", file.display()));
             }
         }
         // The process ends here, and to free millions of operations one by one takes its time.

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::ending::{print_collected, print_outcome};
 use crate::analysis::Status;
+use crate::campaign::hunt::ending::{print_collected, print_outcome};
 use crate::campaign::hunt::{Collection, Together, collect};
 use crate::cli::commands::refuse;
 use crate::plan::command;

@@ -9,7 +9,7 @@ use std::{fs, io};
 use chrono::DateTime;
 
 use crate::campaign::hunt::{self, Record, found};
-use crate::cli::commands::recorded::{self, Kind, LATEST};
+use crate::campaign::recorded::{self, Kind, LATEST};
 use crate::sandbox::Running;
 use crate::store::rounds::ROUNDS;
 use crate::store::{

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use chrono::{Local, TimeDelta};
 use clap::{ArgGroup, Args};
 
-use super::{consent, fault, refuse};
+use super::{consent, harness_error, refuse};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 use crate::support::text;
@@ -92,7 +92,7 @@ fn remove(selection: &Selection) -> Exit {
     for (row, _) in &selection.expired {
         let directory = text::plain(&row.directory.to_string_lossy());
         if let Err(error) = files::remove(row.kind, &row.directory) {
-            exit = fault(format!(
+            exit = harness_error(format!(
                 "cannot remove {directory}: {error}. Check its owner and permissions"
             ));
             continue;

@@ -11,8 +11,8 @@ use super::PruneArgs;
 use super::files::Files;
 use crate::analysis::Status;
 use crate::campaign::hunt::Record;
-use crate::cli::commands::list::runs::Row;
-use crate::cli::commands::recorded::{self, Kind};
+use crate::campaign::index::Row;
+use crate::campaign::recorded::{self, Kind};
 use crate::store::{RunFolder, VERDICT};
 
 /// A run copies its data after its verdict, and a hunt has gaps between its runs.

@@ -8,7 +8,7 @@ use serde_json::json;
 use tempfile::tempdir;
 
 use super::{execute, files, parse_age};
-use crate::cli::commands::recorded::Kind;
+use crate::campaign::recorded::Kind;
 use crate::cli::{CommandArgs, Invocation};
 use crate::store::Machine;
 use crate::support::exit::Exit;

@@ -1,38 +1,53 @@
 //! `splitbrain run` with several workload files, a directory of them, or `--times`.
-//!
-//! - `files`: finds the workloads
-//! - `planning`: validates all of them before anything starts
-//! - `summary`: the result in the terminal
-//! - `reports`: the JUnit file and the index page
 
-mod files;
 mod planning;
-mod reports;
-mod summary;
 
+use std::path::Path;
 use std::time::Instant;
 
 use clap::Args;
 
+use super::loading::registry;
 use super::run::RunSettings;
-use super::{child_run, command, discover, fault, refuse, run, unwritable};
+use super::{child_run, command, discover, harness_error, refuse, run, unwritable};
 use crate::campaign::batch::{Batch, Job};
 use crate::campaign::child_runs::ChildRun;
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::{AtOnce, Pool};
+use crate::campaign::suite::files::{Files, file_or_directory, is_suite_directory};
+use crate::campaign::suite::reports::Reports;
+use crate::campaign::suite::summary;
 use crate::cli::{RunArgs, TargetArgs};
 use crate::spec::RunSpec;
 use crate::spec::expect::{self, Limit, Quantity};
 use crate::support::exit::Exit;
 use crate::support::screen::{Detail, Screen, say};
 use crate::support::text;
-pub(crate) use files::MoreWorkloads;
 use planning::Test;
 pub(crate) use planning::plan;
-use reports::Reports;
 
 /// The most runs of a workload. All are planned before the first one starts.
 pub(super) const MOST_TIMES: i64 = 1000;
+
+#[derive(Debug, Default, Args)]
+pub(crate) struct MoreWorkloads {
+    /// More workload files or directories. Several files, or a directory of them, run as a suite
+    #[arg(value_name = MoreWorkloads::NAME, value_parser = file_or_directory)]
+    more: Vec<String>,
+}
+
+impl MoreWorkloads {
+    pub const NAME: &str = "MORE";
+
+    pub fn is_suite(&self, first: &str) -> bool {
+        !self.more.is_empty() || is_suite_directory(first)
+    }
+
+    fn find(&self, first: &str, results: &Path) -> Result<Files, Exit> {
+        let arguments = [first].into_iter().chain(self.more.iter().map(String::as_str));
+        Files::find(&Vec::from_iter(arguments), results, &registry()).map_err(refuse)
+    }
+}
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct RepeatOptions {
@@ -68,7 +83,7 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
     let jobs = approve(tests, arguments)?;
     let reports = Reports::create(&run.results).map_err(unwritten)?;
 
-    let interrupt = Interrupt::listen().map_err(fault)?;
+    let interrupt = Interrupt::listen().map_err(harness_error)?;
     let at_once = repeat.at_once.map_or(AtOnce::Auto, |count| AtOnce::Exactly(count.into()));
     let pool =
         Pool::new(at_once, &interrupt).with_flags(child_run::flags(options.data_dir.as_deref()));
@@ -85,9 +100,10 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
             say(format!("splitbrain: [{ended}/{}] {}: {status}", jobs.len(), job.run.name));
         }
     });
-    let index = reports.write(&jobs, &batch).map_err(|it| fault(unwritable(&run.results, &it)));
+    let index =
+        reports.write(&jobs, &batch).map_err(|it| harness_error(unwritable(&run.results, &it)));
     if run.json {
-        println!("{}", serde_json::to_string_pretty(&batch).map_err(fault)?);
+        println!("{}", serde_json::to_string_pretty(&batch).map_err(harness_error)?);
     } else {
         let (index, screen) = (index.as_deref().ok(), Screen::stdout());
         let printout =

@@ -3,10 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use super::files::Files;
+use crate::campaign::recorded::stored_plan;
+use crate::campaign::suite::files::Files;
 use crate::cli::commands::loading::{planned_by, registry, report, request};
 use crate::cli::commands::plan::review;
-use crate::cli::commands::{again, command, refuse, run};
+use crate::cli::commands::{command, refuse, run};
 use crate::cli::{PlanArgs, PlanArguments, RunOptions, TargetArgs};
 use crate::plan::{Mistake, Mistakes, Planner};
 use crate::spec::{RunRequest, RunSpec, quoted};
@@ -104,7 +105,7 @@ fn plans(
     };
     let mut plans = vec![plan(request)?];
     command::allowed_faults(&mut plans[0].clone())?;
-    let is_recorded = again::recorded(&request.workload).is_some();
+    let is_recorded = stored_plan(&request.workload).is_some();
     for number in 1..times {
         let seed = plans[0].seed.wrapping_add(number.into());
         plans.push(match is_recorded {

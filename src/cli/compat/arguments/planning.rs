@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::campaign::schedulers::Scheduler;
+use crate::campaign::job_files::Scheduler;
 
 #[derive(Debug, Args)]
 pub struct Planning {

@@ -5,9 +5,9 @@ use serde_json::{Map, Value, json};
 
 use super::examples::{Field, TARGET, in_files, put};
 use super::{plan, plan_with};
-use crate::cli::commands::outlook::outlook;
 use crate::cli::commands::plan::partitions;
 use crate::plan::load::kinds::Kind;
+use crate::plan::outlook::outlook;
 use crate::plan::output::schema::schema;
 use crate::plan::summary::printed;
 use crate::plan::workload::{LABELS, members};

@@ -5,8 +5,8 @@ use std::path::Path;
 use splitbrain_targets::{TARGETS, is_left_out};
 
 use super::{only, plan};
-use crate::cli::commands::outlook::outlook;
 use crate::cli::commands::with_registry;
+use crate::plan::outlook::outlook;
 use crate::plan::summary::{brief, printed};
 use crate::plan::{
     Kind, add_expectations, limit_warnings, load_spec, load_target_spec, schema, violations,

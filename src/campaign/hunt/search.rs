@@ -21,7 +21,6 @@ use crate::campaign::hunt::{
 };
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
-use crate::cli::commands::fault;
 use crate::plan::name_drawn_nodes;
 use crate::spec::RunRequest;
 use crate::store::{CrashPoint, RunFolder};
@@ -121,7 +120,10 @@ impl Search<'_> {
             format!("seeds {first} to {last}")
         };
         let heading = match (stop, tally.runs - tally.clean) {
-            (Some(Stop::Error(error)), _) => return Ok(fault(error)),
+            (Some(Stop::Error(error)), _) => {
+                say(format!("splitbrain: {error}"));
+                return Ok(Exit::HarnessFault);
+            }
             (Some(Stop::Interrupted), _) => format!("interrupted after {runs} without a failure"),
             (Some(stop), _) => text::plain(&stop.to_string()),
             (None, unknown) if !is_complete => {

@@ -6,14 +6,13 @@ use std::path::{Path, PathBuf};
 use crate::analysis::Status;
 use crate::campaign::hunt::report::{self, Finding};
 use crate::campaign::hunt::{Asked, Coverage, Record, Shown};
-use crate::cli::commands::{fault, refuse};
 use crate::report::terminal::paragraph;
 use crate::support::exit::Exit;
 use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
 /// The coverage of a hunt without findings, the `footer` and the outcome.
-pub(super) fn print_outcome(
+pub fn print_outcome(
     status: Status,
     asked: &Asked,
     headline: &str,
@@ -38,7 +37,7 @@ pub(super) fn print_outcome(
 }
 
 /// Findings from several directories, each with its workload file.
-pub(super) fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)], coverage: &Coverage) {
+pub fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)], coverage: &Coverage) {
     let findings = findings.iter().map(|(shown, file)| Finding::new(asked, shown, file.clone()));
     print!(
         "{}",
@@ -55,7 +54,7 @@ pub(super) fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)], cove
 
 /// Prints the result of the hunt in this directory, and writes its page. `headline` replaces the stored
 /// outcome's if there is no finding.
-pub(super) fn conclude(directory: &Path, headline: Option<&str>) -> io::Result<Exit> {
+pub fn conclude(directory: &Path, headline: Option<&str>) -> io::Result<Exit> {
     let record = Record::read(directory)?.ok_or(io::ErrorKind::NotFound)?;
     let ((status, stored), findings) =
         (report::outcome(&record), report::findings(&record, directory));
@@ -87,12 +86,4 @@ pub(super) fn conclude(directory: &Path, headline: Option<&str>) -> io::Result<E
         );
     }
     page.map(|_| status.into())
-}
-
-/// `splitbrain report` for the directory of a hunt.
-pub(in crate::cli::commands) fn report(directory: &Path) -> Exit {
-    conclude(directory, None).unwrap_or_else(|error| match error.kind() {
-        io::ErrorKind::InvalidData => refuse(format!("{}: {error}", directory.display())),
-        _ => fault(format!("{}: {error}", directory.display())),
-    })
 }

@@ -7,7 +7,9 @@ use splitbrain_checkers::verdict::{Failover, Kind};
 use crate::drivers::password;
 use crate::faults::partition::{Cut, CutError, union};
 use crate::faults::{FaultSpec, Roles, Timing};
-use crate::plan::{limit_warnings, partition_length};
+use crate::plan::load::soak;
+use crate::plan::rules::warnings::warnings as limit_warnings;
+use crate::plan::workload::adapt::partition_length;
 use crate::spec::expect::{self, LatencyWindow, Limit, Quantity};
 use crate::spec::{
     Change, Check, FAILOVER_ADVICE, FAILOVER_WAIT, Member, Partition, PhaseSpec, RunSpec,
@@ -35,7 +37,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<String> {
     let views = plan.views();
     let mut each = Vec::from_iter(views.iter().map(of_workload));
     let mut all = Member::take_common(&mut each);
-    all.extend(crate::plan::soak_warnings(plan));
+    all.extend(soak::warnings(plan));
     for (view, lines) in views.iter().zip(&each) {
         all.extend(lines.iter().map(|it| view.attributed(it)));
     }

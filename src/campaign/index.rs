@@ -1,5 +1,7 @@
 //! `index.html`: a table of runs, with totals and a filter.
 
+mod row;
+
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
@@ -7,16 +9,16 @@ use std::time::Duration;
 
 use askama::Template;
 
-use super::Row;
 use crate::report::html::status_style;
 use crate::store::write_atomically;
 use crate::support::text::{self, direction};
+pub use row::{Row, stored_junit};
 
 pub const INDEX: &str = "index.html";
 
 #[derive(Template)]
 #[template(path = "index.html", config = "src/report/askama.toml")]
-pub(in crate::cli::commands) struct Index<'a> {
+pub struct Index<'a> {
     pub title: &'a str,
     pub lead: &'a str,
     /// The directory that contains those of the rows, and its address relative to the page.

@@ -7,14 +7,13 @@ use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use crate::analysis::Status;
 use crate::campaign::batch::{Batch, BatchRun, Job};
-use crate::cli::commands::list::runs::index::{INDEX, Index};
-use crate::cli::commands::list::runs::{Row, stored_junit};
+use crate::campaign::index::{INDEX, Index, Row, stored_junit};
 use crate::report::junit::document;
 use crate::store::{JUNIT, write_atomically};
 
 const DIRECTORY: &str = "suite";
 
-pub(super) struct Reports<'a> {
+pub struct Reports<'a> {
     results: &'a Path,
 }
 

@@ -18,7 +18,7 @@ struct Group<'a> {
     runs: Vec<&'a BatchRun>,
 }
 
-pub(super) fn printout(
+pub fn printout(
     jobs: &[Job],
     batch: &Batch,
     index: Option<&Path>,

@@ -1,41 +1,20 @@
 //! `splitbrain run DIR`: reproduces a recorded run.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::{fs, io};
 
 use splitbrain_checkers::partition::Partition;
 
 use super::criteria::Criteria;
 use super::loading::{Planned, registry, with_registry};
-use super::recorded::split_workload;
 use super::refuse;
+use crate::campaign::recorded::split_workload;
 use crate::faults::Spelling;
 use crate::faults::fault_names::record_name;
-use crate::plan::{WORKLOADS, load_target_spec, plan_file, repeat_recorded};
+use crate::plan::{load_target_spec, plan_file, repeat_recorded};
 use crate::spec::{FailoverFlags, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
-
-/// The `plan.yaml` of the recorded run that is named in a workload's place, if one is: by its folder
-/// or by that file.
-pub fn recorded(workload: &str) -> Option<PathBuf> {
-    let (path, _) = split_workload(workload.as_ref());
-    if WORKLOADS.iter().any(|(name, _)| *name == workload) {
-        return None;
-    }
-    if path.is_dir() {
-        return Some(path.join(PLAN));
-    }
-    if !path.is_file() {
-        // A pipe can be read only once.
-        return None;
-    }
-    let tree: serde_json::Value = serde_yaml::from_slice(&fs::read(path).ok()?).ok()?;
-    let has = |key: &str| tree.get(key).is_some();
-    let is_workload = || ["type", "operations", "phases", "check"].into_iter().any(has);
-    let is_called_so = path.file_name().is_some_and(|name| name == PLAN);
-    (has("request") || is_called_so && !is_workload()).then(|| path.to_path_buf())
-}
 
 /// The plan that does the same as the run with this `plan.yaml`; what does not fit has been said on
 /// standard error.
@@ -180,6 +159,7 @@ pub fn differences(before: &[String], cuts: &[Partition]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::campaign::recorded::stored_plan;
 
     const RECORDED: &str = include_str!("../../plan/tests/stored/etcd/plan.yaml");
 
@@ -187,7 +167,7 @@ mod tests {
         let workload = workload.to_string_lossy().into_owned();
         let mut request = RunRequest { workload, ..RunRequest::default() };
         change(&mut request);
-        planned(&recorded(&request.workload).expect("a recorded run"), &request, false)
+        planned(&stored_plan(&request.workload).expect("a recorded run"), &request, false)
     }
 
     #[test]
@@ -216,16 +196,16 @@ mod tests {
         }
         // A workload may be called so too, and what another program calls so is neither.
         file(PLAN, "type: register\n");
-        assert_eq!(recorded(&plan.to_string_lossy()), None);
+        assert_eq!(stored_plan(&plan.to_string_lossy()), None);
         fs::create_dir(folder.path().join("workloads")).unwrap();
         let own = file("workloads/own.yaml", "type: register\n");
-        assert_eq!(recorded(&own.to_string_lossy()), None);
+        assert_eq!(stored_plan(&own.to_string_lossy()), None);
         file(PLAN, "steps: []\n");
         assert!(replan(&plan, |_| {}).is_err());
         fs::remove_file(&plan).unwrap();
         assert!(replan(folder.path(), |_| {}).is_err());
-        assert_eq!(recorded("register"), None);
-        assert_eq!(recorded("/dev/null"), None);
+        assert_eq!(stored_plan("register"), None);
+        assert_eq!(stored_plan("/dev/null"), None);
     }
 
     #[test]

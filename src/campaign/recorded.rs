@@ -8,24 +8,24 @@ use chrono::NaiveDateTime;
 use serde::Serialize;
 
 use crate::campaign::hunt::Record;
-use crate::spec::RunSpec;
+use crate::spec::{RunSpec, built_in};
 use crate::store::{AUDIT, PLAN, WORKLOADS};
 
 /// The name that stands for the newest entry.
-pub(super) const LATEST: &str = "latest";
+pub const LATEST: &str = "latest";
 /// How far below the results directory an entry may be. The deepest are `hunt/PART/TIME`.
 const DEPTH: usize = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Kind {
+pub enum Kind {
     Run,
     Audit,
     Hunt,
 }
 
 #[derive(Debug)]
-pub(super) struct Entry {
+pub struct Entry {
     pub kind: Kind,
     pub directory: PathBuf,
     /// In local time.
@@ -57,7 +57,7 @@ impl Kind {
 }
 
 /// The newest first. The runs of an audit or a hunt are not listed, and links are not followed.
-pub(super) fn find(results: &Path) -> io::Result<Vec<Entry>> {
+pub fn find(results: &Path) -> io::Result<Vec<Entry>> {
     let mut entries = Vec::new();
     collect(results, DEPTH, &mut entries)?;
     entries.sort_by(|a, b| {
@@ -94,19 +94,19 @@ fn collect(directory: &Path, depth: usize, entries: &mut Vec<Entry>) -> io::Resu
 }
 
 /// The start time in a directory's name, and the rest of the name.
-pub(super) fn split_name(directory: &Path) -> Option<(NaiveDateTime, &str)> {
+pub fn split_name(directory: &Path) -> Option<(NaiveDateTime, &str)> {
     NaiveDateTime::parse_and_remainder(directory.file_name()?.to_str()?, "%Y%m%dT%H%M%S").ok()
 }
 
 /// Whether the directory is named `TIME` or `TIME-NUMBER`, as splitbrain creates it.
-pub(super) fn has_generated_name(directory: &Path) -> bool {
+pub fn has_generated_name(directory: &Path) -> bool {
     split_name(directory).is_some_and(|(_, rest)| {
         rest.is_empty() || rest.strip_prefix('-').is_some_and(|it| it.parse::<u32>().is_ok())
     })
 }
 
 /// The run and the name if the path is `DIR/workloads/NAME`, or else the path.
-pub(super) fn split_workload(path: &Path) -> (&Path, Option<&str>) {
+pub fn split_workload(path: &Path) -> (&Path, Option<&str>) {
     let run = path.parent().filter(|it| it.ends_with(WORKLOADS)).and_then(Path::parent);
     match run.filter(|it| it.join(PLAN).is_file() && !path.is_file()) {
         Some(run) => (run, path.file_name().and_then(|it| it.to_str())),
@@ -114,8 +114,29 @@ pub(super) fn split_workload(path: &Path) -> (&Path, Option<&str>) {
     }
 }
 
+/// The `plan.yaml` of the recorded run that is named in a workload's place, if one is: by its folder
+/// or by that file.
+pub fn stored_plan(workload: &str) -> Option<PathBuf> {
+    let (path, _) = split_workload(workload.as_ref());
+    if built_in::WORKLOADS.iter().any(|(name, _)| *name == workload) {
+        return None;
+    }
+    if path.is_dir() {
+        return Some(path.join(PLAN));
+    }
+    if !path.is_file() {
+        // A pipe can be read only once.
+        return None;
+    }
+    let tree: serde_json::Value = serde_yaml::from_slice(&fs::read(path).ok()?).ok()?;
+    let has = |key: &str| tree.get(key).is_some();
+    let is_workload = || ["type", "operations", "phases", "check"].into_iter().any(has);
+    let is_called_so = path.file_name().is_some_and(|name| name == PLAN);
+    (has("request") || is_called_so && !is_workload()).then(|| path.to_path_buf())
+}
+
 /// Fails if the selected workload is not among the views of the run.
-pub(super) fn require_workload(views: &[RunSpec], selected: Option<&str>) -> Result<(), String> {
+pub fn require_workload(views: &[RunSpec], selected: Option<&str>) -> Result<(), String> {
     match selected.filter(|_| views.iter().all(|view| view.member.as_deref() != selected)) {
         Some(name) => {
             Err(format!("the run has no workload `{name}`. See its directory `{WORKLOADS}`"))
@@ -129,7 +150,7 @@ pub(super) fn require_workload(views: &[RunSpec], selected: Option<&str>) -> Res
 ///
 /// # Errors
 /// A message, if there is none.
-pub(super) fn resolve(given: &Path, results: &Path, kinds: &[Kind]) -> Result<PathBuf, String> {
+pub fn resolve(given: &Path, results: &Path, kinds: &[Kind]) -> Result<PathBuf, String> {
     let parent = match given.parent().filter(|_| given.ends_with(LATEST) && !given.exists()) {
         Some(parent) if parent.as_os_str().is_empty() => results,
         Some(parent) => parent,

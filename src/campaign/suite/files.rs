@@ -4,30 +4,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use clap::Args;
-
-use crate::cli::commands::loading::registry;
-use crate::cli::commands::recorded::{LATEST, has_generated_name, split_workload};
-use crate::cli::commands::{again, refuse};
-use crate::plan::{Kind, kind_of_file};
+use crate::campaign::recorded::{LATEST, has_generated_name, split_workload, stored_plan};
+use crate::plan::{Kind, Registry, kind_of_file};
 use crate::spec::built_in;
 use crate::store::PLAN;
-use crate::support::exit::Exit;
 use crate::support::screen::say;
 use crate::support::text;
 
 /// Directories with other programs' files, or with generated workloads.
 const FOREIGN: [&str; 3] = ["node_modules", "results", "site-packages"];
 
-#[derive(Debug, Default, Args)]
-pub(crate) struct MoreWorkloads {
-    /// More workload files or directories. Several files, or a directory of them, run as a suite
-    #[arg(value_name = MoreWorkloads::NAME, value_parser = file_or_directory)]
-    more: Vec<String>,
-}
-
 #[derive(Debug, Default)]
-pub(super) struct Files {
+pub struct Files {
     /// In the order of the arguments, and by name in a directory.
     pub workloads: Vec<String>,
     /// The arguments that are targets, which a pattern of the shell may have matched.
@@ -37,7 +25,7 @@ pub(super) struct Files {
 }
 
 /// Any other word is more likely a target, a fault or a command without its flag.
-fn file_or_directory(word: &str) -> Result<String, &'static str> {
+pub fn file_or_directory(word: &str) -> Result<String, &'static str> {
     let is_path = is_yaml(word.as_ref()) || word.ends_with('/') || Path::new(word).is_dir();
     (is_path && !is_built_in(word) && !word.contains("://"))
         .then(|| word.into())
@@ -57,34 +45,28 @@ fn is_built_in(argument: &str) -> bool {
 fn has_recording(directory: &Path) -> bool {
     let mut children = fs::read_dir(directory).into_iter().flatten().flatten();
     // A workload may also be named `plan.yaml`.
-    again::recorded(&directory.join(PLAN).to_string_lossy()).is_some()
+    stored_plan(&directory.join(PLAN).to_string_lossy()).is_some()
         || has_generated_name(directory)
         || directory.join(LATEST).canonicalize().is_ok_and(|it| has_generated_name(&it))
         || directory.ends_with("hunt") && children.any(|it| has_generated_name(&it.path()))
 }
 
-fn is_suite_directory(argument: &str) -> bool {
+pub fn is_suite_directory(argument: &str) -> bool {
     let real = fs::canonicalize(split_workload(argument.as_ref()).0);
     !is_built_in(argument) && real.is_ok_and(|it| it.is_dir() && !has_recording(&it))
 }
 
-impl MoreWorkloads {
-    pub const NAME: &str = "MORE";
-
-    pub fn is_suite(&self, first: &str) -> bool {
-        !self.more.is_empty() || is_suite_directory(first)
-    }
-
+impl Files {
     /// Says what it leaves out. The directory `results` is not searched.
-    pub(super) fn find(&self, first: &str, results: &Path) -> Result<Files, Exit> {
+    pub fn find(arguments: &[&str], results: &Path, registry: &Registry) -> Result<Files, String> {
         let (mut files, results) = (Files::default(), results.canonicalize().ok());
         let mut errors = Vec::new();
-        for argument in [first].into_iter().chain(self.more.iter().map(String::as_str)) {
+        for &argument in arguments {
             let path = Path::new(argument);
             if is_suite_directory(argument) {
                 files.visited.clear();
                 let before = files.workloads.len();
-                if let Err(error) = files.search(path, results.as_deref()) {
+                if let Err(error) = files.search(path, results.as_deref(), registry) {
                     errors.push(error);
                 } else if files.workloads.len() == before {
                     errors.push(format!(
@@ -92,9 +74,9 @@ impl MoreWorkloads {
                          needs at least one .yaml file with `phases`"
                     ));
                 }
-            } else if !self.more.is_empty()
+            } else if arguments.len() > 1
                 && path.is_file()
-                && kind_of_file(path, &registry()) == Some(Kind::Target)
+                && kind_of_file(path, registry) == Some(Kind::Target)
             {
                 files.named_targets.push(argument.into());
             } else {
@@ -110,18 +92,15 @@ impl MoreWorkloads {
         if files.workloads.is_empty() && errors.is_empty() {
             errors.push("none of these files is a workload. Name one with `phases`".into());
         }
-        if errors.is_empty() { Ok(files) } else { Err(refuse(errors.join("\n"))) }
+        if errors.is_empty() { Ok(files) } else { Err(errors.join("\n")) }
     }
-}
 
-/// A link to a workload is another test, because its paths start in the directory of the link.
-fn identity(file: &Path) -> PathBuf {
-    let directory = file.with_file_name(".").canonicalize().ok();
-    directory.zip(file.file_name()).map_or(file.into(), |(directory, name)| directory.join(name))
-}
-
-impl Files {
-    fn search(&mut self, directory: &Path, results: Option<&Path>) -> Result<(), String> {
+    fn search(
+        &mut self,
+        directory: &Path,
+        results: Option<&Path>,
+        registry: &Registry,
+    ) -> Result<(), String> {
         let unreadable = |error: io::Error| format!("cannot read {}: {error}", directory.display());
         if !self.visited.insert(directory.canonicalize().map_err(unreadable)?) {
             return Ok(());
@@ -142,10 +121,10 @@ impl Files {
                 match is_disabled || is_results || FOREIGN.contains(&&*name) || has_recording(&path)
                 {
                     true => self.skipped.push(format!("{shown}/")),
-                    false => self.search(&path, results)?,
+                    false => self.search(&path, results, registry)?,
                 }
             } else if is_yaml(&path) {
-                match !is_disabled && kind_of_file(&path, &registry()) == Some(Kind::Workload) {
+                match !is_disabled && kind_of_file(&path, registry) == Some(Kind::Workload) {
                     true => self.workloads.push(shown.to_string()),
                     false => self.skipped.push(shown.to_string()),
                 }
@@ -155,9 +134,16 @@ impl Files {
     }
 }
 
+/// A link to a workload is another test, because its paths start in the directory of the link.
+fn identity(file: &Path) -> PathBuf {
+    let directory = file.with_file_name(".").canonicalize().ok();
+    directory.zip(file.file_name()).map_or(file.into(), |(directory, name)| directory.join(name))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::commands::loading::registry;
 
     const WORKLOAD: &str = "type: register\nphases: [healthy: 1s]";
 
@@ -193,11 +179,14 @@ mod tests {
             fs::write(path(name), text).unwrap();
         }
         std::os::unix::fs::symlink("..", path("sub/cycle")).unwrap();
-        let more = MoreWorkloads { more: vec![path("sub/../a.yaml")] };
-        let files = more.find(&path(""), path("out").as_ref()).unwrap();
+        let more = path("sub/../a.yaml");
+        let find = |first: &str, results: &str| {
+            Files::find(&[&path(first), &more], results.as_ref(), &registry())
+        };
+        let files = find("", &path("out")).unwrap();
         assert_eq!(files.workloads, workloads.map(|(name, _)| path(name)));
-        assert_eq!(more.find(&path("etcd.yaml"), "".as_ref()).unwrap().workloads.len(), 2);
-        assert!(more.find(&path("old"), "".as_ref()).is_err());
+        assert_eq!(find("etcd.yaml", "").unwrap().workloads.len(), 2);
+        assert!(find("old", "").is_err());
         assert!(is_suite_directory(&path("")) && !is_suite_directory(&path("kept")));
     }
 }

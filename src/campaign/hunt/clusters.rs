@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::campaign::hunt::Case;
-use crate::cli::commands::loading::registry;
+use super::Case;
 use crate::plan::maelstrom::settings_for_file;
 use crate::plan::{Mistakes, Planner, load_target_spec, workload_yaml};
 use crate::spec::{Nodes, Overrides, RunRequest, RunSpec, TargetRef, WorkloadSpec, fail_fast};
@@ -35,7 +34,7 @@ impl<'a> Clusters<'a> {
             let others: Vec<String> = given.iter().filter(is_other).cloned().collect();
             for fewer in 1..count {
                 let settings = [others.clone(), vec![format!("{name}={fewer}")]].concat();
-                let cluster = load_target_spec(&request.target, &settings, &registry());
+                let cluster = load_target_spec(&request.target, &settings, planner.registry());
                 if cluster.is_ok_and(|it| it.nodes.topology().selectable().len() == fewer) {
                     set.insert(fewer, settings);
                 }
@@ -101,6 +100,7 @@ impl<'a> Clusters<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::commands::loading::registry;
     use crate::plan::load_spec;
 
     #[test]
