@@ -1,6 +1,6 @@
-//! Plays a list of planned runs on the [`Pool`], and combines their outcomes into one.
+//! Plays the runs of a suite on the [`Queue`], and combines their outcomes into one.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::child_runs::{ChildRun, Digest, Outcome, REPEATS};
 use super::hunt::Symptom;
-use super::pool::{Event, Finished, Pool};
+use super::pool::{Finished, Pool};
+use super::queue::{Attempt, Queue};
 use crate::analysis::Status;
 use crate::support::exit::Exit;
 use crate::support::text;
@@ -98,45 +99,31 @@ impl BatchRun {
 }
 
 impl Batch {
-    /// Starts the jobs in order whenever the pool has room, and then the exclusive ones, each alone. `ended` may
-    /// print. No run starts after an interrupt, and an interrupted run is left out unless it has an outcome.
-    pub fn play(jobs: &[Job], mut pool: Pool<'_>, mut ended: impl FnMut(&Job, &BatchRun)) -> Batch {
+    /// `ended` may print. An interrupted run is left out unless it has an outcome.
+    pub fn play(jobs: &[Job], pool: Pool<'_>, mut ended: impl FnMut(&Job, &BatchRun)) -> Batch {
         let mut results = Vec::from_iter(jobs.iter().map(|_| None));
-        let mut waiting = VecDeque::from_iter(jobs.iter().enumerate());
-        waiting.make_contiguous().sort_by_key(|(_, job)| job.is_exclusive);
+        let mut queue = Queue::new(pool, jobs.iter().map(|job| job.is_exclusive));
         let (mut consecutive_errors, mut was_halted) = (BTreeMap::new(), false);
-        loop {
-            let may_start =
-                waiting.front().is_some_and(|(_, job)| !job.is_exclusive || pool.running() == 0);
-            match pool.next(may_start) {
-                Some(Event::Room) => {
-                    if let Some((number, job)) = waiting.pop_front() {
-                        pool.start(number, &job.run);
-                    }
-                }
-                Some(Event::Ended(number, finished)) => {
-                    let (job, Finished { outcome, was_stopped, took }) = (&jobs[number], *finished);
-                    let result = BatchRun::new(&job.workload, job.run.plan.seed, took, outcome);
-                    if was_stopped && result.error.is_some() {
-                        continue;
-                    }
-                    pool.bars().suspend(|| ended(job, &result));
-                    let errors = consecutive_errors.entry(&job.workload).or_insert(0);
-                    *errors = if result.error.is_some() { *errors + 1 } else { 0 };
-                    if *errors > REPEATS {
-                        waiting.retain(|(_, it)| it.workload != job.workload);
-                    }
-                    // An existing cluster may not have recovered, and further faults could damage it.
-                    if job.is_attached() && !was_stopped && result.outcome.status != Status::Pass {
-                        was_halted = waiting.iter().any(|(_, it)| it.is_attached());
-                        waiting.retain(|(_, it)| !it.is_attached());
-                    }
-                    let Digest { body, caveats, symptoms } = pool.take_digest(number);
-                    results[number] = Some(BatchRun { body, caveats, symptoms, ..result });
-                }
-                Some(Event::Suspects(..)) => {}
-                None => break,
+        while let Some((Attempt { number, .. }, finished)) =
+            queue.next(|it| Ok(jobs[it.number].run.clone()))
+        {
+            let (job, Finished { outcome, was_stopped, took }) = (&jobs[number], finished);
+            let result = BatchRun::new(&job.workload, job.run.plan.seed, took, outcome);
+            if was_stopped && result.error.is_some() {
+                continue;
             }
+            queue.pool.bars().suspend(|| ended(job, &result));
+            let errors = consecutive_errors.entry(&job.workload).or_insert(0);
+            *errors = if result.error.is_some() { *errors + 1 } else { 0 };
+            if *errors > REPEATS {
+                queue.cancel(|it| jobs[it.number].workload == job.workload);
+            }
+            // An existing cluster may not have recovered, and further faults could damage it.
+            if job.is_attached() && !was_stopped && result.outcome.status != Status::Pass {
+                was_halted = queue.cancel(|it| jobs[it.number].is_attached());
+            }
+            let Digest { body, caveats, symptoms } = queue.pool.take_digest(number);
+            results[number] = Some(BatchRun { body, caveats, symptoms, ..result });
         }
         Batch { was_halted, ..Batch::new(jobs.len(), results.into_iter().flatten().collect()) }
     }

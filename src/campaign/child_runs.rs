@@ -1,4 +1,4 @@
-//! Runs as child processes. The [`Pool`] starts and follows them.
+//! Runs as child processes. The [`Pool`](super::pool::Pool) starts and follows them.
 //!
 //! Every run enters a sandbox of its own, which a process can do only once.
 
@@ -14,15 +14,10 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 use serde::{Deserialize, Serialize};
 
 use super::hunt::Symptom;
-use super::interrupt::Interrupt;
-use super::pool::{AtOnce, Event, Pool};
 use crate::analysis::Summary;
 use crate::plan::plan_file;
 use crate::spec::RunSpec;
 use crate::spec::command::UserCommand;
-
-/// With more runs than this only those that are up have a bar.
-const SCREENFUL: usize = 20;
 
 /// A run that ended without a verdict is repeated so many times.
 pub const REPEATS: usize = 2;
@@ -70,42 +65,6 @@ impl fmt::Display for RunError {
         self.directory
             .iter()
             .try_for_each(|directory| write!(f, "\nthe recording is in {directory}"))
-    }
-}
-
-/// Makes all runs, `at_once` at a time; the outcomes are in their order, `None` for a run that an
-/// interrupt ended or kept from being made. `ended` is told of each of the others as soon as it has
-/// ended, while bars are out of the way.
-pub fn play(
-    runs: &[ChildRun],
-    at_once: usize,
-    interrupt: &Interrupt,
-    ended: &dyn Fn(&ChildRun, &Outcome),
-) -> Vec<Option<Outcome>> {
-    // The caller has chosen the number, so the runs start without waiting for room.
-    let mut pool = Pool::new(AtOnce::ONE, interrupt);
-    let bars: Vec<_> =
-        runs.iter().filter(|_| runs.len() <= SCREENFUL).map(|it| pool.bar(it)).collect();
-    let (mut waiting, mut outcomes) = (runs.iter().enumerate(), vec![None; runs.len()]);
-    loop {
-        for (number, run) in waiting.by_ref().take(at_once.max(1) - pool.running()) {
-            let bar = bars.get(number).cloned().unwrap_or_else(|| pool.bar(run));
-            pool.start_on(bar, number, run);
-        }
-        let Some(event) = pool.next(false) else { return outcomes };
-        let Event::Ended(number, finished) = event else { continue };
-        let outcome = (!finished.was_stopped).then_some(finished.outcome);
-        if let Some(bar) = bars.get(number) {
-            bar.finish_with_message(match &outcome {
-                Some(Ok(summary)) => summary.behaviour().to_string(),
-                Some(Err(_)) => "failed".into(),
-                None => "interrupted".into(),
-            });
-        }
-        if let Some(outcome) = &outcome {
-            pool.bars().suspend(|| ended(&runs[number], outcome));
-        }
-        outcomes[number] = outcome;
     }
 }
 

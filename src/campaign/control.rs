@@ -9,8 +9,10 @@ use std::{fmt, io};
 
 use splitbrain_checkers::history::Time;
 
-use super::child_runs::{self, ChildRun};
+use super::child_runs::ChildRun;
 use super::interrupt::Interrupt;
+use super::pool::{AtOnce, Pool};
+use super::queue::Queue;
 use crate::analysis::{Source, Status, Summary};
 use crate::plan::Planner;
 use crate::spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
@@ -298,9 +300,10 @@ impl Controls<'_> {
             .plan_generated(&request, &workload)
             .map_err(|errors| Stop::Error(errors.to_string()))?;
         let run = ChildRun { name: "without faults".into(), plan, results: self.directory.into() };
-        let outcome = child_runs::play(&[run], 1, self.interrupt, &|_, _| {}).pop().flatten();
-        let summary =
-            outcome.ok_or(Stop::Interrupted)?.map_err(|error| Stop::Error(error.to_string()))?;
+        let mut queue = Queue::new(Pool::new(AtOnce::ONE, self.interrupt), [true]);
+        let finished = queue.next(|_| Ok(run.clone())).filter(|(_, it)| !it.was_stopped);
+        let (_, finished) = finished.ok_or(Stop::Interrupted)?;
+        let summary = finished.outcome.map_err(|error| Stop::Error(error.to_string()))?;
         let folder = RunFolder::open(Path::new(&summary.scope.folder)).map_err(failed)?;
         let command = CommandExit::read(&folder).map_err(failed)?;
         Ok(Control { command, outage: outage(&summary) })

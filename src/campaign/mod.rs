@@ -11,6 +11,7 @@ pub mod interrupt;
 pub mod job_files;
 pub mod matrix;
 pub mod pool;
+pub mod queue;
 pub mod rate;
 pub mod recorded;
 pub mod suite;

@@ -16,7 +16,8 @@ use crate::analysis::judge_run;
 use crate::campaign::child_runs::{ChildRun, Outcome, RunError};
 use crate::campaign::control::{CommandExit, Controls, Stop, time_before_faults};
 use crate::campaign::interrupt::Interrupt;
-use crate::campaign::pool::{AtOnce, Event, Finished, Pool};
+use crate::campaign::pool::{AtOnce, Finished, Pool};
+use crate::campaign::queue::{Attempt, Queue};
 use crate::plan::{Planner, maelstrom};
 use crate::report::conclude::conclude;
 use crate::spec::RunSpec;
@@ -150,13 +151,13 @@ impl<'a> Execution<'a> {
         let has_limits = first.iter().any(|job| !job.plan.request.expect.is_empty());
         let beside =
             if has_limits || self.audit.at_once == AtOnce::ONE { &[][..] } else { &others };
-        self.attempt_with_controls(&[&first, beside].concat())?;
+        self.play_with_controls(&[&first, beside].concat())?;
         // A cluster that does not start would fail every schedule in the same way.
         if first.iter().any(|job| self.cause(job) == Some(Cause::Error)) {
             return Ok(());
         }
         others.retain(|job| self.cause(job) == Some(Cause::Interrupted));
-        self.attempt_with_controls(&others)
+        self.play_with_controls(&others)
     }
 
     /// `None` without a command: the clients of each run have keys of their own.
@@ -168,11 +169,16 @@ impl<'a> Execution<'a> {
 
     /// On an existing cluster, a schedule may break the command for all later ones, so each is followed
     /// by its control runs.
-    fn attempt_with_controls(&self, jobs: &[Job<'a>]) -> Result<(), Stop> {
+    fn play_with_controls(&self, jobs: &[Job<'a>]) -> Result<(), Stop> {
         let Some(first) = jobs.first() else { return Ok(()) };
         let is_shared = first.plan.target.is_attached() && first.plan.command.is_some();
         for batch in jobs.chunks(if is_shared { 1 } else { jobs.len() }) {
-            self.attempt_twice(batch);
+            let planned = self.replanned(batch);
+            self.play(&planned);
+            let leaderless =
+                Vec::from_iter(planned.into_iter().filter(|job| self.lacks_leader(job)));
+            leaderless.iter().for_each(|job| self.state().remaining.add(job.guess()));
+            self.play(&self.replanned(&leaderless));
             self.control(batch)?;
         }
         Ok(())
@@ -224,32 +230,6 @@ impl<'a> Execution<'a> {
         self.state().results[job.position][job.run].gap().map(|(cause, _)| cause)
     }
 
-    /// Schedules without a result are retried one at a time, as the machine may have been overloaded.
-    /// A violation is never retried.
-    fn attempt_twice(&self, jobs: &[Job<'a>]) {
-        let (mut jobs, at_once) = (self.replanned(jobs), self.audit.at_once);
-        self.attempt(&jobs, at_once, 0);
-        if self.state().found_no_leader && !self.audit.interrupt.came() {
-            let is_leaderless =
-                |job: &Job<'_>| job.plan.needs_leader() && self.cause(job) == Some(Cause::Error);
-            let (leaderless, others): (Vec<_>, Vec<_>) = jobs.into_iter().partition(is_leaderless);
-            leaderless.iter().for_each(|job| self.state().remaining.add(job.guess()));
-            let leaderless = self.replanned(&leaderless);
-            self.attempt(&leaderless, at_once, 0);
-            jobs = [leaderless, others].concat();
-        }
-        let is_open =
-            |job: &Job<'_>| matches!(self.cause(job), Some(Cause::Undecided | Cause::Error));
-        let again: Vec<Job<'_>> = jobs.iter().copied().filter(is_open).collect();
-        if again.is_empty() || self.audit.interrupt.came() {
-            return;
-        }
-        let names: Vec<String> = again.iter().map(Job::name).collect();
-        say(format!("splitbrain: retrying {}", text::list(&names)));
-        again.iter().for_each(|job| self.state().remaining.add(job.guess()));
-        self.attempt(&again, AtOnce::ONE, 1);
-    }
-
     /// Once the leader query has found no leader, the jobs get plans that need none.
     fn replanned(&self, jobs: &[Job<'a>]) -> Vec<Job<'a>> {
         if !self.state().found_no_leader {
@@ -276,51 +256,59 @@ impl<'a> Execution<'a> {
         jobs.iter().filter_map(replan).collect()
     }
 
-    /// Starts no further job once the one that measures availability has ended in an error.
-    fn attempt(&self, jobs: &[Job<'_>], at_once: AtOnce, retries: u64) {
-        let mut pool = Pool::new(at_once, self.audit.interrupt).measuring_first();
+    /// Whether the job ended in an error, and should run again with a plan that needs no leader.
+    fn lacks_leader(&self, job: &Job<'_>) -> bool {
+        let has_failed = job.plan.needs_leader() && self.cause(job) == Some(Cause::Error);
+        has_failed && self.state().found_no_leader && !self.audit.interrupt.came()
+    }
+
+    /// A job without a result is retried once, and a violation never. No further job starts once the one that
+    /// measures availability has ended in an error.
+    fn play(&self, jobs: &[Job<'_>]) {
+        let pool = Pool::new(self.audit.at_once, self.audit.interrupt).measuring_first();
         let style = ProgressStyle::with_template("{elapsed} elapsed{msg}")
             .unwrap_or_else(|_| ProgressStyle::default_spinner());
         let bar = ProgressBar::hidden().with_style(style).with_elapsed(self.started.elapsed());
         let bar = pool.bars().add(bar.with_message(self.left()));
         bar.enable_steady_tick(Duration::from_secs(1));
-        let mut waiting = 0..jobs.len();
-        while let Some(event) = pool.next(!waiting.is_empty()) {
-            self.state().clusters = pool.size();
-            match event {
-                Event::Room => {
-                    let Some(number) = waiting.next() else { continue };
-                    match self.child(&jobs[number], retries) {
-                        Ok(run) => pool.start(number, &run),
-                        Err(error) => {
-                            self.keep(&jobs[number], self.result(&jobs[number], &Err(error)))
-                        }
-                    }
-                }
-                Event::Suspects(..) => {}
-                Event::Ended(number, finished) => {
-                    let job = &jobs[number];
-                    pool.bars().suspend(|| self.ended(job, &finished));
-                    let is_first = job.schedule.measures_availability();
-                    if is_first && retries == 0 && self.cause(job) == Some(Cause::Error) {
-                        waiting = 0..0;
-                    }
-                }
+        let mut queue = Queue::new(pool, jobs.iter().map(|_| false));
+        let mut first_attempts: Vec<Attempt> = Vec::new();
+        while let Some((attempt, finished)) =
+            queue.next(|it| self.child(&jobs[it.number], it.retries))
+        {
+            let job = &jobs[attempt.number];
+            self.state().clusters = if attempt.retries == 0 { queue.pool.size() } else { 1 };
+            queue.pool.bars().suspend(|| self.ended(job, &finished));
+            if job.schedule.measures_availability() && self.cause(job) == Some(Cause::Error) {
+                queue.cancel(|it| it.retries == 0);
+            }
+            // The clean partitions may have ended after the schedules that are compared with them.
+            let schedules = self.state().schedules();
+            for result in self.state().results.iter_mut().flatten() {
+                *result = result.clone().requiring_failover(&schedules);
+            }
+            first_attempts.extend((attempt.retries == 0).then_some(attempt));
+            for open in first_attempts.extract_if(.., |it| self.needs_retry(&jobs[it.number])) {
+                let job = &jobs[open.number];
+                bar.suspend(|| say(format!("splitbrain: will retry {} alone", job.name())));
+                self.state().remaining.add(job.guess());
+                queue.retry(open);
             }
             bar.set_message(self.left());
         }
         bar.finish_and_clear();
-        // The clean partitions may have ended after the schedules that are compared with them.
-        let schedules = self.state().schedules();
-        for result in self.state().results.iter_mut().flatten() {
-            *result = result.clone().requiring_failover(&schedules);
-        }
     }
 
-    fn child(&self, job: &Job<'_>, retries: u64) -> Result<ChildRun, RunError> {
+    fn needs_retry(&self, job: &Job<'_>) -> bool {
+        matches!(self.cause(job), Some(Cause::Undecided | Cause::Error))
+            && !self.lacks_leader(job)
+            && !self.audit.interrupt.came()
+    }
+
+    fn child(&self, job: &Job<'_>, retries: usize) -> Result<ChildRun, RunError> {
         let mut request = job.plan.request.clone();
         // Episodes with the same faults get different nodes.
-        request.seed = Some(job.plan.seed.wrapping_add(retries + job.run as u64));
+        request.seed = Some(job.plan.seed.wrapping_add((retries + job.run) as u64));
         request.set.extend(job.episode().map(maelstrom::episode_setting));
         let plan = self.audit.planner.plan(&request).map_err(RunError::new)?;
         Ok(ChildRun { name: job.name(), plan, results: self.directory(job) })

@@ -131,7 +131,7 @@ impl Capacity {
     /// About how many clusters run in parallel.
     pub fn clusters(&self) -> usize {
         match self.at_once {
-            AtOnce::Exactly(count) => count,
+            AtOnce::Exactly(count) | AtOnce::Unpaced(count) => count,
             AtOnce::Auto => ((UTILISATION * self.available() / self.cost()) as usize).max(1),
         }
     }
@@ -141,9 +141,8 @@ impl Capacity {
         if running.is_empty() {
             return true;
         }
-        if since_start < STAGGER || !self.is_measured() && running.len() >= self.most_unmeasured {
-            return false;
-        }
+        let is_early =
+            since_start < STAGGER || !self.is_measured() && running.len() >= self.most_unmeasured;
         let in_stage = |stage| running.iter().filter(move |it| it.stage == stage);
         let count = |stage| in_stage(stage).count() as f64;
         let load = |stage| in_stage(stage).map(|it| it.load.get()).sum::<f64>();
@@ -153,6 +152,8 @@ impl Capacity {
         let now = demand(Stage::Starting, start) + demand(Stage::Playing, cost) + waiting;
         let can_start = !self.is_saturated && now + start <= self.available();
         match self.at_once {
+            AtOnce::Unpaced(most) => running.len() < most,
+            _ if is_early => false,
             AtOnce::Exactly(most) => {
                 running.len() < most && (can_start || in_stage(Stage::Starting).next().is_none())
             }

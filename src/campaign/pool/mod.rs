@@ -1,7 +1,8 @@
 //! Runs clusters in parallel, each as a child process with a progress bar.
 //!
 //! The caller owns the loop. It asks for the [next](Pool::next) event and starts a run when there is
-//! room, so it can choose each run from the results so far.
+//! room, so it can choose each run from the results so far. The [`Queue`](super::queue::Queue) does that for
+//! a list that is known in advance.
 //!
 //! - `capacity`: whether one more cluster fits
 //! - `usage`: what the running ones cost
@@ -37,7 +38,10 @@ const SAMPLE: Duration = Duration::from_millis(250);
 pub enum AtOnce {
     /// As many clusters as fit into the spare CPU and memory.
     Auto,
+    /// On a busy host, each waits until the one before it has started.
     Exactly(usize),
+    /// None waits for another to start.
+    Unpaced(usize),
 }
 
 impl AtOnce {
@@ -157,10 +161,6 @@ impl<'a> Pool<'a> {
         self.digests.remove(&number).unwrap_or_default()
     }
 
-    pub fn running(&self) -> usize {
-        self.running.len()
-    }
-
     /// About how many clusters run in parallel.
     pub fn size(&self) -> usize {
         self.capacity.clusters()
@@ -244,7 +244,7 @@ impl<'a> Pool<'a> {
 
     fn sample(&mut self) {
         let (since, before) = std::mem::replace(&mut self.sampled, (Instant::now(), None));
-        if self.capacity.at_once == AtOnce::ONE {
+        if matches!(self.capacity.at_once, AtOnce::ONE | AtOnce::Unpaced(_)) {
             return;
         }
         self.sampled.1 = self.cpus.read();

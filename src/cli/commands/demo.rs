@@ -6,7 +6,6 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::slice;
 
 use splitbrain_checkers::verdict::Kind as VerdictKind;
 
@@ -14,8 +13,10 @@ use super::loading::with_registry;
 use super::{harness_error, now, refuse, unwritable};
 use crate::analysis::Summary;
 use crate::backend::doctor::sandbox_obstacle;
-use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS};
+use crate::campaign::child_runs::{ChildRun, Outcome, REPEATS};
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::pool::{AtOnce, Pool};
+use crate::campaign::queue::Queue;
 use crate::cli::DemoArguments;
 use crate::plan::load_spec;
 use crate::report::demo::{Demo, DemoRow, Design, Observed};
@@ -163,10 +164,8 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         Ok(interrupt) => interrupt,
         Err(error) => return harness_error(error),
     };
-    let mut outcomes = child_runs::play(&runs, at_once, &interrupt, &|_, _| {});
-    repeat_undecided(&runs, &mut outcomes, &interrupt);
     let (mut finished, mut others) = (Vec::new(), Vec::new());
-    for (mode, outcome) in modes.into_iter().zip(outcomes) {
+    for (mode, outcome) in modes.into_iter().zip(outcomes(&runs, at_once, &interrupt)) {
         match outcome {
             Some(outcome) => finished.push((mode, outcome)),
             None => others.push(mode.name),
@@ -186,25 +185,35 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
     if exit == Exit::Valid { Exit::Unknown } else { exit }
 }
 
-/// Runs the modes without a verdict again, one at a time: several at once may be too many for the
-/// machine.
-fn repeat_undecided(runs: &[ChildRun], outcomes: &mut [Option<Outcome>], interrupt: &Interrupt) {
-    for _ in 0..REPEATS {
-        for (run, outcome) in runs.iter().zip(outcomes.iter_mut()) {
-            let why = match outcome {
-                Some(Ok(run)) if run.failure().is_some() => continue,
-                Some(Ok(run)) if run.kind == VerdictKind::Inconclusive => run.why_undecided(),
-                _ => continue,
-            };
-            if interrupt.came() {
-                return;
+/// The outcome of each run, or `None` if it was interrupted. A run without a verdict is retried.
+fn outcomes(runs: &[ChildRun], at_once: usize, interrupt: &Interrupt) -> Vec<Option<Outcome>> {
+    let pool = Pool::new(AtOnce::Unpaced(at_once), interrupt);
+    let mut queue = Queue::new(pool, runs.iter().map(|_| false));
+    queue.bars = runs.iter().map(|run| queue.pool.bar(run)).collect();
+    let mut outcomes = vec![None; runs.len()];
+    while let Some((attempt, finished)) = queue.next(|it| Ok(runs[it.number].clone())) {
+        let bar = queue.bars[attempt.number].clone();
+        match &finished.outcome {
+            _ if finished.was_stopped => {
+                bar.finish_with_message("interrupted");
+                continue;
             }
-            say(format!("{}: no verdict ({why}); retrying it alone", run.name));
-            let again = child_runs::play(slice::from_ref(run), 1, interrupt, &|_, _| {}).pop();
-            // Interrupted, it leaves what there was.
-            *outcome = again.flatten().or(outcome.take());
+            Ok(run) if is_undecided(run) && attempt.retries < REPEATS && !interrupt.came() => {
+                let (name, why) = (&runs[attempt.number].name, run.why_undecided());
+                bar.suspend(|| say(format!("{name}: no verdict ({why}); retrying it alone")));
+                bar.set_message("waiting");
+                queue.retry(attempt);
+            }
+            Ok(run) => bar.finish_with_message(run.behaviour().to_string()),
+            Err(_) => bar.finish_with_message("failed"),
         }
+        outcomes[attempt.number] = Some(finished.outcome);
     }
+    outcomes
+}
+
+fn is_undecided(run: &Summary) -> bool {
+    run.failure().is_none() && run.kind == VerdictKind::Inconclusive
 }
 
 /// The modes that were asked for, or the first ones.

@@ -10,10 +10,12 @@ use splitbrain_targets::{is_left_out, left_out};
 use super::loading::{missing_programs, registry, with_registry};
 use super::{harness_error, now, print_plan, refuse, unwritable};
 use crate::analysis::cost;
-use crate::campaign::child_runs::{self, ChildRun, Outcome, REPEATS, RunError};
+use crate::campaign::child_runs::{ChildRun, Outcome, REPEATS, RunError};
 use crate::campaign::interrupt::Interrupt;
 use crate::campaign::matrix::report::{self, Positions};
 use crate::campaign::matrix::{Part, Row, Standing, System, collect, systems};
+use crate::campaign::pool::{AtOnce, Pool};
+use crate::campaign::queue::Queue;
 pub use crate::cli::compat::commands::matrix;
 use crate::cli::{MatrixArguments, TargetArgs, TargetUse};
 use crate::plan::{load_spec, word};
@@ -210,13 +212,21 @@ fn measure(
         if due.is_empty() {
             break;
         }
-        let (alone, beside): (Vec<Due>, Vec<Due>) =
-            due.into_iter().partition(|due| turn > 0 || due.alone);
-        // What waits for slow links is not to wait for clusters that are kept busy.
-        let (busy, idle) = beside.into_iter().partition(|due| due.part == Part::Cuts);
-        play(systems, busy, at_once, &interrupt);
-        play(systems, idle, at_once, &interrupt);
-        play(systems, alone, 1, &interrupt);
+        let is_alone = |due: &Due| turn > 0 || due.alone;
+        // Runs that wait for slow links must not also wait for busy clusters.
+        let (busy, idle): (Vec<Due>, Vec<Due>) =
+            due.into_iter().partition(|due| due.part == Part::Cuts && !is_alone(due));
+        for group in [busy, idle] {
+            let pool = Pool::new(AtOnce::Unpaced(at_once), &interrupt);
+            let mut queue = Queue::new(pool, group.iter().map(is_alone));
+            while let Some((attempt, finished)) = queue.next(|it| group[it.number].run()) {
+                let due = &group[attempt.number];
+                if !finished.was_stopped {
+                    queue.pool.bars().suspend(|| say(due, &finished.outcome));
+                    due.record(finished.outcome.err(), systems);
+                }
+            }
+        }
         collect(systems, folders, arguments.times)?;
         if interrupt.came() {
             return Ok(true);
@@ -225,27 +235,8 @@ fn measure(
     Ok(false)
 }
 
-fn play(systems: &mut [System], due: Vec<Due>, at_once: usize, interrupt: &Interrupt) {
-    let (mut planned, mut runs) = (Vec::new(), Vec::new());
-    for due in due {
-        match due.run() {
-            Ok(run) => {
-                planned.push(due);
-                runs.push(run);
-            }
-            Err(error) => {
-                eprintln!("{}: failed\n{error}", due.name);
-                due.record(Some(error), systems);
-            }
-        }
-    }
-    for (due, outcome) in planned.iter().zip(child_runs::play(&runs, at_once, interrupt, &say)) {
-        due.record(outcome.and_then(Result::err), systems);
-    }
-}
-
 /// One line for a run that has ended: the whole may take an hour.
-fn say(run: &ChildRun, outcome: &Outcome) {
+fn say(run: &Due, outcome: &Outcome) {
     let name = &run.name;
     let summary = match outcome {
         Ok(summary) => summary,
@@ -259,7 +250,7 @@ fn say(run: &ChildRun, outcome: &Outcome) {
         let held =
             if held.is_empty() { "no level is known to hold".into() } else { held.join("; ") };
         eprintln!("{name}: isolation: {held}");
-    } else if run.plan.request.workload == cost::WORKLOAD {
+    } else if run.request.workload == cost::WORKLOAD {
         eprintln!("{}", summary.sentence);
     } else if summary.behaviour() == Kind::Inconclusive.into() {
         eprintln!("{name}: {}: {}", summary.kind, summary.why_undecided());
