@@ -31,6 +31,8 @@ pub mod containers;
 pub mod dns;
 pub mod driver;
 #[doc(hidden)]
+pub mod duration;
+#[doc(hidden)]
 pub mod exchange;
 pub mod external;
 pub mod http;

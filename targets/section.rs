@@ -156,20 +156,16 @@ impl<'a> Section<'a> {
         count
     }
 
-    /// An optional field that is a short time, in whole seconds or milliseconds.
+    /// An optional field that is a positive duration.
     pub fn take_duration(
         &mut self,
         field: &'static str,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<Duration> {
-        const ACCEPTED: &str = "whole seconds or milliseconds, such as 3s or 500ms";
+        const ACCEPTED: &str = "a positive duration, such as 1.5s or 500ms";
         let text = self.take_text(field, ACCEPTED, mistakes)?;
-        let (number, unit) = text.split_at(text.trim_end_matches(char::is_alphabetic).len());
-        let duration = match (number.parse::<u32>(), unit) {
-            (Ok(number @ 1..), "s") => Some(Duration::from_secs(number.into())),
-            (Ok(number @ 1..), "ms") => Some(Duration::from_millis(number.into())),
-            _ => None,
-        };
+        let nanos = crate::duration::nanoseconds(text.trim()).and_then(|it| u64::try_from(it).ok());
+        let duration = nanos.filter(|it| *it > 0).map(Duration::from_nanos);
         if duration.is_none() {
             mistakes.push(self.not_accepted(field, &Json::from(text), ACCEPTED));
         }
@@ -213,6 +209,23 @@ fn kind_of(json: &Json) -> &'static str {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_duration_has_the_syntax_of_the_other_fields() {
+        for (text, millis) in [
+            ("1.5s", Some(1500)),
+            ("1m 30s", Some(90_000)),
+            ("0s", None),
+            ("3", None),
+            ("-1s", None),
+        ] {
+            let (json, mut mistakes) = (json!({ "every": text }), Vec::new());
+            let mut section = Section::new(&json, Vec::new(), &mut mistakes).unwrap();
+            let duration = section.take_duration("every", &mut mistakes);
+            assert_eq!(duration, millis.map(Duration::from_millis), "{text}");
+            assert_eq!(mistakes.len(), usize::from(millis.is_none()), "{text}");
+        }
+    }
 
     #[test]
     fn unknown_fields_are_mistakes_with_a_place() {

@@ -82,7 +82,6 @@ pub(crate) enum CommandArgs {
     /// Search for a fault schedule that fails, then shrink it
     ///
     /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
-    #[command(mut_arg("target", |flag| flag.required_unless_present("source")))]
     #[command(mut_args(help::with_heading))]
     Hunt(WithTarget<HuntArgs>),
     /// Verify that a target's driver reports operation outcomes correctly

@@ -16,17 +16,8 @@ pub struct Mistake {
     pub place: Place,
     /// What is wrong, without the place.
     pub message: String,
-    /// The hint: an instruction ("add ...", "use ..."), or a phrase that follows "expected".
+    /// The hint: an instruction ("add ...", "use ..."), or the valid values. It is printed as it is.
     pub accepted: String,
-}
-
-/// Whether a hint says what to do. Any other names what was expected.
-pub(crate) fn is_instruction(hint: &str) -> bool {
-    const VERBS: [&str; 16] = [
-        "add", "check", "choose", "close", "create", "did", "keep", "list", "move", "quote",
-        "remove", "rename", "replace", "save", "set", "use",
-    ];
-    hint.split_once(' ').is_some_and(|(first, _)| VERBS.contains(&first))
 }
 
 /// All mistakes of a request; nothing has been started.

@@ -12,7 +12,7 @@ use miette::{
 };
 use textwrap::{WordSeparator, WordSplitter};
 
-use super::mistakes::{Mistake, is_instruction};
+use super::mistakes::Mistake;
 use super::redact::hide_password;
 use crate::support::screen::Screen;
 
@@ -52,9 +52,7 @@ impl std::error::Error for Shown<'_> {}
 
 impl Diagnostic for Shown<'_> {
     fn help<'a>(&'a self) -> Option<Box<dyn fmt::Display + 'a>> {
-        let accepted = &self.mistake.accepted;
-        let prefix = if is_instruction(accepted) { "" } else { "expected " };
-        Some(Box::new(format!("{prefix}{accepted}")))
+        Some(Box::new(&self.mistake.accepted))
     }
 
     fn source_code(&self) -> Option<&dyn SourceCode> {

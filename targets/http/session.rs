@@ -50,10 +50,10 @@ impl Session {
         let scope = &Scope { taken: &names, ..*scope };
         let renew = section.take("renew").and_then(|json| {
             let mut inside = Section::new(json, section.path("renew"), mistakes)?;
-            let every = inside.take_duration("every", mistakes);
-            if every.is_none() {
+            if !inside.has("every") {
                 mistakes.push(inside.missing("every", "3s"));
             }
+            let every = inside.take_duration("every", mistakes);
             let call = Call::read(&mut inside, scope, mistakes);
             inside.finish(mistakes);
             Some((every?, call?))

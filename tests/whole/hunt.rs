@@ -38,6 +38,19 @@ fn hunt(options: &str, results: &Path, exit: i32) -> String {
 }
 
 #[test]
+fn a_workload_may_name_the_target() {
+    let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+    for (target, exit, printed) in
+        [("target: reference", 0, ".yaml --for 30m"), ("", 254, "no target given")]
+    {
+        fs::write(&file, format!("{target}{WORKLOAD}")).unwrap();
+        let output = splitbrain().arg("hunt").arg(file.path()).arg("--plan").output().unwrap();
+        assert_eq!(output.status.code(), Some(exit), "{}", said(&output));
+        assert!(said(&output).contains(printed), "{}", said(&output));
+    }
+}
+
+#[test]
 fn planned_parts_get_all_options() {
     let options = "lock --plan --parts 2 --keep-going --no-shrink --exclude clock,load";
     let printed = hunt(options, Path::new("out"), 0);

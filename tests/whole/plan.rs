@@ -260,7 +260,8 @@ fn every_mistake_of_a_workload_is_named_at_once_and_nothing_is_started() {
     scene.assert_nothing_is_left();
     let said = say(&["run", &file, "--target", "oracle"]);
     assert_eq!(said.exit, 254);
-    assert!(said.stderr.contains("built-in target: reference,"), "{}", said.stderr);
+    let words = Vec::from_iter(said.stderr.split_whitespace()).join(" ");
+    assert!(words.contains("built-in target: reference,"), "{words}");
 }
 
 /// The lines of the default output on both streams.

@@ -129,9 +129,10 @@ fn a_flag_that_fits_no_single_target_is_rejected() {
     for (command, arguments, error) in cases {
         directory.assert_rejects(command, arguments, &[error]);
     }
-    for command in ["audit", "cost", "hunt", "driver-test", "targets install"] {
+    for command in ["audit", "cost", "driver-test", "targets install"] {
         directory.assert_rejects(command, &[], &["required arguments were not provided"]);
     }
+    directory.assert_rejects("hunt", &[], &["no target given for `hunt`"]);
 }
 
 #[test]

@@ -61,7 +61,8 @@ pub struct Asked {
     /// It is stored only to be printed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) command: Option<UserCommand>,
-    /// The name of the Compose project that `target` is the file or directory of.
+    /// The name of the target, if `target` is the file or directory of a Compose project, or is empty because the
+    /// workload has its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<String>,
 }
@@ -244,7 +245,9 @@ impl Asked {
     /// `lock on etcd (read=serializable)`.
     pub fn title(&self) -> String {
         let set = (!self.set.is_empty()).then(|| format!(" ({})", self.set.join(", ")));
-        format!("{} on {}{}", self.workload, self.target, set.unwrap_or_default())
+        let own = self.project.clone().filter(|_| self.target.is_empty());
+        let target = own.unwrap_or_else(|| self.target.to_string());
+        format!("{} on {target}{}", self.workload, set.unwrap_or_default())
     }
 
     /// The workload and the target with a seed.
@@ -272,7 +275,9 @@ impl Asked {
     pub fn words(&self, part: Part, results: &str) -> Vec<String> {
         let mut words = vec!["hunt".to_string()];
         words.extend((self.workload != DEFAULT).then(|| self.workload.clone()));
-        words.extend(self.target.words());
+        if !self.target.is_empty() {
+            words.extend(self.target.words());
+        }
         let mut option = |name: &str, value: String| words.extend([name.into(), value]);
         self.set.iter().for_each(|setting| option("--set", setting.clone()));
         option("--for", duration::format(self.length));

@@ -82,7 +82,8 @@ fn hunted(
     let target = &input.plan().target;
     // `@latest` becomes the exact version.
     asked.target.versions = asked.target.versions.and(input.plan().request.target.versions.clone());
-    asked.project = (!target.stack.compose_files.is_empty()).then(|| target.name.clone());
+    let is_named_elsewhere = asked.target.is_empty() || !target.stack.compose_files.is_empty();
+    asked.project = is_named_elsewhere.then(|| target.name.clone());
     // Two instances of a command would share their files, and another cluster could violate a limit.
     let is_exclusive = asked.command.is_some()
         || input.plan().workload.each().iter().any(|it| !it.expect.is_empty());
@@ -223,7 +224,7 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
         ));
     }
     if !is_planned {
-        programs_present(&target, &asked.target).map_err(refuse)?;
+        programs_present(&target, &input.plan().request.target).map_err(refuse)?;
         command::executable(input.plan().command.as_ref())?;
     }
     Ok(input)

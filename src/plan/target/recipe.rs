@@ -168,7 +168,7 @@ pub fn read_without(
     let mut recipe = read_fields(reader, root, registry, without);
     if !compose::is_compose(&reader.source.name, root) {
         recipe.warnings.extend(warnings::of_file(root));
-        recipe.warnings.extend(extends::unhandled_values(reader, &recipe));
+        recipe.warnings.extend(extends::likely_mistakes(reader, root, &recipe));
     }
     recipe
 }

@@ -33,6 +33,26 @@ fn a_chain_of_files_equals_the_merged_file() {
     assert_eq!(chain, merged);
 }
 
+#[test]
+fn the_errors_of_a_built_in_parent_are_warnings_with_a_file() {
+    let parent = "driver: redis\nnodes: 1\nsettings: { appendfsync: [everysec, always] }\n\
+                  start: exec redis-server --appendfsync {appendfsync}";
+    let child = |name, change| {
+        load(&[("t.yaml", &format!("extends: {name}\n{change}")), ("p.yaml", parent)])
+    };
+    for (change, diagnosis) in [
+        ("settings: { appendfsync: allways }", "did you mean `always`?"),
+        ("version: 7.2.4", "`version` is a command"),
+    ] {
+        assert!(child("redis", change).unwrap_err().to_string().contains(diagnosis), "{change}");
+        let warnings = child("p.yaml", change).unwrap().stack.warnings;
+        assert!(warnings.len() == 1 && warnings[0].contains(diagnosis), "{warnings:?}");
+    }
+    let valid =
+        child("p.yaml", "settings: { appendfsync: never }\nversion: redis-server --version");
+    assert_eq!(valid.unwrap().stack.warnings, [""; 0]);
+}
+
 /// Files are merged as YAML and built-in recipes as layers, so each is the oracle of the other.
 #[test]
 fn a_copy_of_a_built_in_target_is_extended_like_the_original() {

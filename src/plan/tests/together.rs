@@ -119,8 +119,8 @@ fn one_rendered_mistake_of_a_built_in_target() {
     ·                                                                 ────
  15 │ http: { read: { method: GET } }
     ╰────
-  help: expected a number with a unit, such as `10s`, `250ms` or `1m30s`.
-        Example: `within: 30s`
+  help: a number with a unit, such as `10s`, `250ms` or `1m30s`. Example:
+        `within: 30s`
 
 1 error; nothing was started.
 ";

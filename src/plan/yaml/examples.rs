@@ -2,8 +2,6 @@
 
 use std::ops::Range;
 
-use crate::document::mistakes::is_instruction;
-
 #[derive(Clone)]
 struct Example {
     /// The key and the value of the field, which an alias separates.
@@ -42,4 +40,13 @@ impl Examples {
         let stop = if hint.ends_with(['?', '.']) { "" } else { "." };
         format!("{hint}{stop} Example: `{name}: {value}`")
     }
+}
+
+/// Whether a hint says what to do. Any other names what was expected.
+fn is_instruction(hint: &str) -> bool {
+    const VERBS: [&str; 18] = [
+        "add", "check", "choose", "close", "create", "did", "keep", "list", "move", "quote",
+        "remove", "rename", "replace", "run", "save", "set", "use", "write",
+    ];
+    hint.split_once(' ').is_some_and(|(first, _)| VERBS.contains(&first))
 }

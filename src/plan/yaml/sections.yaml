@@ -504,7 +504,7 @@ http:
           description: The request that keeps the session alive.
           properties:
             <<: *operation
-            every: { type: string, description: "The interval, in whole seconds or milliseconds." }
+            every: { type: string, description: "The interval between renewals." }
         close:
           is: operation
           description: "The request that closes the session."

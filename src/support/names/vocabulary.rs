@@ -104,20 +104,12 @@ pub fn summary(known: &[&str]) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::document::mistakes::{Mistake, Mistakes};
-    use crate::document::source::{Place, Source};
 
     #[test]
     fn every_entry_gives_names_or_an_instruction() {
         for scope in SCOPES.iter() {
             for Entry { words, means, advice, .. } in &scope.entries {
-                let Some(accepted) = advice.clone() else {
-                    assert!(!means.is_empty(), "{words}");
-                    continue;
-                };
-                let place = Place::new(&Source::new("file", ""), 0..0);
-                let text = Mistakes::from(Mistake { place, message: words.clone(), accepted });
-                assert!(!text.to_string().contains("help: expected"), "{text}");
+                assert!(advice.is_some() || !means.is_empty(), "{words}");
                 // Without a scope or a name, it would apply to every unknown word.
                 assert!(!scope.has.is_empty() || !means.is_empty(), "{words}");
             }

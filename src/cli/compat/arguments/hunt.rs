@@ -18,8 +18,8 @@ pub struct HuntArguments {
     #[arg(default_value = "hunt")]
     pub workload: String,
     /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
-    /// version
-    #[arg(long, short, required_unless_present = "collect")]
+    /// version [default: the workload's `target`]
+    #[arg(long, short)]
     pub target: Option<String>,
     /// Choose a setting of the target (repeatable)
     #[arg(long, value_name = "NAME=VALUE")]

@@ -1,5 +1,7 @@
 //! A target file with `extends`: a built-in recipe, and the file's changes to it.
 
+use std::ops::Range;
+
 use super::programs::{self, calls, without_version};
 use super::{Recipe, When, driver, lists, section, settings, warnings};
 use crate::document::mistakes::Mistake;
@@ -18,6 +20,9 @@ use crate::support::names::{hint, instead_of, misspelt};
 
 pub const FIELD: Field = ("extends", "etcd", Shape::Text);
 
+const VERSION_IS_COMMAND: &str =
+    "`version` is a command that prints the version, and does not select one";
+
 /// Reads the file whose field `extends` is `entry`.
 pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) -> Recipe {
     let Some(mut recipe) = parent(reader, fields, entry, registry) else {
@@ -32,7 +37,10 @@ pub fn read(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry
         let accepted = "remove it, or use `driver` instead of `extends`";
         reader.refuse(&entry.key_bytes, message, accepted);
     }
-    reject_version_number(reader, fields);
+    if let Some(bytes) = version_number(fields.get("version")) {
+        let accepted = "use `extends: NAME@VERSION`, `programs` or `image` to run another version";
+        reader.refuse(bytes, VERSION_IS_COMMAND, accepted);
+    }
     reader.inherit_values(&recipe.settings);
     merge_settings(reader, fields, &mut recipe);
     merge_driver(reader, fields, registry, &mut recipe);
@@ -123,21 +131,15 @@ fn parent(reader: &Reader, fields: &Fields, entry: &Entry, registry: &Registry) 
     Some(recipe)
 }
 
-/// `version` is a command, so a number would label the installed server with another version.
-fn reject_version_number(reader: &Reader, fields: &Fields) {
-    let Some(Entry { value, .. }) = fields.get("version") else { return };
+/// The position of a number in `version`, which would label the installed server with another version.
+fn version_number(version: Option<&Entry>) -> Option<&Range<usize>> {
+    let value = &version?.value;
     let is_number = |text: &str| {
         text.trim_start_matches('v').starts_with(|c: char| c.is_ascii_digit())
             && !text.contains(' ')
     };
-    if matches!(value.kind, Kind::Number(_)) || value.as_text().is_some_and(is_number) {
-        let message = "`version` is a command that prints the version, and does not select one";
-        reader.refuse(
-            &value.bytes,
-            message,
-            "use `extends: NAME@VERSION`, `programs` or `image` to run another version",
-        );
-    }
+    (matches!(value.kind, Kind::Number(_)) || value.as_text().is_some_and(is_number))
+        .then_some(&value.bytes)
 }
 
 /// Rejects a misspelling of an inherited setting, whose default would otherwise be tested. Any other
@@ -158,20 +160,41 @@ fn check_new_setting(reader: &Reader, fields: &Fields, setting: &Entry, recipe: 
 
 /// Rejects misspellings of inherited values, and corrects them to avoid consequent errors.
 fn correct_values(reader: &Reader, setting: &Entry, values: &mut [String], known: &[String]) {
-    // `64kb` is no misspelling of `64mb`.
-    let is_new_word =
-        |it: &String| !known.contains(it) && !it.contains(|c: char| c.is_ascii_digit());
-    for value in values.iter_mut().filter(|value| is_new_word(value)) {
-        if let Some(meant) = misspelt(value, known.iter().map(String::as_str)) {
-            let message = format!("unknown value `{value}` for the setting `{}`", setting.key);
-            reader.refuse(&setting.value.bytes, message, format!("did you mean `{meant}`?"));
+    for value in values {
+        if let Some((meant, message, hint)) = misspelt_value(&setting.key, value, known) {
+            reader.refuse(&setting.value.bytes, message, hint);
             *value = meant.to_string();
         }
     }
 }
 
-/// A warning for each new value of a setting that takes effect through `when`, if no entry has that value.
-pub(super) fn unhandled_values(reader: &Reader, recipe: &Recipe) -> Vec<String> {
+/// The inherited value that was probably meant, with a message and a hint.
+fn misspelt_value<'a>(
+    setting: &str,
+    value: &str,
+    known: &'a [String],
+) -> Option<(&'a str, String, String)> {
+    // `64kb` is no misspelling of `64mb`.
+    if known.iter().any(|it| it == value) || value.contains(|c: char| c.is_ascii_digit()) {
+        return None;
+    }
+    let meant = misspelt(value, known.iter().map(String::as_str))?;
+    let message = format!("unknown value `{value}` for the setting `{setting}`");
+    Some((meant, message, format!("did you mean `{meant}`?")))
+}
+
+/// The warnings for the merged target. They include the mistakes that are errors with a built-in parent, because
+/// released versions accept them in other files.
+pub(super) fn likely_mistakes(reader: &Reader, root: &Node, recipe: &Recipe) -> Vec<String> {
+    let version = version_number(root.entry("version")).map(|_| {
+        format!("{VERSION_IS_COMMAND}. Use one such as `etcd --version`, or remove the field")
+    });
+    version.into_iter().chain(new_values(reader, recipe)).collect()
+}
+
+/// A warning for each new value of a setting that resembles an inherited one, or that matches no entry of `when`
+/// although the setting takes effect through those.
+fn new_values(reader: &Reader, recipe: &Recipe) -> Vec<String> {
     let mut warnings = Vec::new();
     for (name, values) in &recipe.settings {
         let Some(original) = reader.inherited_values(name).pop() else { continue };
@@ -182,19 +205,21 @@ pub(super) fn unhandled_values(reader: &Reader, recipe: &Recipe) -> Vec<String> 
             .filter(|it| it.settings.is_empty())
             .map(|it| &it.layer)
             .chain([&recipe.base]);
-        if conditions.is_empty() || always.any(|it| it.start_needs(name)) {
-            continue;
+        let needs_entry = !conditions.is_empty() && !always.any(|it| it.start_needs(name));
+        let has_entry = |value: &str| conditions.iter().any(|it| super::range::covers(it, value));
+        for value in
+            values.iter().filter(|it| !has_entry(it) && !super::range::covers(&original, it))
+        {
+            if let Some((_, message, hint)) = misspelt_value(name, value, &original) {
+                warnings.push(format!("{message}: {hint}"));
+            } else if needs_entry {
+                warnings.push(format!(
+                    "`{name}={value}` matches no entry of `when`, so it may have no effect. Add one, or use an \
+                     inherited value: {}",
+                    original.join(", ")
+                ));
+            }
         }
-        let is_handled = |value: &str| {
-            conditions.iter().chain([&&original]).any(|it| super::range::covers(it, value))
-        };
-        warnings.extend(values.iter().filter(|it| !is_handled(it)).map(|value| {
-            format!(
-                "`{name}={value}` matches no entry of `when`, so it may have no effect. Add one, or use an \
-                 inherited value: {}",
-                original.join(", ")
-            )
-        }));
     }
     warnings
 }
