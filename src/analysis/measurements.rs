@@ -6,6 +6,7 @@ use splitbrain_checkers::history::History;
 
 use super::Messages;
 use super::cap::Topology;
+use super::limits::NodeMemory;
 use crate::faults::NetworkRecord;
 use crate::store::{LeaderSample, MESSAGES, RunFolder};
 use crate::support::pulse::Overload;
@@ -19,6 +20,7 @@ pub(crate) struct Measurements {
     pub messages: Option<Messages>,
     pub network: Option<NetworkRecord>,
     pub overloads: Vec<Overload>,
+    pub memory: NodeMemory,
 }
 
 impl Measurements {
@@ -50,6 +52,7 @@ impl Measurements {
             leaders: topology.leaders,
             shard_leaders: topology.shard_leaders,
             overloads: topology.overloads,
+            memory: NodeMemory::read(folder),
             messages: folder.read_json(MESSAGES).ok().and_then(|it| Messages::of(it, history)),
         }
     }

@@ -1,5 +1,7 @@
 //! The outcome of a run with rounds, from the result of each round.
 
+mod trend;
+
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
@@ -11,9 +13,11 @@ use super::fault_stats::FaultStats;
 use super::unknown::Cause;
 use super::{Outcome, RandomFaults, Reason, Role, RunData, Source, Status, Workloads};
 use crate::spec::RunSpec;
+use crate::spec::expect::{FIGURES, Part, Quantity};
 use crate::store::Ending;
 use crate::store::rounds::{OldKeyCounts, RoundRecord};
 use crate::support::text::{self, seconds};
+pub(crate) use trend::Trend;
 
 /// A line of `rounds.jsonl`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -25,6 +29,8 @@ pub(crate) struct RoundResult {
     pub operations: usize,
     /// The median and the p99 of the successful operations in healthy phases.
     pub latency: Option<[Duration; 2]>,
+    /// The metric `errors` of the worst workload, from 0 to 1.
+    pub errors: Option<f64>,
     /// On the clock of the whole run.
     pub faults: Vec<FaultStats>,
     pub old_keys: OldKeyCounts,
@@ -69,6 +75,7 @@ impl RoundResult {
             operations: operations.filter(|it| it.f != Function::ReplicaRead).count(),
             latency: (!latencies.is_empty())
                 .then(|| [50, 99].map(|it| latencies[latencies.len() * it / 100])),
+            errors: workloads.data().filter_map(error_share).reduce(f64::max),
             faults,
             checks: workloads.data().flat_map(checks).collect(),
             ..RoundResult::default()
@@ -79,12 +86,21 @@ impl RoundResult {
         self.record.start + self.record.length
     }
 
+    fn ended_early(&self) -> bool {
+        self.outcome.reasons.iter().any(|it| it.source == Source::Incomplete)
+    }
+
     /// Whether it passed, or lacks only the rest of its schedule.
     fn held(&self) -> bool {
         !self.checks.is_empty()
             && self.outcome.reasons.iter().all(|it| it.source == Source::Incomplete)
             || self.outcome.status == Status::Pass
     }
+}
+
+fn error_share(data: &RunData) -> Option<f64> {
+    let errors = FIGURES.iter().find(|it| it.quantity == Quantity::Errors)?;
+    Some(super::limits::measure(errors, data, &Part::default()).ok()?.amount.as_f64())
 }
 
 fn healthy_latencies(data: &RunData) -> impl Iterator<Item = Duration> {
@@ -162,17 +178,13 @@ impl Rounds {
             incomplete.clone().map(|why| unknown(Source::Incomplete, "complete", why)),
         );
         for RoundResult { record, outcome, .. } in &self.0 {
-            let own = outcome
-                .reasons
-                .first()
-                .filter(|it| incomplete.as_ref().is_none_or(|end| end.message != it.message));
-            let message = format!(
-                "round {} at {}: {}",
-                record.number,
-                seconds::clock(record.start, 0),
-                outcome.headline
-            );
-            reasons.extend(own.map(|it| Reason { message, ..it.clone() }));
+            let round = format!("round {} at {}", record.number, seconds::clock(record.start, 0));
+            for (position, own) in outcome.reasons.iter().enumerate() {
+                if incomplete.as_ref().is_none_or(|end| end.message != own.message) {
+                    let message = if position == 0 { &outcome.headline } else { &own.message };
+                    reasons.push(Reason { message: format!("{round}: {message}"), ..own.clone() });
+                }
+            }
         }
         let excessive = RandomFaults::of(&self.faults()).excessive;
         reasons.extend(excessive.into_iter().map(|why| unknown(Source::Fault, "faults", why)));
@@ -268,6 +280,14 @@ mod tests {
                 .headline
                 .starts_with("no violations in 1:00:00")
         );
+    }
+
+    #[test]
+    fn no_failure_of_a_round_hides_another() {
+        let mut failed = round(Status::Fail, true);
+        failed.outcome.reasons.push(Reason::failure(Source::Check, "crash-free", String::new()));
+        let names = outcome(1, failed, &[]).reasons.into_iter().map(|it| it.name);
+        assert_eq!(Vec::from_iter(names), ["durable", "crash-free"]);
     }
 
     #[test]

@@ -34,7 +34,7 @@ const TOLD: [&[&str]; 7] = [
     &["stale", "stale-by", "versions-behind", "event-delay", "propagation-p50", "propagation-max"],
     &["lost", "made-up", "agreed", "loss-window"],
     &["p50", "p95", "p99"],
-    &["conflicts", "messages-per-op"],
+    &["conflicts", "messages-per-op", "memory"],
 ];
 
 /// What two runs have in common and what not.

@@ -38,6 +38,7 @@ mod startup;
 mod tests;
 mod timeline;
 mod triggers;
+mod usage;
 mod versions;
 
 use std::fs::File;

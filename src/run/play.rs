@@ -13,6 +13,7 @@ use super::leaders::LeaderSampler;
 use super::log_follower::LogFollower;
 use super::session::Session;
 use super::timeline::Timeline;
+use super::usage::MemorySampler;
 use super::{Faulted, Run, masking, network, no_thread, shell, show_requests, stopped, versions};
 use crate::backend::{Backend, Handles};
 use crate::faults::TriggerEvent;
@@ -43,12 +44,19 @@ impl Run<'_> {
         handles: Handles,
         faulted: &mut Faulted,
     ) -> Played {
+        let sampler = MemorySampler::start(self.plan, &handles.nodes).map_err(no_thread)?;
         let played = self.supervised(Box::pin(self.play_session(stage, handles)), faulted).await;
+        let sampled = sampler.map_or(Ok(()), |it| it.finish(self.folder));
         let mask = |view| {
             masking::mask_logs(&self.expanded.secrets, &self.folder.view(&view).driver_logs())
         };
-        let masked =
-            self.plan.views().into_iter().try_for_each(mask).map_err(HarnessFault::unwritten);
+        let masked = self
+            .plan
+            .views()
+            .into_iter()
+            .try_for_each(mask)
+            .and(sampled)
+            .map_err(HarnessFault::unwritten);
         played.and_then(|it| masked.map(|()| it))
     }
 

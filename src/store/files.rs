@@ -60,6 +60,8 @@ run_files! {
     pub(crate) const NETWORK = "network.json";
     /// The intervals in which the host was overloaded.
     pub(crate) const OVERLOADS = "overloads.json";
+    /// The peak memory of each node, if a limit requires it.
+    pub(crate) const MEMORY = "memory.json";
     /// The files that nodes wrote outside their data directories.
     pub(crate) const OUTSIDE_FILES = "outside-files.json";
     /// The names of the options that the servers may have ignored.

@@ -50,6 +50,11 @@ pub(crate) fn rounded(bytes: u64) -> String {
     if bytes < 1 << 30 { format!("{} MiB", bytes >> 20) } else { super::text::gibibytes(bytes) }
 }
 
+/// `155 MB`, `1.6 MB`.
+pub(crate) fn megabytes(bytes: u64) -> String {
+    format!("{} MB", super::text::two_digits(bytes as f64 / 1e6))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

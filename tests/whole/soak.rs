@@ -40,6 +40,11 @@ fn rounds_are_judged_during_the_run_and_an_interrupt_finishes_the_last() {
     assert!(all["soak"]["old_keys"]["read"].as_u64() >= Some(8), "{all:#?}");
     assert!(text(&run.join("junit.xml")).contains("round 3"));
 
+    assert!(all["soak"]["trend"]["memory"]["n1"][1].as_u64() > Some(100_000), "{all:#?}");
+    for output in [started.stdout(), text(&run.join("report.html"))] {
+        assert!(output.contains("Round 1 → 3: memory"), "{output}");
+    }
+
     let second = run.join("rounds/2");
     assert!(second.join("history.jsonl.gz").exists());
     assert_eq!(report(&second, &[]), Some(0));
@@ -47,6 +52,20 @@ fn rounds_are_judged_during_the_run_and_an_interrupt_finishes_the_last() {
     assert_eq!(report(&run, &[]), Some(2));
     fs::remove_file(second.join("old-keys.json")).unwrap();
     assert_eq!(report(&second, &[]), Some(2));
+}
+
+#[test]
+fn a_limit_on_memory_sees_a_peak_that_is_gone_at_the_end() {
+    let scene = Scene::new();
+    let hog = format!("timeout 3 {} take-memory 300000000", crate::shared::binary().display());
+    let target = format!("extends: reference\nbeside: {{ hog: 'sleep 1; {hog}; exec sleep 99' }}");
+    let (workload, target) = (scene.workload(&["healthy: 6s"]), scene.file("t.yaml", &target));
+    let workload = scene.file("w.yaml", &text(workload.as_ref()).replace(", convergent", ""));
+    let limits = ["--expect", "memory<250MB", "--expect", "memory<2GB", "--set", "mode=single"];
+    let run = crate::support::run(&scene.results(), &workload, &target, &limits);
+    let reasons = run.verdict["outcome"]["reasons"].as_array().unwrap();
+    assert_eq!((run.exit, reasons.len()), (1, 1), "{}", run.story());
+    assert_eq!(reasons[0]["name"], "memory<250MB");
 }
 
 #[test]

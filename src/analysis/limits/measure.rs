@@ -102,6 +102,7 @@ pub(super) fn measure_in(
         Quantity::Errors => errors(run, scope, delays),
         Quantity::Conflicts => conflicts(run, scope, delays),
         Quantity::EventDelay => event_delay(run, scope, delays),
+        Quantity::Memory => run.measurements.memory.peak(),
         Quantity::Leader => Err(Cause::EmptyScope.doubt("the leader is no amount")),
     };
     let doubt = || scope.doubt.clone();

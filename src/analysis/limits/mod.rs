@@ -7,6 +7,7 @@ mod latency;
 mod leader;
 mod loss;
 mod measure;
+mod memory;
 mod outages;
 mod periods;
 mod propagation;
@@ -26,6 +27,7 @@ use delays::Delays;
 pub(crate) use loss::lost_writes;
 pub use measure::{Measured, measure};
 use measure::{bounds, doubt, measure_in};
+pub(crate) use memory::NodeMemory;
 use scope::Scope;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

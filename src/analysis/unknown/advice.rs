@@ -88,6 +88,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         EmptyScope => "restrict the limit to nodes and operations that the faults leave in service",
         CoarsePolls => "run again on an idle host, or raise the limit above the measured time",
         UnsteadyLatency => "run again on an idle host",
+        UnsampledMemory => "pass the limit to `run`, which then samples the nodes that it starts",
 
         UnhealthyNode => "read the node's log; if it recovers slowly, raise `ready.within`",
         DamagedNode => "look for the cause in the node's log, in the run's nodes/ directory",

@@ -98,6 +98,7 @@ pub(crate) enum Cause {
     EmptyScope,
     CoarsePolls,
     UnsteadyLatency,
+    UnsampledMemory,
 
     // The nodes and the user's command.
     UnhealthyNode,

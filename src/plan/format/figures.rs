@@ -76,7 +76,7 @@ const fn row(index: usize) -> Figure {
         | Internal::PropagationP50
         | Internal::PropagationMax => Quantity::Agreed,
         Internal::Lost | Internal::LossWindow => Quantity::Lost,
-        Internal::MadeUp => Quantity::MadeUp,
+        Internal::MadeUp | Internal::Memory => Quantity::MadeUp,
     };
     Figure { quantity, name, unit, takes, needs, worse, about, example }
 }

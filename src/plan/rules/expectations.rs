@@ -188,6 +188,10 @@ fn unsupported(
             format!("{} has no known leader", cluster.description),
             "use a target that reports its leader, or remove the limit",
         )),
+        Quantity::Memory if cluster.attached => Some((
+            "the memory of an existing cluster is not sampled".into(),
+            "use a target that splitbrain starts, or remove the limit",
+        )),
         Quantity::EventDelay if !has_watchers => {
             Some(("the workload has no watchers".into(), "use `type: watch`"))
         }

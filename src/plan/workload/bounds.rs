@@ -50,6 +50,7 @@ impl<'a> Limit<'a> {
             let example = match figure(self.metric).map(|figure| &figure.unit) {
                 Some(Unit::Share) => "99%",
                 Some(Unit::Count | Unit::Ratio) => "0",
+                Some(Unit::Bytes) => "200MB",
                 _ => "5s",
             };
             let bound = reader.text(&entry.value, &format!("`{}`", entry.key), example)?;

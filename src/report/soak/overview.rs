@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use quick_junit::{TestCase, TestSuite};
 use serde::Serialize;
 
-use crate::analysis::soak::{RoundCheck, Rounds};
+use crate::analysis::soak::{RoundCheck, Rounds, Trend};
 use crate::analysis::{Outcome, RandomFaults, RunData, Scope, Status, Summary, from_here};
 use crate::report::labels::State;
 use crate::report::overview::CheckRow;
@@ -44,6 +44,7 @@ pub(crate) struct Totals<'a> {
     faults: usize,
     old_keys: OldKeyCounts,
     coverage: &'a [String],
+    trend: Option<Trend>,
 }
 
 impl Overview {
@@ -105,7 +106,13 @@ impl Overview {
             faults: rounds.0.iter().map(|it| it.faults.len()).sum(),
             old_keys: old_keys(rounds),
             coverage: &self.coverage,
+            trend: Trend::of(rounds),
         }
+    }
+
+    /// One line that compares the first and the last round.
+    pub(super) fn trend(&self) -> Option<String> {
+        Trend::of(&self.rounds).map(|it| it.to_string())
     }
 
     /// The worst status that counts, the name, and `held in 70 rounds, violated in 2`.
@@ -153,7 +160,8 @@ impl Overview {
             CheckRow { state: Overview::state(status), name: name.into(), detail }
         }));
         let round = self.rounds.decisive().filter(|it| it.outcome.status != Status::Pass);
-        let mut end = Vec::from_iter(round.map(|it| {
+        let mut end = self.trend().map_or(Vec::new(), |it| paragraph("", &it, LINES, screen));
+        end.extend(round.map(|it| {
             let (number, folder) = (it.record.number, text::plain(&scope.folder));
             format!("{:11}{folder}/{ROUNDS}/{number}/{REPORT}", format!("round {number}"))
         }));

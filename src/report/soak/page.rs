@@ -13,6 +13,7 @@ use crate::report::trend::{self, Series};
 use crate::report::{fault_stats, page};
 use crate::store::REPORT;
 use crate::store::rounds::{ROUNDS, Usage};
+use crate::support::bytes::megabytes;
 use crate::support::text::{self, direction, seconds};
 
 /// The table of all rounds has the others.
@@ -69,9 +70,7 @@ fn trends(rounds: &[RoundResult]) -> askama::Result<String> {
         let lines = nodes
             .iter()
             .map(|node| series(node, &|it| Some(bytes(it.record.nodes.get(*node)?)? as f64)));
-        trend::chart(title, &Vec::from_iter(lines), |it| {
-            format!("{} MB", text::two_digits(it / 1e6))
-        })
+        trend::chart(title, &Vec::from_iter(lines), |it| megabytes(it as u64))
     };
     let charts = [
         latency("Median latency between faults", 0),

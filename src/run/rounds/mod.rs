@@ -7,7 +7,6 @@ pub(super) mod judge;
 mod old_keys;
 mod partitioner;
 mod seal;
-mod usage;
 
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -16,7 +15,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::Time;
 
 use super::play::{Played, Stage};
-use super::{Faulted, Run};
+use super::{Faulted, Run, usage};
 use crate::backend::Handles;
 use crate::plan::rounds::Schedule;
 use crate::spec::{RunSpec, Soak};

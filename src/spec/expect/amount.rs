@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::time::Duration;
 
 use super::NotExpected;
-use crate::support::{duration, text};
+use crate::support::{bytes, duration, text};
 
 /// What a figure is counted in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,6 +16,7 @@ pub enum Unit {
     Count,
     /// A number that may have a fraction.
     Ratio,
+    Bytes,
 }
 
 /// A whole number, of nanoseconds if it is a duration; of a share a part and its whole.
@@ -39,6 +40,10 @@ impl Amount {
         Amount { part: part as u64, whole: whole as u64 }
     }
 
+    pub(crate) fn as_f64(self) -> f64 {
+        self.part as f64 / self.whole as f64
+    }
+
     /// Whether two runs of the same would hardly be so far apart: one has none of it, or it is another
     /// order. Of a share that is five of a hundred, else twice as much, and at least 100 ms.
     pub fn stands_out(self, other: Amount, unit: Unit) -> bool {
@@ -46,11 +51,10 @@ impl Amount {
         if less == Amount::ZERO || unit == Unit::Count {
             return more > less;
         }
-        let number = |amount: Amount| amount.part as f64 / amount.whole as f64;
-        let (less, more) = (number(less), number(more));
+        let (less, more) = (less.as_f64(), more.as_f64());
         match unit {
             Unit::Share => more - less >= 0.05,
-            Unit::Ratio => more >= 1.5 * less,
+            Unit::Ratio | Unit::Bytes => more >= 1.5 * less,
             _ => more >= 2.0 * less && more - less >= 1e8,
         }
     }
@@ -58,10 +62,11 @@ impl Amount {
     /// As a person would write it: `1.2 s`, `99.9 %`, `3`.
     pub fn show(self, unit: Unit) -> String {
         match unit {
-            Unit::Share => format!("{} %", text::percent(self.part as f64 / self.whole as f64)),
+            Unit::Share => format!("{} %", text::percent(self.as_f64())),
             Unit::Duration => text::duration(Duration::from_nanos(self.part)),
             Unit::Count => text::thousands(self.part),
-            Unit::Ratio => format!("{:.2}", self.part as f64 / self.whole as f64),
+            Unit::Ratio => format!("{:.2}", self.as_f64()),
+            Unit::Bytes => bytes::megabytes(self.part),
         }
     }
 }
@@ -112,6 +117,13 @@ impl Unit {
                     NotExpected::new(message, format!("a number without a unit: `{before}2.5`"))
                 })
             }
+            Unit::Bytes => bytes::parse(written).map(Amount::count).map_err(|_| {
+                let message = format!("`{written}` is not a size");
+                NotExpected::new(
+                    message,
+                    format!("a number with a unit such as `MB` or `GiB`: `{before}200MB`"),
+                )
+            }),
             Unit::Duration => duration::parse(written)
                 .map(Amount::from)
                 .map_err(|error| NotExpected::new(error.to_string(), error.accepted())),
@@ -193,6 +205,7 @@ mod tests {
             (Unit::Share, "all", "`a>=99.9%`"),
             (Unit::Share, "1.%2", "`a>=99.9%`"),
             (Unit::Duration, "2", "`2s`"),
+            (Unit::Bytes, "200", "`a>=200MB`"),
             (Unit::Count, "1s", "`a>=1`"),
             (Unit::Count, "-1", "`a>=1`"),
         ] {

@@ -51,6 +51,7 @@ pub enum Quantity {
     Leader,
     LossWindow,
     EventDelay,
+    Memory,
 }
 
 impl Quantity {
@@ -89,7 +90,7 @@ pub fn may_conflict(function: &Function) -> bool {
 }
 
 /// Add new ones at the end: the first 15 are the released table.
-pub const FIGURES: [Figure; 26] = [
+pub const FIGURES: [Figure; 27] = [
     Figure {
         quantity: Quantity::Available,
         name: "available",
@@ -349,5 +350,15 @@ pub const FIGURES: [Figure; 26] = [
         worse: Greater,
         about: "longest time from a write's acknowledgement until a watcher gets its event or an error",
         example: "event-delay<5s",
+    },
+    Figure {
+        quantity: Quantity::Memory,
+        name: "memory",
+        unit: Unit::Bytes,
+        takes: Takes::Nothing,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "peak memory of any node",
+        example: "memory<200MB",
     },
 ];

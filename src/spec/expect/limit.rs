@@ -317,7 +317,7 @@ fn sensible(
     let mut possible = vec![Amount::ZERO.cmp(&bound)];
     possible.push(match figure.unit {
         Unit::Share => Amount::ALL.cmp(&bound),
-        Unit::Duration | Unit::Count | Unit::Ratio => Greater,
+        Unit::Duration | Unit::Count | Unit::Ratio | Unit::Bytes => Greater,
     });
     if possible == [Less, Greater] && figure.unit == Unit::Count {
         possible.push(Equal);

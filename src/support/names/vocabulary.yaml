@@ -37,6 +37,8 @@
       advice: "use `shell`, which runs your own command for each operation: `shell: { add: redis-cli -e -h $HOST incr $KEY }`"
     - { words: retry max-retries attempt idempotency, means: retries }
     - { words: cwd directory working-directory, means: workdir }
+    - { words: fail expected-failure expect-failure known-bug, aliases: xfail known-failures, means: known-failure }
+    - { words: skip ignore disabled, advice: "remove it. To leave a file out of a suite, start its name with `_`" }
     - { aliases: title about, means: description }
     - { words: api-version metadata spec option, advice: remove it. `splitbrain init` writes an example workload }
     - { words: kind test, aliases: workload data-type, means: type }
@@ -217,12 +219,15 @@
     - { words: staleness stale-read, aliases: stale-reads, means: stale stale-by }
     - { words: lag replication-lag, means: stale-by }
     - { words: converged agreement, aliases: converge converges convergence convergence-time, means: agreed }
+    - { words: rss pss ram mem heap leak, means: memory }
     - { words: unexpected phantom, means: made-up }
     - { words: consistent strong, means: CP }
     - words: convergent eventual
       advice: use `check` for checks, and a limit such as `agreed<5s` for the time to agreement
     - words: linearizable serializable durable
       advice: use `check` for checks. `expect` takes a CAP verdict such as `CP`, or a limit such as `lost=0`
+    - words: fail xfail
+      advice: "use `known-failure` with the check that must fail, as in `known-failure: linearizable`"
     - { words: pass valid ok true, advice: remove it. A run passes if its checks hold }
 
 # Checks
