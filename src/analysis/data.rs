@@ -243,6 +243,9 @@ pub struct Scope {
     /// Kernel settings that were changed in each node's network namespace.
     pub sysctl: BTreeMap<String, String>,
     pub workload: String,
+    /// The workload's `name`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// The faults in words: `isolate n1 for 8 s`.
     pub faults: Vec<String>,
     /// Logical clients in all.

@@ -115,6 +115,7 @@ fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
             Some(member) => format!("{}/{member}", plan.workload.name),
             None => plan.workload.name.clone(),
         },
+        name: plan.decisions.title.clone(),
         faults: [faults(plan), faults_of_command(folder)].concat(),
         clients: plan.workload.clients * plan.target.nodes.serving().len(),
         seed: plan.seed,

@@ -10,6 +10,7 @@ use super::child_runs::{ChildRun, Digest, Outcome, REPEATS};
 use super::hunt::Symptom;
 use super::pool::{Finished, Pool};
 use super::queue::{Attempt, Queue};
+use super::suite::known_failure::KnownFailure;
 use crate::analysis::Status;
 use crate::support::exit::Exit;
 use crate::support::text;
@@ -38,6 +39,9 @@ pub struct Batch {
     pub failed: usize,
     /// Those that have ended, in the planned order.
     pub runs: Vec<BatchRun>,
+    /// The files and directories that were not run as workloads.
+    #[serde(default)]
+    pub skipped: Vec<String>,
     /// Whether runs were left out to protect an existing cluster.
     #[serde(skip)]
     pub was_halted: bool,
@@ -53,9 +57,13 @@ pub struct Brief {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct BatchRun {
     pub workload: String,
+    /// The workload's `name`.
+    pub name: Option<String>,
     pub seed: u64,
     pub seconds: f64,
     pub outcome: Brief,
+    /// `None` unless the workload has one and the run has an outcome. It has been applied to `outcome`.
+    pub known_failure: Option<KnownFailure>,
     /// `None` if the run did not start.
     pub directory: Option<PathBuf>,
     /// Why the harness failed or the cluster did not start. The status is then unknown.
@@ -71,6 +79,16 @@ pub struct BatchRun {
 }
 
 impl BatchRun {
+    fn may_have_damaged_cluster(&self) -> bool {
+        self.outcome.status != Status::Pass
+            || self.known_failure.as_ref().is_some_and(|it| it.is_of_server)
+    }
+
+    /// Whether it failed exactly as its workload says.
+    pub fn is_known_failure(&self) -> bool {
+        self.known_failure.is_some() && self.outcome.status == Status::Pass
+    }
+
     fn new(workload: &str, seed: u64, took: Duration, outcome: Outcome) -> BatchRun {
         let (status, headline, directory, error) = match outcome {
             Ok(summary) => {
@@ -86,6 +104,8 @@ impl BatchRun {
         let (workload, seconds) = (workload.into(), took.as_secs_f64());
         BatchRun {
             workload,
+            name: None,
+            known_failure: None,
             seed,
             seconds,
             outcome: Brief { status, headline },
@@ -108,7 +128,14 @@ impl Batch {
             queue.next(|it| Ok(jobs[it.number].run.clone()))
         {
             let (job, Finished { outcome, was_stopped, took }) = (&jobs[number], finished);
-            let result = BatchRun::new(&job.workload, job.run.plan.seed, took, outcome);
+            let plan = &job.run.plan;
+            let own = outcome.as_ref().ok().and_then(|it| it.outcome.as_ref());
+            let known = own.and_then(|it| KnownFailure::judge(plan, it));
+            let mut result = BatchRun::new(&job.workload, plan.seed, took, outcome);
+            result.name.clone_from(&plan.decisions.title);
+            if let Some((known, outcome)) = known {
+                (result.known_failure, result.outcome) = (Some(known), outcome);
+            }
             if was_stopped && result.error.is_some() {
                 continue;
             }
@@ -119,7 +146,7 @@ impl Batch {
                 queue.cancel(|it| jobs[it.number].workload == job.workload);
             }
             // An existing cluster may not have recovered, and further faults could damage it.
-            if job.is_attached() && !was_stopped && result.outcome.status != Status::Pass {
+            if job.is_attached() && !was_stopped && result.may_have_damaged_cluster() {
                 was_halted = queue.cancel(|it| jobs[it.number].is_attached());
             }
             let Digest { body, caveats, symptoms } = queue.pool.take_digest(number);
@@ -145,13 +172,21 @@ impl Batch {
         };
         let errors = runs.iter().filter(|run| run.error.is_some()).count();
         for (count, label) in [
+            (runs.iter().filter(|it| it.is_known_failure()).count(), "with a known failure"),
             (unknown - errors, "unknown"),
             (errors, "with an error"),
             (planned - runs.len(), "not completed"),
         ] {
             headline.extend((count > 0).then(|| format!(", {count} {label}")));
         }
-        Batch { outcome: Brief { status, headline }, planned, failed, runs, was_halted: false }
+        Batch {
+            outcome: Brief { status, headline },
+            planned,
+            failed,
+            runs,
+            skipped: Vec::new(),
+            was_halted: false,
+        }
     }
 
     pub fn has_error(&self) -> bool {

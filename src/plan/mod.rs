@@ -47,7 +47,7 @@ pub use crate::spec::{
 };
 pub use crate::support::names::nearest;
 pub use load::kinds::Kind;
-pub(crate) use load::kinds::kind_of_file;
+pub(crate) use load::kinds::{has_phases, kind_of_file};
 pub(crate) use load::planner::Planner;
 pub(crate) use load::settings::{Setting, load_settings};
 #[cfg(test)]

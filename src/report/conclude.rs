@@ -159,10 +159,14 @@ impl Conclusion {
 
     /// The summary for a terminal.
     pub(crate) fn printout(&self, detail: Detail, screen: Screen) -> Printout {
-        match &self.soak {
+        let mut printout = match &self.soak {
             Some(overview) => overview.printout(self.workloads.worst(), detail, screen),
             None => workloads::printout(&self.workloads, detail, screen),
+        };
+        if let Some(name) = self.summary.scope.name.as_ref().filter(|_| detail != Detail::Quiet) {
+            printout.body.insert(0, screen.bold(&crate::support::text::fit(name, screen.columns)));
         }
+        printout
     }
 
     /// Everything that limits the outcome, a sentence each.

@@ -77,6 +77,12 @@ pub(crate) struct Decisions {
     /// The flags of a replay have changed how the plan is judged, so its request no longer describes it.
     #[serde(skip_serializing_if = "Not::not")]
     pub has_new_criteria: bool,
+    /// The workload's `name`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// The checks and limits that must fail in a suite.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub known_failure: Vec<String>,
     #[serde(skip)]
     pub report_flags: Option<ReportFlags>,
 }

@@ -116,3 +116,44 @@ fn a_quiet_run_or_suite_prints_only_its_outcome() {
         assert!(printed.starts_with("PASS") && printed.lines().count() == 1, "{printed}");
     }
 }
+
+#[test]
+fn a_known_failure_passes_only_if_exactly_that_check_fails() {
+    let known = format!("{WORKLOAD}name: Exits with 7\nknown-failure: command\ncommand: exit 7");
+    let scene = scene_with(&[("a.yaml", &known)]);
+    let printed = run(&scene, "run tests", 0);
+    assert!(printed.contains("Exits with 7: known failure of command"), "{printed}");
+    assert!(text(&scene.results().join("suite/index.html")).contains("Exits with 7"));
+    let report = junit(&scene);
+    assert_eq!((report.failures, report.errors), (0, 0));
+    assert!(run(&scene, "report results/a-reference/latest", 1).contains("Exits with 7"));
+
+    let limit = "known-failure: p50<1us\nexpect: p50<1us";
+    scene.file("tests/a.yaml", &known.replace("known-failure: command", limit));
+    scene.file("tests/b.yaml", &format!("{WORKLOAD}known-failure: linearizable"));
+    let printed = run(&scene, "run tests", 1);
+    for headline in ["`command` is not a known failure", "`linearizable` did not fail"] {
+        assert!(printed.contains(headline), "{printed}");
+    }
+    assert!(junit(&scene).test_suites.iter().all(|it| it.failures > 0));
+}
+
+#[test]
+fn no_file_is_left_out_or_rejected_without_advice() {
+    for (name, content, exit, advice) in [
+        ("b.yaml", "extends: a.yaml\nconfig: { a: b }", 254, "Only targets can be extended"),
+        ("b.yaml", "- { model: item }", 254, "`_b.yaml`"),
+        ("b.yaml", "kind: Service\n---\nkind: Pod", 254, "`_b.yaml`"),
+        ("b.yaml", &format!("{WORKLOAD}known-failure: durable"), 254, "not a check or a limit"),
+        ("b.yaml", &format!("{WORKLOAD}expect: fail"), 254, "`known-failure: linearizable`"),
+        ("b.json", r#"{"phases": []}"#, 0, "b.json has `phases`, but is not run"),
+    ] {
+        let printed =
+            run(&scene_with(&[("a.yaml", WORKLOAD), (name, content)]), "plan tests", exit);
+        assert!(printed.contains(advice), "{printed}");
+    }
+    let scene = Scene::new();
+    assert!(!run(&scene, "plan kill -t reference", 0).contains("`kill/`"));
+    fs::create_dir(scene.path().join("kill")).unwrap();
+    assert!(run(&scene, "plan kill -t reference", 0).contains("`kill/`"));
+}

@@ -86,6 +86,7 @@ pub fn links(nodes: &[Name], partitions: &[Partition]) -> Vec<LinkEvent> {
 pub fn scope(nodes: usize) -> Scope {
     Scope {
         product: None,
+        name: None,
         target: "etcd".to_string(),
         version: Some("3.4.23".to_string()),
         settings: BTreeMap::from([("read".to_string(), "serializable".to_string())]),

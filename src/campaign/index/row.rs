@@ -90,6 +90,7 @@ impl Row {
         let started = directory.as_deref().and_then(recorded::split_name);
         let plan = &job.run.plan;
         let set = &plan.request.set;
+        let title = plan.decisions.title.as_ref().map(|it| format!("{it}: ")).unwrap_or_default();
         let settings =
             if set.is_empty() { String::new() } else { format!(" ({})", set.join(", ")) };
         let mut headline = run.map_or("not completed".into(), |it| it.outcome.headline.clone());
@@ -101,7 +102,7 @@ impl Row {
             seconds: run.map(|it| it.seconds),
             status: run.map(|it| it.outcome.status),
             error: run.is_some_and(|it| it.error.is_some()),
-            subject: format!("{} on {}{settings}", job.run.name, plan.target.name),
+            subject: format!("{title}{} on {}{settings}", job.run.name, plan.target.name),
             headline,
             report: directory
                 .as_ref()

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use crate::campaign::recorded::{LATEST, has_generated_name, split_workload, stored_plan};
-use crate::plan::{Kind, Registry, kind_of_file};
+use crate::plan::{Kind, Registry, has_phases, kind_of_file};
 use crate::spec::built_in;
 use crate::store::PLAN;
 use crate::support::screen::say;
@@ -13,6 +13,8 @@ use crate::support::text;
 
 /// Directories with other programs' files, or with generated workloads.
 const FOREIGN: [&str; 3] = ["node_modules", "results", "site-packages"];
+/// In bytes. It applies only to files without the name of a workload.
+const LARGEST_WORKLOAD: u64 = 1 << 20;
 
 #[derive(Debug, Default)]
 pub struct Files {
@@ -21,6 +23,8 @@ pub struct Files {
     /// The arguments that are targets, which a pattern of the shell may have matched.
     pub named_targets: Vec<String>,
     skipped: Vec<String>,
+    /// Workloads that are hidden or have another extension.
+    misnamed: Vec<String>,
     visited: BTreeSet<PathBuf>,
 }
 
@@ -35,6 +39,12 @@ pub fn file_or_directory(word: &str) -> Result<String, &'static str> {
 fn is_yaml(path: &Path) -> bool {
     path.extension()
         .is_some_and(|it| it.eq_ignore_ascii_case("yaml") || it.eq_ignore_ascii_case("yml"))
+}
+
+/// Whether it is worth parsing. A directory of tests may also have large fixtures and named pipes.
+fn may_be_workload(path: &Path) -> bool {
+    path.metadata().is_ok_and(|it| it.is_file() && it.len() <= LARGEST_WORKLOAD)
+        && fs::read_to_string(path).is_ok_and(|it| it.contains("phases"))
 }
 
 fn is_built_in(argument: &str) -> bool {
@@ -89,10 +99,23 @@ impl Files {
         if !skipped.is_empty() {
             say(format!("splitbrain: not run as workloads: {}", text::plain(&skipped)));
         }
+        files.misnamed.retain(|it| !seen.contains(&identity(it.as_ref())));
+        for file in &files.misnamed {
+            say(format!(
+                "splitbrain: warning: {} has `phases`, but is not run. A workload's name must end in .yaml or \
+                 .yml, and must not start with a dot",
+                text::plain(file)
+            ));
+        }
         if files.workloads.is_empty() && errors.is_empty() {
             errors.push("none of these files is a workload. Name one with `phases`".into());
         }
         if errors.is_empty() { Ok(files) } else { Err(errors.join("\n")) }
+    }
+
+    /// The files and directories that are not run.
+    pub fn left_out(&self) -> Vec<String> {
+        [&self.named_targets[..], &self.skipped, &self.misnamed].concat()
     }
 
     fn search(
@@ -111,10 +134,14 @@ impl Files {
         for path in paths.map_err(unreadable)? {
             let (shown, name) =
                 (path.display(), path.file_name().unwrap_or_default().to_string_lossy());
-            if name.starts_with('.') || name == "__pycache__" {
+            let (is_hidden, is_disabled) = (name.starts_with('.'), name.starts_with('_'));
+            if (is_hidden || !is_yaml(&path)) && may_be_workload(&path) && has_phases(&path) {
+                let list = if is_disabled { &mut self.skipped } else { &mut self.misnamed };
+                list.push(shown.to_string());
+            }
+            if is_hidden || name == "__pycache__" {
                 continue;
             }
-            let is_disabled = name.starts_with('_');
             if path.is_dir() {
                 let is_results =
                     results.is_some() && path.canonicalize().ok().as_deref() == results;
@@ -152,6 +179,9 @@ mod tests {
         let workloads = [
             ("a.yaml", WORKLOAD),
             ("empty.yaml", ""),
+            ("heir.yaml", "extends: a.yaml\nconfig: { a: b }"),
+            ("heir2.yaml", "extends: heir.yaml\nnodes: 5\nflags: [a]"),
+            ("heir3.yaml", "extends: register\nflags: [a]"),
             ("mixed.yaml", "driver: etcd\nphase: []"),
             ("plan.yaml", WORKLOAD),
             ("sub/a.YML", WORKLOAD),
@@ -161,6 +191,12 @@ mod tests {
         ];
         let others = [
             (".github/ci.yaml", "["),
+            (".hidden.yaml", WORKLOAD),
+            ("b.json", r#"{"phases": []}"#),
+            ("b.yaml.txt", WORKLOAD),
+            ("child.yaml", "extends: target.yaml\nflags: [a]"),
+            ("cycle.yaml", "extends: cycle.yaml\nflags: [a]"),
+            ("notes.md", "It has three phases."),
             ("_draft.yaml", WORKLOAD),
             ("compose.yaml", "name: a\nservices: { a: { image: a, ports: !reset [] } }"),
             ("etcd.yaml", "name: a\nsnapshot-count: 5\nheartbeat-interval: 9"),
@@ -185,6 +221,7 @@ mod tests {
         };
         let files = find("", &path("out")).unwrap();
         assert_eq!(files.workloads, workloads.map(|(name, _)| path(name)));
+        assert_eq!(files.misnamed, [".hidden.yaml", "b.json", "b.yaml.txt"].map(path));
         assert_eq!(find("etcd.yaml", "").unwrap().workloads.len(), 2);
         assert!(find("old", "").is_err());
         assert!(is_suite_directory(&path("")) && !is_suite_directory(&path("kept")));

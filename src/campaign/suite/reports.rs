@@ -6,7 +6,7 @@ use std::{fs, io};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use crate::analysis::Status;
-use crate::campaign::batch::{Batch, BatchRun, Job};
+use crate::campaign::batch::{Batch, BatchRun, Brief, Job};
 use crate::campaign::index::{INDEX, Index, Row, stored_junit};
 use crate::report::junit::document;
 use crate::store::{JUNIT, write_atomically};
@@ -47,6 +47,9 @@ impl<'a> Reports<'a> {
 fn suites(job: &Job, run: Option<&BatchRun>) -> Vec<TestSuite> {
     let stored = run.and_then(|it| stored_junit(it.directory.as_ref()?));
     let mut suites = stored.unwrap_or_else(|| vec![without_file(job, run)]);
+    if let Some(run) = run.filter(|it| it.known_failure.is_some()) {
+        mark_known_failure(&mut suites, &run.outcome);
+    }
     for suite in &mut suites {
         suite.name = format!("{}: {}", job.run.name, suite.name.as_str()).into();
         for case in &mut suite.test_cases {
@@ -56,12 +59,35 @@ fn suites(job: &Job, run: Option<&BatchRun>) -> Vec<TestSuite> {
     suites
 }
 
-fn without_file(job: &Job, run: Option<&BatchRun>) -> TestSuite {
-    let mut status = match run.map(|it| it.outcome.status) {
+/// The failed cases are skipped, as pytest reports an `xfail`, unless the run fails the suite. A further case says
+/// whether it failed as it must.
+fn mark_known_failure(suites: &mut [TestSuite], outcome: &Brief) {
+    let Some(suite) = suites.first_mut() else { return };
+    for case in suite.test_cases.iter_mut().filter(|_| outcome.status != Status::Fail) {
+        if let TestCaseStatus::NonSuccess { kind: NonSuccessKind::Failure, description, .. } =
+            &case.status
+        {
+            let (message, ty) = (Some("known failure".into()), None);
+            case.status = TestCaseStatus::Skipped { message, ty, description: description.clone() };
+            suite.failures -= 1;
+            suite.disabled += 1;
+        }
+    }
+    let mut status = case_status(Some(outcome.status));
+    status.set_message(outcome.headline.as_str()).set_description(outcome.headline.as_str());
+    suite.add_test_case(TestCase::new("known-failure", status));
+}
+
+fn case_status(status: Option<Status>) -> TestCaseStatus {
+    match status {
         Some(Status::Pass) => TestCaseStatus::success(),
         Some(Status::Fail) => TestCaseStatus::non_success(NonSuccessKind::Failure),
         _ => TestCaseStatus::non_success(NonSuccessKind::Error),
-    };
+    }
+}
+
+fn without_file(job: &Job, run: Option<&BatchRun>) -> TestSuite {
+    let mut status = case_status(run.map(|it| it.outcome.status));
     status.set_message(run.map_or("not completed", |it| it.outcome.headline.as_str()));
     let mut suite = TestSuite::new(job.run.plan.target.name.as_str());
     suite.add_test_case(TestCase::new("verdict", status));

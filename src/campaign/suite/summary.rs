@@ -106,6 +106,9 @@ impl Group<'_> {
                 failed => format!("{failed} of {} failed. In one run: {headline}", rate.runs),
             };
         }
+        if let Some(title) = &self.jobs[0].run.plan.decisions.title {
+            headline = format!("{title}: {headline}");
+        }
         let mut lines =
             vec![format!("  {} {}  ", screen.status(status, mark), text::left(name, width))];
         match width + 6 + text::columns(&headline) <= screen.columns {

@@ -22,7 +22,7 @@ use crate::plan::{
     Able, Mistakes, Planner, Registry, SectionMistake, load_recipe_needs, load_target_spec,
 };
 use crate::sandbox::MemoryGroups;
-use crate::spec::built_in::TARGETS;
+use crate::spec::built_in::{self, TARGETS};
 use crate::spec::format::encode_types;
 use crate::spec::versions::Build;
 use crate::spec::{
@@ -30,8 +30,7 @@ use crate::spec::{
 };
 use crate::support::engine;
 use crate::support::exit::Exit;
-use crate::support::screen::Screen;
-use crate::support::screen::concealed;
+use crate::support::screen::{Screen, concealed, say};
 use crate::workload::REGISTRY;
 
 /// What is to be run.
@@ -44,6 +43,12 @@ pub struct Planned {
 /// The request of `run` or `plan`. An error has been printed to standard error.
 pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequest, Exit> {
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
+    let name = &arguments.workload;
+    if built_in::text(name).is_some() && Path::new(name).is_dir() {
+        say(format!(
+            "splitbrain: note: `{name}` is the built-in workload. For the directory of that name, use `{name}/`"
+        ));
+    }
     Ok(RunRequest {
         workload: arguments.workload.clone(),
         target: target.unwrap_or_default(),

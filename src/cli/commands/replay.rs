@@ -61,6 +61,8 @@ pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Res
         plan.request.tolerance.override_with(&request.tolerance);
     }
     plan.decisions.has_new_criteria |= has_flags;
+    // A replay shows whether the failure recurs, also with `--times`.
+    plan.decisions.known_failure.clear();
     plan.request.target = plan.recorded_target();
     if plan.target.is_attached() {
         find_nodes_again(&mut plan).map_err(refuse)?;

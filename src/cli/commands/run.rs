@@ -81,6 +81,11 @@ pub(crate) fn test(
     let planned = planned_with(&request(target, &arguments.plan)?, options)?;
     command::check(&planned.plan, &arguments.plan.workload, options)?;
     let mut planned = planned.with_mode(options)?;
+    if !planned.plan.decisions.known_failure.is_empty() {
+        screen::say(
+            "splitbrain: note: `known-failure` applies only in a suite, or with `--times 1`",
+        );
+    }
     // A campaign attributes a failure to its own faults, and its control runs must have none.
     let console = if arguments.progress_json { None } else { command::console(&mut planned.plan)? };
     let data_dir = options.data_dir.as_deref();

@@ -1,6 +1,7 @@
 //! Distinguishes workloads from targets, so that one in the other's place gets a single error instead of
 //! one per field.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::document::encoding::decode;
@@ -19,24 +20,48 @@ const MARKERS: [&str; 9] =
 /// The kind of a file in a suite, or `None` for a map that resembles neither, such as a server's configuration.
 /// A file that cannot be parsed counts as a workload, so that its errors are reported.
 pub fn kind_of_file(file: &Path, registry: &Registry) -> Option<Kind> {
-    let text = std::fs::read(file)
-        .ok()
-        .and_then(|bytes| Some(Source::new(file.to_string_lossy(), decode(&bytes).ok()?)));
-    let Some(root) = text.and_then(|it| compose::parse_target(&it).ok()) else {
-        return Some(Kind::Workload);
-    };
+    let Some(root) = parse(file) else { return Some(Kind::Workload) };
     let canonical = workload::canonical(&root);
     let Some(entries) = canonical.as_map() else { return Some(Kind::Workload) };
     let is_target = Kind::of(&root, registry) == Some(Kind::Target)
         || compose::is_compose(&file.to_string_lossy(), &root);
     let markers = if is_target { &MARKERS[..1] } else { &MARKERS[..] };
     let known = entries.iter().filter(|it| workload::FIELDS.iter().any(|field| field.0 == it.key));
-    let is_workload = !is_target && 2 * known.count() > entries.len()
+    let is_workload = extends_workload(file, registry)
+        || !is_target && 2 * known.count() > entries.len()
         || entries.iter().any(|entry| {
             markers.contains(&entry.key.as_str())
                 || misspelt(&entry.key, markers.iter().copied()).is_some()
         });
     if is_workload { Some(Kind::Workload) } else { is_target.then_some(Kind::Target) }
+}
+
+/// Whether a file is a map with `phases`, whatever its name.
+pub fn has_phases(file: &Path) -> bool {
+    parse(file).is_some_and(|root| workload::canonical(&root).entry(MARKERS[0]).is_some())
+}
+
+fn parse(file: &Path) -> Option<Node> {
+    let bytes = std::fs::read(file).ok()?;
+    compose::parse_target(&Source::new(file.to_string_lossy(), decode(&bytes).ok()?)).ok()
+}
+
+/// Only targets have `extends`, but a file whose parents lead to a workload was meant as a test.
+fn extends_workload(file: &Path, registry: &Registry) -> bool {
+    let has = |all: &[(&str, &str)], name: &str| all.iter().any(|it| it.0 == name);
+    let (mut file, mut seen) = (file.to_path_buf(), BTreeSet::new());
+    while file.canonicalize().is_ok_and(|it| it.is_file() && seen.insert(it))
+        && let Some(root) = parse(&file)
+        && let Some(parent) = root.entry("extends").and_then(|it| it.value.as_text())
+        && !has(registry.targets, parent)
+    {
+        file.set_file_name(parent);
+        let is_workload = if file.is_file() { has_phases(&file) } else { has(&WORKLOADS, parent) };
+        if is_workload {
+            return true;
+        }
+    }
+    false
 }
 
 /// What can be named on the command line.

@@ -8,9 +8,10 @@ use crate::document::mistakes::Mistakes;
 use crate::plan::rules::admin;
 use crate::plan::workload::adapt::allow_for_backoff;
 use crate::plan::workload::adapt::{decisions, partition_length};
-use crate::plan::workload::{draw, read_built_in};
+use crate::plan::workload::{draw, known_failure, read_built_in};
 use crate::spec::command::UserCommand;
 use crate::spec::{Adaptation, Check, Decisions, RunSpec, expect};
+use crate::support::text;
 
 pub fn resolve(
     Context { line, mut request, seed, is_built_in, .. }: Context,
@@ -25,6 +26,10 @@ pub fn resolve(
     let is_finding = workload.as_ref().is_some_and(|read| read.value.is_finding());
     let is_as_written = !is_built_in && request.time.is_none() && request.fault.is_empty();
     let phase_lines = workload.as_ref().filter(|_| is_as_written).map(phase_lines::find);
+    let title = workload.as_ref().and_then(|read| read.value.title.as_deref());
+    let title = title.map(|it| text::plain(it.trim())).filter(|it| !it.is_empty());
+    let known_failure =
+        workload.as_ref().map(|it| known_failure::read(&it.reader, &it.value, member.is_some()));
     let workload = workload.map(|read| read.finish(&mut mistakes).workload);
     let recipe = recipe.map(|read| read.finish(&mut mistakes).1);
     mistakes.extend(line.into_mistakes());
@@ -75,6 +80,8 @@ pub fn resolve(
         && !lists_available
         && expect::verdicts(&plan.workload.expect).next().is_none();
     plan.decisions.phase_lines = phase_lines.unwrap_or_default();
+    plan.decisions.title = title;
+    plan.decisions.known_failure = known_failure.unwrap_or_default();
     plan.decisions.short_partition = partition_length::shortfall(&plan);
     plan.decisions.changes =
         changes.into_iter().chain(original.iter().flat_map(|it| it.compare(&plan))).collect();

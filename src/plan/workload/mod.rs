@@ -12,6 +12,7 @@ pub mod draw;
 pub mod expectations;
 mod fault;
 pub mod fault_flag;
+pub mod known_failure;
 pub mod load;
 pub mod maelstrom;
 pub mod members;
@@ -72,7 +73,7 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 42] = [
+pub const FIELDS: [Field; 43] = [
     ("type", "register", Shape::Word(|| workload::all().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -102,6 +103,7 @@ pub const FIELDS: [Field; 42] = [
     checks::LEVEL,
     ("promise", "no seat is sold twice", Shape::Text),
     checks::EXPECT,
+    known_failure::FIELD,
     mode::FIELD,
     maelstrom::FIELD,
     replication::ASSUME,
@@ -138,6 +140,8 @@ pub struct Draft {
     /// What it is run against if nothing else is said.
     pub own_targets: OwnTargets,
     pub(crate) command: Option<UserCommand>,
+    /// The field `name`.
+    pub title: Option<String>,
     pub adapt: Mode,
     /// `maelstrom-workload`.
     pub maelstrom: Option<&'static str>,
@@ -196,6 +200,7 @@ impl Draft {
             },
             own_targets: OwnTargets::default(),
             command: None,
+            title: None,
             adapt: Mode::Off,
             maelstrom: None,
             data: DataFields::default(),
@@ -291,9 +296,8 @@ pub fn read_for(reader: &Reader, root: &Node, name: &str, seed: u64, soak: Durat
         Some(entry) => operations::read(reader, entry, &mut draft),
         None => draft.use_default_operations(),
     }
-    for entry in LABELS.iter().filter_map(|name| fields.get(name)) {
-        reader.text(&entry.value, &entry.key, fields.example(&entry.key));
-    }
+    [draft.title, _] =
+        LABELS.map(|name| reader.text(&fields.get(name)?.value, name, fields.example(name)));
     numbers(reader, &fields, &mut draft);
     script::read(reader, &fields, &mut draft);
     if draft.is_untyped {
@@ -336,7 +340,7 @@ fn is_of_schedule(entry: &Entry) -> bool {
             true
         }
         ("config" | "nodes" | "seed" | "regions" | "name" | "description", _) => true,
-        ("command" | "workdir", _) => true,
+        ("command" | "workdir" | "known-failure", _) => true,
         ("clients", _) => entry.value.to_json() == 0,
         ("check", Kind::List(checks)) => checks.is_empty(),
         _ => false,

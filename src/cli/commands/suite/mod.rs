@@ -88,18 +88,20 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
     let pool =
         Pool::new(at_once, &interrupt).with_flags(child_run::flags(options.data_dir.as_deref()));
     let (started, mut ended) = (Instant::now(), 0);
-    let batch = Batch::play(&jobs, pool, |job, result| {
+    let mut batch = Batch::play(&jobs, pool, |job, result| {
         ended += 1;
         let status = match &result.error {
             // Without a summary, nothing else shows the error to a person.
             Some(error) if run.json => error.trim_end(),
             Some(_) => "error",
+            None if result.is_known_failure() => "known failure",
             None => result.outcome.status.as_str(),
         };
         if Detail::current() > Detail::Quiet {
             say(format!("splitbrain: [{ended}/{}] {}: {status}", jobs.len(), job.run.name));
         }
     });
+    batch.skipped = files.left_out();
     let index =
         reports.write(&jobs, &batch).map_err(|it| harness_error(unwritable(&run.results, &it)));
     if run.json {

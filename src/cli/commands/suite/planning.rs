@@ -9,10 +9,10 @@ use crate::cli::commands::loading::{planned_by, registry, report, request};
 use crate::cli::commands::plan::review;
 use crate::cli::commands::{command, refuse, run};
 use crate::cli::{PlanArgs, PlanArguments, RunOptions, TargetArgs};
-use crate::plan::{Mistake, Mistakes, Planner};
+use crate::plan::{Mistake, Mistakes, Planner, has_phases};
 use crate::spec::{RunRequest, RunSpec, quoted};
 use crate::support::exit::Exit;
-use crate::support::screen::Detail;
+use crate::support::screen::{Detail, say};
 use crate::support::text;
 
 /// A workload of the suite.
@@ -80,7 +80,10 @@ pub(super) fn tests(
     if !mistakes.is_empty() {
         report(&Mistakes::new(mistakes));
     }
-    let tests = all_valid(tests)?;
+    let invalid = tests.iter().filter(|it| it.1.is_err()).map(|it| Path::new(it.0));
+    let foreign = invalid.filter(|it| it.is_file()).find(|it| !has_phases(it));
+    let tests =
+        all_valid(tests).inspect_err(|_| foreign.into_iter().for_each(say_how_to_exclude))?;
     if let ([test], [other]) = (&tests[..], &files.named_targets[..])
         && fs::canonicalize(&test.plans[0].request.target.base).ok() != fs::canonicalize(other).ok()
     {
@@ -90,6 +93,14 @@ pub(super) fn tests(
         )));
     }
     Ok(tests)
+}
+
+fn say_how_to_exclude(file: &Path) {
+    let name = text::plain(&file.file_name().unwrap_or_default().to_string_lossy());
+    say(format!(
+        "splitbrain: to exclude a file that is not a workload, start its name or that of its directory with \
+         `_`, as in `_{name}`"
+    ));
 }
 
 fn plans(

@@ -56,7 +56,10 @@ workload:
   isolation: The isolation level to check. It also sets the target's `isolation`, unless `set` or `--set` does.
   nodes: The number of nodes. It sets the target's `n`, unless `--set` does.
   regions: Names for groups of nodes, which faults can use. The same as `regions` in `network`.
-  name: A title for people. Results are named after the file.
+  known-failure: >-
+    The checks or limits that must fail. In a suite, the run then counts as a pass. It fails if they hold, or if
+    anything else fails.
+  name: A title, which the summary and the page show. Directories and JUnit cases are named after the file.
   description: A description for people.
   key-choice: >-
     How clients choose among registers: evenly (`uniform`, the default), or with hot and cold keys and reads of the latest

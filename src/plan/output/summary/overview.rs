@@ -22,6 +22,7 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     let RunSpec { workload, target, .. } = plan;
     page.wrapped("", 0, &text::plain(&title(plan)));
     page.gap();
+    page.rows("name", &plan.decisions.title);
     page.rows("target", describe_target(target));
     if !workload.network.is_empty() {
         page.line("network", &format!("{}, for the whole run", workload.network));
@@ -50,6 +51,10 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
         page.rows("promise", promise.map(|it| format!("\"{it}\", as far as these checks show")));
         page.list("passes if", conditions::required(view));
         page.rows("tolerates", conditions::tolerated(view));
+    }
+    let known = Vec::from_iter(plan.decisions.known_failure.iter().map(|it| format!("`{it}`")));
+    if !known.is_empty() {
+        page.line("must fail", &format!("{}, for a suite to pass", text::list(&known)));
     }
     let changes = plan.all_changes();
     if !changes.is_empty() {

@@ -90,7 +90,11 @@ fn merge_parent(
     if compose::is_compose(&parent.name, &inherited) {
         return Err(error("it is a Compose file", &format!("use `compose: {written}` instead")));
     }
-    if inherited.as_map().is_none() || inherited.entry("phases").is_some() {
+    if inherited.entry("phases").is_some() {
+        let hint = "copy its fields into this file. Only targets can be extended";
+        return Err(error("it is a workload, not a target", hint));
+    }
+    if inherited.as_map().is_none() {
         return Err(error("it is not a target", "a target file or a built-in target"));
     }
     let declared = inherited.entry("settings").map(|it| settings::read(&Reader::new(&parent), it));

@@ -1,0 +1,106 @@
+//! Judges a run whose workload has `known-failure`, like pytest's strict `xfail`.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::{Outcome, Reason, Source, Status, checks};
+use crate::campaign::batch::Brief;
+use crate::spec::RunSpec;
+use crate::support::text;
+
+/// `known_failure` of a run in the JSON of a suite.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct KnownFailure {
+    /// As the workload names them.
+    pub checks: Vec<String>,
+    /// The status of the run itself, as its directory has it.
+    pub status: Status,
+    /// Whether a server crashed, logged an error or did not recover.
+    #[serde(skip)]
+    pub is_of_server: bool,
+}
+
+impl KnownFailure {
+    /// With the outcome that counts in the suite. `None` if the workload has no known failure.
+    pub fn judge(plan: &RunSpec, outcome: &Outcome) -> Option<(KnownFailure, Brief)> {
+        let names = Some(&plan.decisions.known_failure).filter(|it| !it.is_empty())?;
+        let has_failed = |name: &String, reason: &Reason| {
+            reason.status == Status::Fail && is_named(plan, name, reason)
+        };
+        let others =
+            outcome.reasons.iter().filter(|it| !names.iter().any(|name| has_failed(name, it)));
+        let held = names.iter().find(|name| !outcome.reasons.iter().any(|it| has_failed(name, it)));
+        let (status, headline) = match (others.min_by_key(|it| Reverse(it.status)), held) {
+            (Some(other), _) if other.status == Status::Fail => (
+                Status::Fail,
+                format!("`{}` is not a known failure: {}", other.name, other.message),
+            ),
+            // The failure may be missing because the run lacks evidence.
+            (Some(other), _) => (Status::Unknown, other.message.clone()),
+            (None, _) if outcome.status == Status::Unknown => {
+                (Status::Unknown, outcome.headline.clone())
+            }
+            (None, Some(name)) => (
+                Status::Fail,
+                format!("`{name}` did not fail. If it is fixed, remove it from `known-failure`"),
+            ),
+            (None, None) => (
+                Status::Pass,
+                format!("known failure of {}: {}", text::list(names), outcome.headline),
+            ),
+        };
+        let is_of_server = outcome.reasons.iter().any(Reason::is_of_server);
+        let known = KnownFailure { checks: names.clone(), status: outcome.status, is_of_server };
+        Some((known, Brief { status, headline }))
+    }
+}
+
+/// A check may have one name in the workload and another in the reports.
+fn is_named(plan: &RunSpec, name: &str, reason: &Reason) -> bool {
+    let requested = checks::select(&plan.workload).into_iter();
+    let mut requested = requested.filter(|it| it.request.is_some_and(|it| it.as_str() == name));
+    reason.name == name
+        || reason.source == Source::Check && requested.any(|it| it.name == reason.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use Status::{Fail, Pass, Unknown};
+
+    use super::*;
+    use crate::analysis::synthetic;
+
+    fn judged(names: &[&str], reasons: &[(&str, Status)]) -> Option<Status> {
+        let mut plan = synthetic::consistent().plan;
+        plan.decisions.known_failure = names.iter().map(ToString::to_string).collect();
+        let reason = |&(name, status): &(&str, Status)| Reason {
+            status,
+            ..Reason::failure(Source::Check, name, String::new())
+        };
+        let status = reasons.iter().map(|it| it.1).max().unwrap_or(Pass);
+        let outcome =
+            Outcome { status, reasons: reasons.iter().map(reason).collect(), ..Outcome::default() };
+        KnownFailure::judge(&plan, &outcome).map(|(_, brief)| brief.status)
+    }
+
+    #[test]
+    fn only_exactly_the_named_failures_pass() {
+        let (one, other) = ("linearizable", "durable");
+        assert_eq!(judged(&[], &[(one, Fail)]), None);
+        for (names, reasons, expected) in [
+            (&[one][..], &[(one, Fail)][..], Pass),
+            (&[one], &[(one, Fail), (one, Fail)], Pass),
+            (&[one, other], &[(other, Fail), (one, Fail)], Pass),
+            (&[one], &[], Fail),
+            (&[one], &[(other, Fail)], Fail),
+            (&[one], &[(one, Fail), (other, Fail)], Fail),
+            (&[one, other], &[(one, Fail)], Fail),
+            (&[one], &[(one, Unknown)], Unknown),
+            (&[one], &[(other, Unknown)], Unknown),
+            (&[one], &[(one, Fail), (other, Unknown)], Unknown),
+        ] {
+            assert_eq!(judged(names, reasons), Some(expected), "{names:?} {reasons:?}");
+        }
+    }
+}
