@@ -34,6 +34,8 @@ mod pauses;
 mod podman;
 mod quick_starts;
 mod random;
+#[path = "../shared/runs.rs"]
+mod runs;
 mod scene;
 mod servers;
 #[path = "../shared/mod.rs"]

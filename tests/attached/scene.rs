@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use nix::sys::signal::{SigHandler, Signal, signal};
 use serde_json::Value;
 
 use crate::namespace::Namespace;
+use crate::runs::newest;
+pub use crate::runs::{Run, Started};
 use crate::support::{holds_within, splitbrain_in, succeed};
 use crate::{groups, shared};
 
@@ -85,21 +87,6 @@ pub struct Scene<'a> {
     folder: tempfile::TempDir,
 }
 
-/// A splitbrain that runs.
-pub struct Started {
-    pub child: Child,
-    results: PathBuf,
-    stderr: PathBuf,
-}
-
-/// What a run came to.
-pub struct Run {
-    pub exit: i32,
-    pub verdict: Value,
-    pub folder: PathBuf,
-    pub stderr: String,
-}
-
 impl<'a> Scene<'a> {
     /// `target` is the text of the target file.
     pub fn new(namespace: &'a Namespace, target: &str, workload: &str) -> Scene<'a> {
@@ -169,14 +156,14 @@ impl<'a> Scene<'a> {
     }
 
     pub fn start_with(&self, results: &Path, more: &[&str]) -> Started {
-        let stderr = self.folder.path().join("stderr");
-        let file = fs::File::create(&stderr).unwrap();
+        let file = fs::File::create(self.folder.path().join("stderr")).unwrap();
         let mut command = self.command(results, more);
         // A script's background jobs inherit an ignored SIGINT.
         // SAFETY: signal(2) is async-signal-safe.
         unsafe { command.pre_exec(|| Ok(signal(Signal::SIGINT, SigHandler::SigDfl).map(drop)?)) };
         let child = command.stdout(Stdio::null()).stderr(file).spawn().unwrap();
-        Started { child, results: results.to_path_buf(), stderr }
+        let folder = self.folder.path().to_path_buf();
+        Started { child, folder, results: results.to_path_buf(), patience: PATIENCE }
     }
 
     /// Another command about the scene's target.
@@ -192,19 +179,10 @@ impl Started {
     /// Waits until the cut has been recorded.
     pub fn until_cut(&self) {
         let is_cut = || {
-            let history = newest(&self.results).join("history.jsonl");
+            let history = self.run().join("history.jsonl");
             fs::read_to_string(history).unwrap_or_default().contains("\"f\":\"partition\"")
         };
         assert!(holds_within(PATIENCE, is_cut), "no cut: {}", self.stderr());
-    }
-
-    /// Waits for the end; its exit code, or 128 and the signal.
-    pub fn end(&mut self) -> i32 {
-        use std::os::unix::process::ExitStatusExt;
-        let ended = || self.child.try_wait().unwrap().is_some();
-        assert!(holds_within(PATIENCE, ended), "it does not end: {}", self.stderr());
-        let status = self.child.wait().unwrap();
-        status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0))
     }
 
     /// That it did not end by itself; an error is what it said.
@@ -214,31 +192,9 @@ impl Started {
             Some(status) => Err(format!("it has ended with {status}: {}", self.stderr())),
         }
     }
-
-    pub fn stderr(&self) -> String {
-        fs::read_to_string(&self.stderr).unwrap_or_default()
-    }
-}
-
-impl Drop for Started {
-    fn drop(&mut self) {
-        // An error means that it has ended.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
 }
 
 impl Run {
-    /// From the output of `run --json` and its results directory.
-    pub fn of(output: &Output, results: &Path) -> Run {
-        Run {
-            exit: output.status.code().unwrap_or(-1),
-            verdict: serde_json::from_slice(&output.stdout).unwrap_or(Value::Null),
-            folder: newest(results),
-            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
-        }
-    }
-
     /// The latencies, in milliseconds, of a node's successful operations that lie between two times.
     pub fn latencies(&self, node: &str, from: &Value, to: &Value) -> Vec<u64> {
         let time = |value: &Value| value.as_u64().expect("a time");
@@ -256,46 +212,13 @@ impl Run {
 
     /// Why it has no verdict although its partitions were verified.
     pub fn undecided(&self) -> Option<String> {
-        let proven = |cut: &Value| cut["proof"]["proof"] == "confirmed";
-        let undecided = self.kind() == "inconclusive" && self.partitions().iter().all(proven);
+        let undecided = self.kind() == "inconclusive" && self.every_cut_is_proven();
         undecided.then(|| self.verdict["sentence"].to_string())
-    }
-
-    pub fn kind(&self) -> &str {
-        self.verdict["kind"].as_str().unwrap_or("none")
-    }
-
-    pub fn finding(&self, check: &str) -> String {
-        let findings = fs::read(self.folder.join("findings.json")).unwrap_or_default();
-        let findings: Value = serde_json::from_slice(&findings).unwrap_or(Value::Null);
-        let mut all = findings.as_array().into_iter().flatten();
-        let of_check = all.find(|finding| finding["check"] == check);
-        of_check.and_then(|finding| finding["result"].as_str()).unwrap_or("missing").to_string()
-    }
-
-    /// Every cut with its proof.
-    pub fn partitions(&self) -> Vec<Value> {
-        self.lines("partitions.jsonl")
     }
 
     /// Every fault that was done to nodes.
     pub fn faults(&self) -> Vec<Value> {
         self.lines("faults.jsonl")
-    }
-
-    fn lines(&self, file: &str) -> Vec<Value> {
-        let text = fs::read_to_string(self.folder.join(file)).unwrap_or_default();
-        text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
-    }
-
-    pub fn story(&self) -> String {
-        format!(
-            "exit {}\nverdict {:#}\npartitions {:#?}\nstderr:\n{}",
-            self.exit,
-            self.verdict,
-            self.partitions(),
-            self.stderr
-        )
     }
 
     /// Whether probers watched the links, beside the rounds of connections.
@@ -320,17 +243,6 @@ impl Run {
             );
         }
     }
-}
-
-fn newest(results: &Path) -> PathBuf {
-    let folders = |path: &Path| -> Vec<PathBuf> {
-        let entries = fs::read_dir(path).into_iter().flatten().flatten();
-        entries.map(|entry| entry.path()).filter(|p| p.is_dir() && !p.is_symlink()).collect()
-    };
-    let mut runs: Vec<PathBuf> =
-        folders(results).iter().flat_map(|family| folders(family)).collect();
-    runs.sort();
-    runs.pop().unwrap_or_else(|| results.to_path_buf())
 }
 
 /// What a run changes on a machine, and has to leave as it was.

@@ -30,7 +30,7 @@ fn retries_are_printed_recorded_and_counted() {
     std::fs::write(&workload, yaml).unwrap();
     let run =
         run_as(results.path(), [workload.to_str().unwrap(), "-t", SLOW_STORE, "--show-requests"]);
-    let printed = String::from_utf8_lossy(&run.output.stderr);
+    let printed = &run.stderr;
     for part in ["  > n1 PUT /", "  < n1 200", "  < n1 no response", ", retry 1: "] {
         assert!(printed.contains(part), "{part}: {printed}");
     }
@@ -47,7 +47,7 @@ fn a_built_in_workload_adapts_to_a_slow_store_and_its_replay_keeps_the_rate() {
     let results = tempfile::tempdir().unwrap();
     let arguments = ["single", "--target", SLOW_STORE, "--time", "3s"];
     let run = assert_exit(results.path(), &arguments, 0);
-    let said = String::from_utf8_lossy(&run.output.stdout);
+    let said = &run.stdout;
     assert!(said.contains("at a rate lowered from 250 to"), "{said}");
     assert!(5.0 * planned_rate(&run) < 50.0, "{said}");
     let replay = assert_exit(results.path(), &[run.folder.to_str().unwrap()], 0);

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::scene::{Scene, faults};
-use crate::support::{Run, newest, splitbrain};
+use crate::support::{Run, splitbrain};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -30,8 +30,7 @@ fn scene_with_image() -> Scene {
 fn execute(scene: &Scene, arguments: &str) -> Run {
     let mut command = splitbrain();
     let output = command.args(arguments.split(' ')).current_dir(scene.path()).output().unwrap();
-    let verdict = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    Run { exit: output.status.code().unwrap(), verdict, folder: newest(&scene.results()), output }
+    Run::of(&output, &scene.results())
 }
 
 /// Injects each fault for 2 s.
@@ -134,7 +133,7 @@ fn an_audit_finds_retries_that_are_not_idempotent() {
     for (mode, exit) in [("test", 1), ("test-idempotent", 0)] {
         let audit = format!("audit -t retries.yaml --only network -- python3 retries.py {mode}");
         let run = execute(&scene(), &audit);
-        let printed = String::from_utf8_lossy(&run.output.stdout);
+        let printed = &run.stdout;
         assert_eq!(run.exit, exit, "{printed}");
         assert!(printed.contains("1 service not tested: too few TCP messages"), "{printed}");
     }

@@ -143,7 +143,7 @@ fn a_run_with_a_driver_that_dies_has_no_verdict_and_loses_no_operation() {
     let workload = scene.workload(&["healthy: 5s", "settle: 2s"]);
     let run = run(&scene.results(), &workload, &target, &[]);
     assert_eq!((run.exit, run.kind()), (255, "none"), "{}", run.story());
-    let said = String::from_utf8_lossy(&run.output.stderr).into_owned();
+    let said = run.stderr.clone();
     assert!(said.contains("the driver exited (exit status: 3)"), "{said}");
     assert!(said.contains("splitbrain driver-test"), "{said}");
     assert!(run.folder.join("driver/n1.log").is_file());
@@ -200,7 +200,7 @@ fn a_store_that_ignores_keys_is_no_violation_and_passes_with_the_hint() {
     };
     for data_type in ["register", "g-counter", "set", "queue", "log", "lock", "stock"] {
         let stopped = run(data_type, "1s");
-        let stderr = String::from_utf8_lossy(&stopped.output.stderr);
+        let stderr = &stopped.stderr;
         assert!(stopped.exit == 255 && stderr.contains("`{key}`"), "{data_type}: {stderr}");
     }
     for data_type in ["register", "counter", "set"] {

@@ -67,6 +67,8 @@ mod recipe;
 mod recovery;
 mod repeat;
 mod roles;
+#[path = "../shared/runs.rs"]
+mod runs;
 mod scenarios;
 mod scene;
 mod search_command;

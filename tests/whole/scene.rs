@@ -2,9 +2,8 @@
 //! and the question what they left behind.
 
 use std::fs::{self, File};
-use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -13,7 +12,8 @@ use nix::unistd::Pid;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{Traces, newest, splitbrain};
+pub use crate::runs::{Started, text};
+use crate::support::{Traces, splitbrain};
 
 /// After this long something that has to happen will not happen any more.
 const PATIENCE: Duration = Duration::from_secs(90);
@@ -25,13 +25,6 @@ const PAUSE: Duration = Duration::from_millis(20);
 pub struct Scene {
     folder: TempDir,
     before: Traces,
-}
-
-/// A `splitbrain` that has been started; it is killed if the test fails before its end.
-pub struct Started {
-    child: Child,
-    folder: PathBuf,
-    ended: Option<i32>,
 }
 
 impl Scene {
@@ -95,7 +88,12 @@ impl Scene {
             .stderr(output("stderr"))
             .spawn()
             .expect("the binary can be run");
-        Started { child, folder: self.path().to_path_buf(), ended: None }
+        Started {
+            child,
+            folder: self.path().to_path_buf(),
+            results: self.results(),
+            patience: PATIENCE,
+        }
     }
 
     /// Waits until the host looks as before; fails if it does not.
@@ -115,19 +113,10 @@ impl Started {
         self.child.id() as i32
     }
 
-    /// The folder of the newest run.
-    pub fn run(&self) -> PathBuf {
-        newest(&self.folder.join("results"))
-    }
-
     /// The kind that `verdict.json` names: `none` if there is no verdict.
     pub fn verdict(&self) -> String {
         let file: Value = serde_json::from_str(&text(&self.run().join("verdict.json"))).unwrap();
         file["verdict"]["kind"].as_str().unwrap().to_string()
-    }
-
-    pub fn stderr(&self) -> String {
-        text(&self.folder.join("stderr"))
     }
 
     pub fn stdout(&self) -> String {
@@ -136,23 +125,6 @@ impl Started {
 
     pub fn signal(&self, signal: Signal) {
         kill(Pid::from_raw(self.pid()), signal).unwrap();
-    }
-
-    /// The exit code if it has ended, 128 + signal if a signal ended it.
-    pub fn ended(&mut self) -> Option<i32> {
-        if self.ended.is_none() {
-            let status = self.child.try_wait().unwrap();
-            self.ended = status
-                .map(|status| status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)));
-        }
-        self.ended
-    }
-
-    /// Waits for its end; returns the exit code.
-    #[track_caller]
-    pub fn end(&mut self) -> i32 {
-        eventually("the end of splitbrain", || self.ended().is_some());
-        self.ended.unwrap()
     }
 
     /// Waits for something that has to happen while it runs.
@@ -174,14 +146,6 @@ impl Started {
     #[track_caller]
     pub fn until_nemesis(&mut self, f: &str) {
         self.until(f, |started| events(&started.run()).iter().any(|event| event["f"] == f));
-    }
-}
-
-impl Drop for Started {
-    fn drop(&mut self) {
-        // An error means that it has ended.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }
 
@@ -230,9 +194,4 @@ pub fn cuts(run: &Path) -> Vec<Value> {
 
 fn lines(path: &Path) -> Vec<Value> {
     text(path).lines().map(|line| serde_json::from_str(line).expect(line)).collect()
-}
-
-/// A file's text; empty if there is none.
-pub fn text(path: &Path) -> String {
-    String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).into_owned()
 }

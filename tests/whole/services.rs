@@ -1,7 +1,7 @@
 //! Targets of several services that need no image.
 
 use crate::scene::{Scene, text};
-use crate::support::{Run, newest, splitbrain};
+use crate::support::{Run, splitbrain};
 
 /// `web` needs the file of the setup job, and `probe` looks up its replicas through libc and through DNS.
 const TARGET: &str = r#"
@@ -44,8 +44,7 @@ fn run_with_command(scene: &Scene, workload: &str, target: &str, script: &str) -
     let arguments = ["run", workload, "--target", target, "--json", "--", "sh", "-c", script];
     let mut command = splitbrain();
     let output = command.args(arguments).current_dir(scene.path()).output().unwrap();
-    let verdict = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    Run { exit: output.status.code().unwrap(), verdict, folder: newest(&scene.results()), output }
+    Run::of(&output, &scene.results())
 }
 
 #[test]
@@ -73,7 +72,7 @@ fn a_service_that_exits_has_crashed() {
 fn a_failed_setup_job_ends_the_run_before_its_dependents_start() {
     let scene = Scene::new();
     let run = run(&scene, &TARGET.replace("sleep 0.3;", "exit 3;"));
-    let stderr = String::from_utf8_lossy(&run.output.stderr);
+    let stderr = &run.stderr;
     assert!(
         run.exit == 255 && stderr.contains("prepare exited unexpectedly (exit code 3)"),
         "{stderr}"

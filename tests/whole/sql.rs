@@ -78,7 +78,7 @@ phases: [{ healthy: 1s }, { kill: n2, for: 1s }]
 ";
     let schema = if target == "postgres" { "public" } else { "splitbrain" };
     let run = run_text(&scene, &workload.replace("SCHEMA", schema), target);
-    let stderr = String::from_utf8_lossy(&run.output.stderr);
+    let stderr = &run.stderr;
     let lines = stderr.lines().filter_map(|line| line.split_once("w.yaml:")?.1.split_once(':'));
     let lines: Vec<&str> = lines.map(|(number, _)| number).collect();
     assert_eq!(lines, ["7", "9", "12", "14", "15", "17", "18", "19", "20"], "{stderr}");

@@ -2,10 +2,11 @@
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
+pub use crate::runs::{Run, newest};
 use crate::{processes, shared};
 
 /// The binary under test. It prints all details, which tests search.
@@ -39,27 +40,7 @@ pub fn is_missing(target: &str) -> bool {
     is_missing
 }
 
-/// What a finished `splitbrain run --json` said.
-pub struct Run {
-    pub exit: i32,
-    /// The verdict as printed; null if there is none.
-    pub verdict: Value,
-    pub output: Output,
-    /// The folder of the run.
-    pub folder: PathBuf,
-}
-
 impl Run {
-    /// `CP`, `AP`, ...
-    pub fn kind(&self) -> &str {
-        self.verdict["kind"].as_str().unwrap_or("none")
-    }
-
-    /// `valid`, `invalid` or `unknown`.
-    pub fn finding(&self, check: &str) -> String {
-        self.of_check(check)["result"].as_str().unwrap_or("missing").to_string()
-    }
-
     /// The sentence of a check's witness; empty if there is none.
     pub fn witness(&self, check: &str) -> String {
         self.of_check(check)["witness"]["sentence"].as_str().unwrap_or("").to_string()
@@ -88,41 +69,12 @@ impl Run {
     }
 
     fn starved_its_driver(&self) -> bool {
-        String::from_utf8_lossy(&self.output.stderr).contains("or this host is overloaded")
-    }
-
-    /// Whether each cut was seen to hold.
-    pub fn every_cut_is_proven(&self) -> bool {
-        let cuts = std::fs::read_to_string(self.folder.join("partitions.jsonl"));
-        let cuts = cuts.unwrap_or_default();
-        let mut cuts = cuts.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-        cuts.all(|cut| cut["proof"]["proof"] == "confirmed")
-    }
-
-    fn of_check(&self, check: &str) -> Value {
-        let findings = self.findings();
-        let mut all = findings.as_array().into_iter().flatten();
-        all.find(|finding| finding["check"] == check).cloned().unwrap_or(Value::Null)
-    }
-
-    pub fn findings(&self) -> Value {
-        read_json(&self.folder.join("findings.json"))
+        self.stderr.contains("or this host is overloaded")
     }
 
     /// What verdict.json says.
     pub fn verdict_file(&self) -> Value {
-        read_json(&self.folder.join("verdict.json"))
-    }
-
-    /// All that helps to understand a failed assertion.
-    pub fn story(&self) -> String {
-        format!(
-            "exit {}\nverdict {:#}\nfindings {:#}\nstderr:\n{}",
-            self.exit,
-            self.verdict,
-            self.findings(),
-            String::from_utf8_lossy(&self.output.stderr)
-        )
+        self.json("verdict.json")
     }
 }
 
@@ -140,12 +92,7 @@ pub fn run_as(results: &Path, arguments: impl IntoIterator<Item = impl AsRef<OsS
         .arg(results)
         .output()
         .expect("the binary can be run");
-    Run {
-        exit: output.status.code().unwrap_or(-1),
-        verdict: serde_json::from_slice(&output.stdout).unwrap_or(Value::Null),
-        folder: newest(results),
-        output,
-    }
+    Run::of(&output, results)
 }
 
 /// Runs again if a busy machine left the cluster without a verdict, or starved an external driver.
@@ -158,30 +105,6 @@ pub fn run_until_decided(results: &Path, workload: &str, target: &str, more: &[&
             .then(|| run.verdict["sentence"].as_str().unwrap_or("a driver fell behind").to_string())
     };
     shared::decided(|| run(results, workload, target, more), spoilt)
-}
-
-/// The folder of the newest run under `results`; `results` itself if there is none.
-pub fn newest(results: &Path) -> PathBuf {
-    let mut runs: Vec<PathBuf> = folders(results)
-        .iter()
-        .flat_map(|family| folders(family))
-        .filter(|run| run.file_name().is_some_and(|name| name != "latest"))
-        .collect();
-    runs.sort_by_key(|run| run.metadata().and_then(|data| data.created()).ok());
-    runs.pop().unwrap_or_else(|| results.to_path_buf())
-}
-
-fn folders(path: &Path) -> Vec<PathBuf> {
-    std::fs::read_dir(path)
-        .map(|entries| entries.flatten().map(|entry| entry.path()).filter(|p| p.is_dir()).collect())
-        .unwrap_or_default()
-}
-
-fn read_json(path: &Path) -> Value {
-    std::fs::read(path)
-        .ok()
-        .and_then(|text| serde_json::from_slice(&text).ok())
-        .unwrap_or(Value::Null)
 }
 
 /// What a run could leave on the host: its processes (those whose command line or environment

@@ -207,7 +207,7 @@ mod tests {
 
     #[test]
     fn error_patterns_and_comments_do_not_invalidate_a_stored_run() {
-        let old = include_str!("../../plan/tests/stored/reference/plan.yaml");
+        let old = include_str!("../../../tests/compat/runs/70d6cc6/plan.yaml");
         let plan = |errors: &[&str], file: &str| {
             let mut plan = plan_file::parse("plan", old).unwrap();
             let Site::Sandbox(server) = &mut plan.target.nodes.all_mut()[0].site else {

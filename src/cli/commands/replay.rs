@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn another_cut_than_before_is_told() {
         let line =
-            include_str!("../../plan/tests/stored/reference/partitions.jsonl").lines().last();
+            include_str!("../../../tests/compat/runs/70d6cc6/partitions.jsonl").lines().last();
         let cut: Partition = serde_json::from_str(line.unwrap()).unwrap();
         let told = differences(&["isolate n2 (primary)".into()], std::slice::from_ref(&cut));
         assert_eq!(

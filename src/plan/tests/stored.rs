@@ -1,6 +1,6 @@
-//! Plans of recorded runs. Those under `stored/` were written by splitbrain 0.1.0 at commit 70d6cc6:
+//! Plans of recorded runs. Two were written by splitbrain 0.1.0 at commit 70d6cc6:
 //! `splitbrain demo` (mode majority-local-reads), and a workload of eight seconds against etcd.
-//! `stored/mixed` is from commit 339dcce, and has a partition that overlaps a pause.
+//! The third is from commit 339dcce, and has a partition that overlaps a pause.
 
 use std::time::Duration;
 
@@ -11,8 +11,10 @@ use super::super::{plan_file, repeat_recorded};
 use super::{TARGET, WORKLOAD, good, with};
 use crate::spec::{Partition, PhaseSpec, RunSpec};
 
-const REFERENCE: [&str; 2] =
-    [include_str!("stored/reference/plan.yaml"), include_str!("stored/reference/partitions.jsonl")];
+const REFERENCE: [&str; 2] = [
+    include_str!("../../../tests/compat/runs/70d6cc6/plan.yaml"),
+    include_str!("../../../tests/compat/runs/70d6cc6/partitions.jsonl"),
+];
 const ETCD: [&str; 2] =
     [include_str!("stored/etcd/plan.yaml"), include_str!("stored/etcd/partitions.jsonl")];
 
@@ -95,8 +97,8 @@ fn the_plan_names_what_was_drawn() {
 #[test]
 fn a_released_plan_with_node_faults_is_read_and_repeated() {
     let (mut plan, recorded) = read([
-        include_str!("stored/mixed/plan.yaml"),
-        include_str!("stored/mixed/partitions.jsonl"),
+        include_str!("../../../tests/compat/runs/339dcce/plan.yaml"),
+        include_str!("../../../tests/compat/runs/339dcce/partitions.jsonl"),
     ]);
     let words = "isolate a random follower and pause a random node after 500ms for 500ms";
     assert_eq!(plan.workload.phases[1].display_name(&[]), words);

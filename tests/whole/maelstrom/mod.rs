@@ -177,7 +177,7 @@ fn invalid_responses_and_wrong_error_codes_fail() {
     ] {
         let run = run(&scene, workload, kind, &["--set", "nemesis=none", "--time", "6s"]);
         let (exit, said) = match check {
-            "" => (255, String::from_utf8_lossy(&run.output.stderr).into_owned()),
+            "" => (255, run.stderr.clone()),
             check => (1, run.witness(check)),
         };
         assert!(run.exit == exit && said.contains(evidence), "{kind}: {}", run.story());
