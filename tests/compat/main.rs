@@ -11,10 +11,13 @@ mod flags;
 #[path = "../shared/hermetic.rs"]
 mod hermetic;
 mod plans;
+#[path = "../shared/released.rs"]
+mod released;
 #[path = "../shared/mod.rs"]
 #[expect(dead_code, reason = "nothing here is retried")]
 mod shared;
 mod signatures;
+mod stored_campaigns;
 mod stored_runs;
 mod support;
 mod types;

@@ -4,7 +4,7 @@
 //! commits, except for 624a6d3; all other files are synthetic. The history is generated here.
 //! `runs/37b4dee-*/` are real runs, with the history compressed and without reports.
 //! `runs/84dd4ce-*/` and `runs/cf0bbec-*/` also keep the `summary.json` and `findings.json` of their release.
-//! `campaign::hunt` has the test of stored hunts.
+//! `stored_campaigns` has the results that consist of several runs, and `campaign::hunt` the hunts before 0.3.0.
 
 use std::fs::{self, File};
 use std::io;
@@ -33,7 +33,7 @@ enum Variant {
     SkipsAFault,
 }
 
-fn copy(name: &str) -> TempDir {
+pub fn copy(name: &str) -> TempDir {
     let directory = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat/runs").join(name);
     copy_files(&source, directory.path());
@@ -153,7 +153,7 @@ fn stored_run(commit: &str, variant: Variant) -> TempDir {
 }
 
 #[track_caller]
-fn assert_exit(directory: &TempDir, arguments: &[&str], exit: i32) {
+pub fn assert_exit(directory: &TempDir, arguments: &[&str], exit: i32) {
     let output = splitbrain(directory.path(), arguments);
     assert_eq!(output.status.code(), Some(exit), "{}", transcript(&output));
 }

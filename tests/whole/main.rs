@@ -65,6 +65,8 @@ mod processes;
 mod real;
 mod recipe;
 mod recovery;
+#[path = "../shared/released.rs"]
+mod released;
 mod repeat;
 mod roles;
 #[path = "../shared/runs.rs"]

@@ -1,10 +1,12 @@
 //! `run` and `plan` with several workloads.
 
 use std::fs;
+use std::path::Path;
 
 use nix::sys::signal::Signal;
 use quick_junit::Report;
 
+use crate::released::assert_keeps_names;
 use crate::scene::{Scene, text};
 use crate::support::splitbrain;
 
@@ -68,6 +70,17 @@ fn a_directory_has_one_outcome_one_junit_file_and_one_page() {
     }
     assert_eq!(text(&scene.path().join("tests/sub/log")), "ran\n");
     assert!(!scene.results().join("suite/junit.xml").exists(), "it outlived a rejected suite");
+}
+
+#[test]
+fn a_suite_keeps_the_json_keys_and_junit_names_of_its_release() {
+    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat/runs/a2de69f-suite");
+    let scene = Scene::new();
+    let files = ["passes.yaml", "fails.yaml"].map(|it| scene.file(it, &text(&released.join(it))));
+    let mut started = scene.start(&["run", &files[0], &files[1], "--seed", "1", "--json"]);
+    assert_eq!(started.end(), 1, "{}", started.stderr());
+    assert_keeps_names(&released.join("printed.json"), &scene.path().join("stdout"));
+    assert_keeps_names(&released.join("suite/junit.xml"), &scene.results().join("suite/junit.xml"));
 }
 
 #[test]
