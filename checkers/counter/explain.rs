@@ -26,22 +26,22 @@ pub(super) fn explain(
     operations: &[&Operation],
     options: &Options<'_>,
 ) -> Witness {
-    let teller = Teller { counter, operations, options };
+    let explainer = Explainer { counter, operations, options };
     match *violation {
-        Violation::NoSum { read } => teller.no_sum(&counter.reads[read]),
+        Violation::NoSum { read } => explainer.no_sum(&counter.reads[read]),
         Violation::Back { earlier, later } => {
-            teller.back(earlier.map(|earlier| &counter.reads[earlier]), &counter.reads[later])
+            explainer.back(earlier.map(|earlier| &counter.reads[earlier]), &counter.reads[later])
         }
     }
 }
 
-struct Teller<'t> {
+struct Explainer<'t> {
     counter: &'t Adds,
     operations: &'t [&'t Operation],
     options: &'t Options<'t>,
 }
 
-impl<'t> Teller<'t> {
+impl<'t> Explainer<'t> {
     fn at(&self, source: u32) -> &'t Operation {
         self.operations[source as usize]
     }

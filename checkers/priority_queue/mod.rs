@@ -73,7 +73,7 @@ use crate::queue::assign::{LeastFrom, Rule};
 use crate::queue::cover::{self, Cover};
 use crate::queue::items::{AFTER_ALL, Item, Items, Span, Vocabulary};
 use crate::queue::judge::{Discipline, judge, or_search};
-use crate::queue::telling::{Teller, sources};
+use crate::queue::telling::{Explainer, sources};
 use crate::queue::unknown;
 
 /// Smallest first.
@@ -107,14 +107,14 @@ pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult 
         let reason = "this check requires an initially empty priority queue";
         return unknown(operations, 0, reason.to_owned());
     }
-    let teller = Teller { operations, words: &WORDS, clock: options.clock };
+    let explainer = Explainer { operations, words: &WORDS, clock: options.clock };
     match Items::collect(operations, &WORDS) {
         Ok(mut items) => {
             items.items.sort_by_cached_key(|item| match operations[item.add as usize].input {
                 Value::Int(value) => value,
                 _ => i64::MAX,
             });
-            judge(&teller, &items, &DISCIPLINE, options)
+            judge(&explainer, &items, &DISCIPLINE, options)
         }
         Err(reason) => unknown(operations, 0, reason),
     }
@@ -217,27 +217,35 @@ fn evidence(items: &[Item], stuck: &[u32]) -> (usize, Vec<u32>) {
 }
 
 /// The witness of one item, last, and of smaller ones that were inside when it went.
-fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
+fn tell(explainer: &Explainer<'_>, items: &Items, numbers: &[u32]) -> Witness {
     let mut told: Vec<Item> = numbers.iter().map(|i| items.items[*i as usize]).collect();
     // There is one, or nothing would be stuck.
     let item = told.pop().unwrap_or(items.items[0]);
     told.sort_by_key(|smaller| (smaller.add_finish, smaller.remove_start));
-    let removal = teller.operations[item.remove as usize];
+    let removal = explainer.operations[item.remove as usize];
     // When the value came matters only if it came while it was being removed.
     let needs_add = Cover::of(&told).around(removal.invoke.0, item.remove_finish).is_none();
     let began = match needs_add {
-        true => format!("{} (when {} began)", teller.instant(item.add_start), teller.who(item.add)),
-        false => teller.instant(item.remove_start),
+        true => format!(
+            "{} (when {} began)",
+            explainer.instant(item.add_start),
+            explainer.who(item.add)
+        ),
+        false => explainer.instant(item.remove_start),
     };
-    let reasons = teller.stayed(&told);
+    let reasons = explainer.stayed(&told);
     let sentence = format!(
         "Out of order: {} took effect between {began} and {}, but a smaller value was in the \
          queue throughout: {reasons}{}",
-        teller.who(item.remove),
-        teller.instant(item.remove_finish),
-        teller.excuse(items, told.iter().filter(|item| item.stays()).count(), item.remove_finish),
+        explainer.who(item.remove),
+        explainer.instant(item.remove_finish),
+        explainer.excuse(
+            items,
+            told.iter().filter(|item| item.stays()).count(),
+            item.remove_finish
+        ),
     );
-    let mut arrows = teller.lives(&told);
+    let mut arrows = explainer.lives(&told);
     for smaller in &told {
         if smaller.add_finish < removal.invoke.0 {
             arrows.push((smaller.add, item.remove, Relation::RealTime));
@@ -252,7 +260,7 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
         all.push(item.add);
         arrows.push((item.add, item.remove, Relation::ReadsFrom));
     }
-    teller.witness(sentence.trim_end_matches('.').to_owned() + ".", &all, &arrows)
+    explainer.witness(sentence.trim_end_matches('.').to_owned() + ".", &all, &arrows)
 }
 
 #[cfg(test)]

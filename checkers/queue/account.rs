@@ -1,7 +1,7 @@
 //! Counts what happened to each value of one queue, for the checks in [`total`](super::total).
 
 use super::items::{AFTER_ALL, Fault, Items, Span, span};
-use super::telling::Teller;
+use super::telling::Explainer;
 use super::total::{Report, TOTAL_QUEUE};
 use super::{WORDS, order};
 use crate::finding::{Relation, Witness};
@@ -192,30 +192,30 @@ impl Account {
     }
 
     /// A counterexample for a value that was never enqueued.
-    pub fn unexpected(&self, teller: &Teller<'_>) -> Option<Witness> {
+    pub fn unexpected(&self, explainer: &Explainer<'_>) -> Option<Witness> {
         let entry = self.entries.iter().find(|entry| entry.unexpected() > 0)?;
-        Some(teller.fault(Fault::NeverAdded { remove: entry.removals[0] }))
+        Some(explainer.fault(Fault::NeverAdded { remove: entry.removals[0] }))
     }
 
     /// A counterexample for a value that was dequeued more often than it was enqueued.
-    pub fn duplicated(&self, teller: &Teller<'_>) -> Option<Witness> {
+    pub fn duplicated(&self, explainer: &Explainer<'_>) -> Option<Witness> {
         let entry = self.entries.iter().find(|entry| entry.duplicated() > 0)?;
         let removals = &entry.removals[..=entry.attempts];
-        let by: Vec<String> = removals.iter().map(|source| teller.who(*source)).collect();
+        let by: Vec<String> = removals.iter().map(|source| explainer.who(*source)).collect();
         let sentence = format!(
             "one value was enqueued at most {} but dequeued {}: {}",
             count(entry.attempts, "time"),
             count(removals.len(), "time"),
             few(&by, "and")
         );
-        Some(teller.witness(sentence, removals, &[]))
+        Some(explainer.witness(sentence, removals, &[]))
     }
 
     /// A counterexample for a lost value.
-    pub fn lost(&self, teller: &Teller<'_>) -> Option<Witness> {
+    pub fn lost(&self, explainer: &Explainer<'_>) -> Option<Witness> {
         let (lost, empty) = self.loss().proof?;
-        let names: Vec<String> = lost.iter().map(|source| teller.who(*source)).collect();
-        let last = lost.last().map(|source| teller.operations[*source as usize].complete);
+        let names: Vec<String> = lost.iter().map(|source| explainer.who(*source)).collect();
+        let last = lost.last().map(|source| explainer.operations[*source as usize].complete);
         let sentence = format!(
             "{} acknowledged by {} and never dequeued, but {} began at {} and found the queue \
              empty{}",
@@ -223,9 +223,9 @@ impl Account {
                 [one] => format!("{one} was"),
                 more => format!("{} were", few(more, "and")),
             },
-            teller.instant(last.flatten().unwrap_or_default().0),
-            teller.who(empty.source),
-            teller.instant(empty.start),
+            explainer.instant(last.flatten().unwrap_or_default().0),
+            explainer.who(empty.source),
+            explainer.instant(empty.start),
             match lost.len() - 1 {
                 0 => String::new(),
                 excused => format!(" (indeterminate dequeues explain only {excused} of them)"),
@@ -235,6 +235,6 @@ impl Account {
         let arrows: Vec<_> = lost.iter().map(arrow).collect();
         let mut sources = lost;
         sources.push(empty.source);
-        Some(teller.witness(sentence, &sources, &arrows))
+        Some(explainer.witness(sentence, &sources, &arrows))
     }
 }

@@ -4,7 +4,7 @@
 use super::assign::{self, Budget, Rule};
 use super::cover;
 use super::items::{Item, Items, NOBODY, Span, Vocabulary};
-use super::telling::Teller;
+use super::telling::Explainer;
 use super::{conclude, unknown};
 use crate::checker::Options;
 use crate::finding::{Validity, Witness};
@@ -31,31 +31,31 @@ pub(crate) struct Discipline {
     /// small as can be said at once.
     pub evidence: Evidence,
     /// The witness of items that are stuck, of which none can be left out.
-    pub tell: fn(&Teller<'_>, &Items, &[u32]) -> Witness,
+    pub tell: fn(&Explainer<'_>, &Items, &[u32]) -> Witness,
 }
 
 /// Checks one object.
 pub(crate) fn judge(
-    teller: &Teller<'_>,
+    explainer: &Explainer<'_>,
     items: &Items,
     discipline: &Discipline,
     options: &Options<'_>,
 ) -> KeyResult {
     let mut budget = Budget::new(options.limits);
     if items.repeated.is_some() || !items.faults.is_empty() {
-        return conclude(teller, items, 0, || None);
+        return conclude(explainer, items, 0, || None);
     }
     match assign::is_possible(items, discipline.rule, &mut budget) {
-        Some(true) => conclude(teller, items, 0, || None),
-        Some(false) => refute(teller, items, discipline),
+        Some(true) => conclude(explainer, items, 0, || None),
+        Some(false) => refute(explainer, items, discipline),
         None => unknown(
-            teller.operations,
+            explainer.operations,
             items.observations,
             format!(
                 "search limit reached while matching {} that no response returned with {} ({})",
                 crate::words::count(items.staying().len(), "value"),
                 crate::words::count(items.unanswered.len(), "indeterminate removal"),
-                teller.words.remove[0],
+                explainer.words.remove[0],
             ),
         ),
     }
@@ -83,7 +83,7 @@ pub(crate) fn or_search<M: Model>(
 }
 
 /// The result for items that are known to be impossible.
-fn refute(teller: &Teller<'_>, items: &Items, discipline: &Discipline) -> KeyResult {
+fn refute(explainer: &Explainer<'_>, items: &Items, discipline: &Discipline) -> KeyResult {
     let relaxed = assign::relaxed(items);
     let stuck = (discipline.rule.stuck)(&relaxed);
     if !stuck.is_empty() {
@@ -91,10 +91,10 @@ fn refute(teller: &Teller<'_>, items: &Items, discipline: &Discipline) -> KeyRes
         let (kept, _) = smallest(items, &evidence, &[], discipline.rule);
         let shown = Items { items: relaxed, ..items.alone(&[], &[]) };
         let alone: Vec<Item> = kept.iter().map(|number| shown.items[*number as usize]).collect();
-        return conclude(teller, items, violations, || {
+        return conclude(explainer, items, violations, || {
             Some(match (discipline.rule.stuck)(&alone).is_empty() {
-                true => whatever_was_taken(teller, items, &kept, &[], discipline.rule),
-                false => (discipline.tell)(teller, &shown, &kept),
+                true => whatever_was_taken(explainer, items, &kept, &[], discipline.rule),
+                false => (discipline.tell)(explainer, &shown, &kept),
             })
         });
     }
@@ -102,22 +102,22 @@ fn refute(teller: &Teller<'_>, items: &Items, discipline: &Discipline) -> KeyRes
     let blocked = cover::blocked(&in_order);
     if let Some(&empty) = blocked.first() {
         let evidence = cover::evidence(&in_order, empty);
-        return conclude(teller, items, blocked.len(), || {
-            Some(teller.not_empty(&in_order, &evidence, empty))
+        return conclude(explainer, items, blocked.len(), || {
+            Some(explainer.not_empty(&in_order, &evidence, empty))
         });
     }
     let (numbers, empties) = assign::too_many(items, discipline.rule)
         .unwrap_or_else(|| ((0..items.items.len() as u32).collect(), items.empties.clone()));
     let (kept, empties) = smallest(items, &numbers, &empties, discipline.rule);
-    conclude(teller, items, 1, || {
-        Some(whatever_was_taken(teller, items, &kept, &empties, discipline.rule))
+    conclude(explainer, items, 1, || {
+        Some(whatever_was_taken(explainer, items, &kept, &empties, discipline.rule))
     })
 }
 
 /// The witness of a smallest part that only a search refutes, without the comings that are not
 /// needed for that.
 fn whatever_was_taken(
-    teller: &Teller<'_>,
+    explainer: &Explainer<'_>,
     items: &Items,
     numbers: &[u32],
     empties: &[Span],
@@ -129,7 +129,7 @@ fn whatever_was_taken(
         if item.stays() {
             continue;
         }
-        let began = teller.operations[item.remove as usize].invoke.0;
+        let began = explainer.operations[item.remove as usize].invoke.0;
         part.items[number] = Item {
             add: NOBODY,
             add_start: 0,
@@ -141,7 +141,7 @@ fn whatever_was_taken(
             part.items[number] = item;
         }
     }
-    teller.whatever_was_taken(&part)
+    explainer.whatever_was_taken(&part)
 }
 
 /// Enough for a part of a history to be decided.

@@ -122,7 +122,7 @@ use crate::keys::KeyResult;
 use crate::model;
 use crate::search;
 use items::{Items, Vocabulary};
-use telling::Teller;
+use telling::Explainer;
 
 /// First in, first out.
 pub const FIFO_QUEUE: Checker = Checker {
@@ -151,7 +151,7 @@ pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult 
         let reason = "this check begins with nothing inside";
         return unknown(operations, 0, reason.to_owned());
     }
-    let teller = Teller { operations, words: &WORDS, clock: options.clock };
+    let explainer = Explainer { operations, words: &WORDS, clock: options.clock };
     match Items::collect(operations, &WORDS) {
         Ok(mut items) => {
             items.pair_in_order();
@@ -163,13 +163,13 @@ pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult 
                 overtaken => overtaken.min(order::overtakers(&items.items)),
             };
             let violations = misplaced + blocked.len();
-            conclude(&teller, &items, violations, || {
+            conclude(&explainer, &items, violations, || {
                 if let Some(worst) = order.worst {
                     let ahead = order::evidence(&items, worst);
-                    return Some(teller.overtaken(&items, &ahead, worst.behind));
+                    return Some(explainer.overtaken(&items, &ahead, worst.behind));
                 }
                 let empty = *blocked.first()?;
-                Some(teller.not_empty(&items, &cover::evidence(&items, empty), empty))
+                Some(explainer.not_empty(&items, &cover::evidence(&items, empty), empty))
             })
         }
         Err(reason) => unknown(operations, 0, reason),
@@ -179,20 +179,20 @@ pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult 
 /// The result of a check that found so many violations beside the faults that are in the items;
 /// `witness` proves one of the former.
 pub(crate) fn conclude(
-    teller: &Teller<'_>,
+    explainer: &Explainer<'_>,
     items: &Items,
     violations: usize,
     witness: impl FnOnce() -> Option<Witness>,
 ) -> KeyResult {
-    let operations = teller.operations;
+    let operations = explainer.operations;
     let (violations, validity) = if let Some(fault) = items.worst_fault() {
         let others = if items.repeated.is_some() { 0 } else { violations };
-        (items.faults.len() + others, invalid(teller.fault(fault)))
+        (items.faults.len() + others, invalid(explainer.fault(fault)))
     } else if let Some(repeated) = items.repeated {
         let reason = format!(
             "{} put a value in that another operation had put in too; only values put in once \
              can be told apart",
-            teller.who(repeated)
+            explainer.who(repeated)
         );
         return unknown(operations, items.observations, reason);
     } else {

@@ -10,7 +10,7 @@ use crate::words::{count, few, place};
 
 /// Tells of the operations of one object.
 #[derive(Clone, Copy)]
-pub(crate) struct Teller<'t> {
+pub(crate) struct Explainer<'t> {
     pub operations: &'t [&'t Operation],
     pub words: &'t Vocabulary,
     pub clock: Clock,
@@ -27,7 +27,7 @@ fn shown(operation: &Operation) -> String {
     }
 }
 
-impl<'t> Teller<'t> {
+impl<'t> Explainer<'t> {
     fn operation(&self, source: u32) -> &'t Operation {
         self.operations[source as usize]
     }

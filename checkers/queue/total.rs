@@ -42,7 +42,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::account::Account;
-use super::telling::Teller;
+use super::telling::Explainer;
 use super::{WORDS, invalid, unknown};
 use crate::checker::{Checker, Options, Scope};
 use crate::finding::{Finding, Validity};
@@ -199,9 +199,9 @@ fn check_queue(
         Err(reason) => return (unknown(operations, 0, reason), Report::default()),
     };
     let report = account.report(operations);
-    let teller = Teller { operations, words: &WORDS, clock: options.clock };
-    let unexpected = || account.unexpected(&teller);
-    let (duplicated, lost) = (|| account.duplicated(&teller), || account.lost(&teller));
+    let explainer = Explainer { operations, words: &WORDS, clock: options.clock };
+    let unexpected = || account.unexpected(&explainer);
+    let (duplicated, lost) = (|| account.duplicated(&explainer), || account.lost(&explainer));
     let witness = match delivery {
         Delivery::Exactly => unexpected().or_else(duplicated).or_else(lost),
         Delivery::AtLeast => unexpected().or_else(lost),

@@ -1,11 +1,11 @@
 //! The sentence for two chains that cannot be put into an order: a value came back although
 //! another one had come in between.
 
-use super::explain::{Explanation, Teller};
+use super::explain::{Explainer, Explanation};
 use super::violation::Straddle;
 use crate::words::{few, who};
 
-impl Teller<'_> {
+impl Explainer<'_> {
     /// Two chains, each of which would have to be in the middle of the other.
     pub(super) fn interleaved(&self, first: u32, second: u32) -> Explanation {
         let (one, other) = self.remaining.parts.straddles(first, second);

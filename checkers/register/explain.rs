@@ -37,21 +37,21 @@ pub(super) fn explain(
     remaining: &Analysis<'_>,
     clock: Clock,
 ) -> Option<Explanation> {
-    let teller = Teller { operations, compacted, whole, alone, remaining, clock };
+    let explainer = Explainer { operations, compacted, whole, alone, remaining, clock };
     Some(match remaining.tally.worst()? {
-        Violation::NeverWritten { observer } => teller.never_written(observer),
+        Violation::NeverWritten { observer } => explainer.never_written(observer),
         Violation::FoundBeforeWritten { observer, writer } => {
-            teller.found_before_written(observer, writer)
+            explainer.found_before_written(observer, writer)
         }
-        Violation::ReplacedTwice { first, second } => teller.replaced_twice(first, second),
-        Violation::Cycle { cluster } => teller.cycle(cluster),
-        Violation::ChainReversed { before, after } => teller.chain_reversed(before, after),
-        Violation::Interleaved { first, second } => teller.interleaved(first, second),
+        Violation::ReplacedTwice { first, second } => explainer.replaced_twice(first, second),
+        Violation::Cycle { cluster } => explainer.cycle(cluster),
+        Violation::ChainReversed { before, after } => explainer.chain_reversed(before, after),
+        Violation::Interleaved { first, second } => explainer.interleaved(first, second),
     })
 }
 
 /// Tells one violation; numbers of steps and clusters are those of `remaining`.
-pub(super) struct Teller<'t> {
+pub(super) struct Explainer<'t> {
     operations: &'t dyn Operations,
     compacted: &'t Steps<'t>,
     whole: &'t Analysis<'t>,
@@ -60,7 +60,7 @@ pub(super) struct Teller<'t> {
     pub(super) clock: Clock,
 }
 
-impl<'t> Teller<'t> {
+impl<'t> Explainer<'t> {
     pub(super) fn step(&self, id: u32) -> &'t Step {
         &self.alone.steps[id as usize]
     }

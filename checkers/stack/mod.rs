@@ -93,7 +93,7 @@ use crate::queue::assign::{LeastFrom, Rule};
 use crate::queue::cover::Cover;
 use crate::queue::items::{AFTER_ALL, Item, Items, Vocabulary};
 use crate::queue::judge::{Discipline, judge, or_search};
-use crate::queue::telling::{Teller, sources};
+use crate::queue::telling::{Explainer, sources};
 use crate::queue::unknown;
 use crate::words::few;
 
@@ -127,9 +127,9 @@ pub fn check_key(operations: &[&Operation], options: &Options<'_>) -> KeyResult 
         let reason = "this check requires an initially empty stack";
         return unknown(operations, 0, reason.to_owned());
     }
-    let teller = Teller { operations, words: &WORDS, clock: options.clock };
+    let explainer = Explainer { operations, words: &WORDS, clock: options.clock };
     match Items::collect(operations, &WORDS) {
-        Ok(items) => judge(&teller, &items, &DISCIPLINE, options),
+        Ok(items) => judge(&explainer, &items, &DISCIPLINE, options),
         Err(reason) => unknown(operations, 0, reason),
     }
 }
@@ -192,7 +192,7 @@ fn evidence(items: &[Item], stuck: &[u32]) -> (usize, Vec<u32>) {
 }
 
 /// The witness of items none of which can lie at the bottom, in one stretch.
-fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
+fn tell(explainer: &Explainer<'_>, items: &Items, numbers: &[u32]) -> Witness {
     let told: Vec<Item> = numbers.iter().map(|number| items.items[*number as usize]).collect();
     // There is at least one, or nothing would be stuck.
     let first = told.iter().min_by_key(|item| item.add_finish).unwrap_or(&told[0]);
@@ -200,26 +200,26 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
     let (from, to) = (first.add_finish, last.remove_start);
     let until = match (last.stays(), to) {
         (false, _) => {
-            format!("to {} ({} began)", teller.instant(to), teller.who(last.remove))
+            format!("to {} ({} began)", explainer.instant(to), explainer.who(last.remove))
         }
         (true, AFTER_ALL) => "onwards".to_owned(),
         (true, _) => {
-            format!("to {} (the first indeterminate pop began)", teller.instant(to))
+            format!("to {} (the first indeterminate pop began)", explainer.instant(to))
         }
     };
-    let mut arrows = teller.lives(&told);
+    let mut arrows = explainer.lives(&told);
     let (mut late, mut early) = (Vec::new(), Vec::new());
     for item in &told {
         if item.add_start > from {
             late.push(format!(
                 "{} began at {}",
-                teller.who(item.add),
-                teller.instant(item.add_start)
+                explainer.who(item.add),
+                explainer.instant(item.add_start)
             ));
             arrows.push((first.add, item.add, Relation::RealTime));
         } else {
-            let out = teller.instant(item.remove_finish);
-            early.push(format!("{} completed at {out}", teller.who(item.remove)));
+            let out = explainer.instant(item.remove_finish);
+            early.push(format!("{} completed at {out}", explainer.who(item.remove)));
             if !last.stays() {
                 arrows.push((item.remove, last.remove, Relation::RealTime));
             }
@@ -227,18 +227,18 @@ fn tell(teller: &Teller<'_>, items: &Items, numbers: &[u32]) -> Witness {
     }
     let values: Vec<String> = told
         .iter()
-        .map(|item| format!("{:#}", teller.operations[item.add as usize].input))
+        .map(|item| format!("{:#}", explainer.operations[item.add as usize].input))
         .collect();
     let sentence = format!(
         "At least one of {} was on the stack from {} ({} completed) {until}, so one of them \
          stayed below the others throughout. But {} (too late for that), and {} (too early).",
         few(&values, "and"),
-        teller.instant(from),
-        teller.who(first.add),
+        explainer.instant(from),
+        explainer.who(first.add),
         few(&late, "and"),
         few(&early, "and"),
     );
-    teller.witness(sentence, &sources(&told), &arrows)
+    explainer.witness(sentence, &sources(&told), &arrows)
 }
 
 #[cfg(test)]

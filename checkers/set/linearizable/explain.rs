@@ -15,27 +15,29 @@ pub(super) fn explain(
     operations: &[&Operation],
     clock: Clock,
 ) -> Option<Witness> {
-    let teller = Teller { growing, operations, clock };
+    let explainer = Explainer { growing, operations, clock };
     Some(match *growing.tally.worst()? {
-        Violation::NeverAdded { element, found } => teller.never_added(element, found),
-        Violation::Element { element } => teller.element(element),
-        Violation::TooEarly { element, read } => teller.too_early(element, read),
-        Violation::Missing { element, read } => teller.missing(element, read),
-        Violation::Between { has, lacks, read } => teller.between(has, lacks, read),
+        Violation::NeverAdded { element, found } => explainer.never_added(element, found),
+        Violation::Element { element } => explainer.element(element),
+        Violation::TooEarly { element, read } => explainer.too_early(element, read),
+        Violation::Missing { element, read } => explainer.missing(element, read),
+        Violation::Between { has, lacks, read } => explainer.between(has, lacks, read),
         Violation::Apart { first, second, has, lacks } => {
-            teller.apart([first, second], [has, lacks])
+            explainer.apart([first, second], [has, lacks])
         }
-        Violation::Shrunk { larger, smaller, element } => teller.shrunk(larger, smaller, element),
+        Violation::Shrunk { larger, smaller, element } => {
+            explainer.shrunk(larger, smaller, element)
+        }
     })
 }
 
-struct Teller<'t> {
+struct Explainer<'t> {
     growing: &'t Growing<'t>,
     operations: &'t [&'t Operation],
     clock: Clock,
 }
 
-impl<'t> Teller<'t> {
+impl<'t> Explainer<'t> {
     /// The operation of that source; `None` for what was there from the beginning.
     fn at(&self, source: u32) -> Option<&'t Operation> {
         self.operations.get(source as usize).copied()

@@ -24,10 +24,10 @@ pub(super) fn tell(
     clock: Clock,
 ) -> String {
     let is_named = vec![false; transactions.len()];
-    let mut teller = Teller { analysis, clock, transactions, is_named };
-    let told = teller.proof(violation, proof);
+    let mut explainer = Explainer { analysis, clock, transactions, is_named };
+    let told = explainer.proof(violation, proof);
     let others: Vec<String> = (1..)
-        .zip(&teller.is_named)
+        .zip(&explainer.is_named)
         .filter(|(_, is_named)| !**is_named)
         .map(|(number, _)| format!("T{number}"))
         .collect();
@@ -70,7 +70,7 @@ fn title(violation: Violation) -> String {
     }
 }
 
-struct Teller<'a, 'h> {
+struct Explainer<'a, 'h> {
     analysis: &'a Analysis<'h>,
     clock: Clock,
     /// Those of the counterexample, in its order.
@@ -78,7 +78,7 @@ struct Teller<'a, 'h> {
     is_named: Vec<bool>,
 }
 
-impl Teller<'_, '_> {
+impl Explainer<'_, '_> {
     /// `T1`.
     fn name(&mut self, transaction: u32) -> String {
         // A transaction outside the counterexample matters only for what it read.

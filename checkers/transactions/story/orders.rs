@@ -1,6 +1,6 @@
 //! Explains violations that rest on an inferred or assumed order of writes.
 
-use super::Teller;
+use super::Explainer;
 use crate::transactions::cycle::{ANTI, Link, OVERWRITES};
 use crate::transactions::parse::{INITIAL, NONE, Step};
 use crate::transactions::polygraph::Case;
@@ -11,7 +11,7 @@ use crate::words::{count, cycle, few};
 /// How many cases of a refutation are spelled out.
 const CASES_SHOWN: usize = 6;
 
-impl Teller<'_, '_> {
+impl Explainer<'_, '_> {
     pub(super) fn commit_order(&mut self, dependencies: &[Dependency]) -> String {
         let sentences: Vec<String> = dependencies.iter().map(|it| self.dependency(it)).collect();
         match dependencies {
