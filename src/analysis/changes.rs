@@ -1,24 +1,24 @@
-//! Completes the plan's [changes](crate::spec::Change) with those that only the run shows.
+//! Completes the plan's [changes](crate::spec::RunSpec::changes) with those that only the run shows.
 
 use std::time::Duration;
 
 use super::RunData;
 use crate::config::unconfirmed_warning;
-use crate::spec::{Change, ChangeKind, built_in, cap_phases};
+use crate::spec::{Note, NoteKind, built_in, cap_phases};
 use crate::support::text;
 
 /// A partition that outlasts its phase by less was only healed late.
 const LATE_HEAL: Duration = Duration::from_secs(1);
 
-pub(crate) fn changes(data: &RunData) -> Vec<Change> {
-    let faults = forced_stops(data).into_iter().chain(extended_partitions(data));
+pub(super) fn changes(data: &RunData) -> Vec<Note> {
     let adjusted = data.adjusted_options.iter().map(ToString::to_string);
     let options = adjusted.chain(unconfirmed_warning(&data.unconfirmed_options));
     data.plan
         .changes()
         .into_iter()
-        .chain(options.map(|it| ChangeKind::Config.with(it)))
-        .chain(faults.map(|it| ChangeKind::Fault.with(it)))
+        .chain(options.map(|it| NoteKind::Config.with(it)))
+        .chain(forced_stops(data).map(|it| NoteKind::Fault.about("stop", it)))
+        .chain(extended_partitions(data).map(|it| NoteKind::Fault.about("partition", it)))
         .collect()
 }
 

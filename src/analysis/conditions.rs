@@ -9,7 +9,7 @@ use splitbrain_checkers::partition::{Partition, Pulse};
 
 use super::{RunData, faults_of};
 use crate::faults::{FaultRecord, FaultSpec};
-use crate::spec::{PACE_MARK, hunt};
+use crate::spec::{Note, NoteKind, PACE_MARK, hunt};
 use crate::support::{duration, text};
 
 /// A link is much slower if its p99 delay exceeds twice the requested delay by this margin.
@@ -17,32 +17,25 @@ const MARGIN: Duration = Duration::from_millis(50);
 /// Options that delay packets by an amount that they do not state.
 const OTHER_DELAYS: [&str; 4] = ["rate", "regions", "hold", "reorder"];
 
-/// One sentence each.
-pub(crate) fn conditions(data: &RunData) -> Vec<String> {
-    let lowered = data.plan.lowered_rate_warning().map(|it| format!("{it}."));
-    with_others(data, lowered, overload(data))
-}
-
-/// The same with one line each for a lowered rate and an overloaded host.
-pub(crate) fn short_conditions(data: &RunData) -> Vec<String> {
-    let lowered = data.plan.lowered_totals().map(|it| {
-        format!(
+pub(super) fn conditions(data: &RunData) -> Vec<Note> {
+    let lowered = data.plan.lowered_totals().map(|it| Note {
+        long: data.plan.lowered_rate_warning().map(|it| it + "."),
+        ..NoteKind::LoweredRate.with(format!(
             "the store fell behind, so the rate was lowered from {} to {}/s",
             it.planned, it.used
-        )
+        ))
     });
-    let overload = overload(data).map(|_| "busy host: latency and downtime are inflated".into());
-    with_others(data, lowered, overload)
-}
-
-fn with_others(data: &RunData, lowered: Option<String>, overload: Option<String>) -> Vec<String> {
-    lowered
-        .or_else(|| slowdown(data))
-        .into_iter()
-        .chain(overload)
-        .chain(light_load(data))
-        .chain(slow_link(data).or_else(|| slow_network(data)))
-        .collect()
+    let overload = overload(data).map(|long| Note {
+        long: Some(long),
+        ..NoteKind::BusyHost.with("busy host: latency and downtime are inflated")
+    });
+    let all = [
+        lowered.or_else(|| Some(NoteKind::Slowdown.with(slowdown(data)?))),
+        overload,
+        light_load(data).map(|it| NoteKind::LightLoad.with(it)),
+        slow_link(data).or_else(|| slow_network(data)).map(|it| NoteKind::SlowNetwork.with(it)),
+    ];
+    all.into_iter().flatten().collect()
 }
 
 fn light_load(data: &RunData) -> Option<String> {
@@ -169,14 +162,18 @@ mod tests {
     #[test]
     fn overload_is_reported_from_the_pulse_or_from_the_pace() {
         let mut data = synthetic::consistent();
-        assert_eq!(conditions(&data), [""; 0]);
+        assert_eq!(conditions(&data), []);
         data.history
             .nemesis
             .push(Event { value: Value::Int(50), ..synthetic::mark("pace", Time(1)) });
-        assert!(conditions(&data)[0].contains("slow at 0 s, so clients slowed to 50 %"));
+        assert!(conditions(&data)[0].message.contains("slow at 0 s, so clients slowed to 50 %"));
         data.partitions[1].pulse = Some(Pulse { wanted: 100, kept: 40, idle_percent: Some(1) });
         assert!(
-            conditions(&data)[1].contains("during 1 of 2 fault windows (60 of 100 timer wakeups")
+            conditions(&data)[1]
+                .long
+                .as_ref()
+                .unwrap()
+                .contains("during 1 of 2 fault windows (60 of 100 timer wakeups")
         );
     }
 

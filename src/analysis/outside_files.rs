@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use anyhow::Context as _;
 
 use crate::sandbox::outside::{OutsideFile, OutsideRecord};
-use crate::spec::TargetSpec;
+use crate::spec::{Note, NoteKind, TargetSpec};
 use crate::store::{OUTSIDE_FILES, RunFolder};
 use crate::support::text;
 
@@ -32,7 +32,7 @@ pub fn unverified(record: &OutsideRecord) -> Option<String> {
     ))
 }
 
-pub fn warnings(record: &OutsideRecord, target: &TargetSpec) -> Vec<String> {
+pub(super) fn warnings(record: &OutsideRecord, target: &TargetSpec) -> Vec<Note> {
     let is_shared = |file: &OutsideFile| file.writers.len() > 1;
     let shares_tmp = target.traits.private_tmp != Some(true)
         && record.files.iter().any(|file| is_shared(file) && file.path.starts_with("/tmp/"));
@@ -49,7 +49,8 @@ pub fn warnings(record: &OutsideRecord, target: &TargetSpec) -> Vec<String> {
     let untraced = record.untraced.as_ref().map(|reason| {
         format!("it is unknown whether the power cut missed files outside `{{data}}`: {reason}.")
     });
-    [shared, survived, untraced].into_iter().flatten().collect()
+    let all = [("shared", shared), ("survived", survived), ("untraced", untraced)].into_iter();
+    all.filter_map(|(subject, it)| Some(NoteKind::OutsideFiles.about(subject, it?))).collect()
 }
 
 /// `/tmp/wal and /tmp/db (shared by n1 and n2)`. `None` if no file is selected.

@@ -7,28 +7,31 @@ use std::collections::BTreeMap;
 use splitbrain_checkers::history::Time;
 
 use super::RunData;
+use crate::spec::{Note, NoteKind};
 use crate::store::exits::{Cause, Exit};
 
 /// One sentence for each process whose clean exits began with the faults and outlasted them.
-pub(super) fn restart_loops(data: &RunData) -> Vec<String> {
+pub(super) fn restart_loops(data: &RunData) -> Vec<Note> {
     let first_fault = data.partitions.iter().map(|it| it.commanded).min();
     let last_heal = data.partitions.iter().map(|it| it.heal_commanded).max();
     let faults = first_fault.zip(last_heal);
     faults.map_or(Vec::new(), |(first, last)| warnings(&data.diagnosis.exits, first, last))
 }
 
-fn warnings(exits: &[Exit], first_fault: Time, last_heal: Time) -> Vec<String> {
+fn warnings(exits: &[Exit], first_fault: Time, last_heal: Time) -> Vec<Note> {
     let mut times = BTreeMap::<String, Vec<Time>>::new();
     for exit in exits.iter().filter(|it| it.is_clean && it.cause == Cause::Restart) {
         times.entry(exit.subject()).or_default().push(exit.time);
     }
-    let warning = |(subject, times): (String, Vec<Time>)| match times[..] {
-        [first, .., last] if first >= first_fault && last > last_heal => Some(format!(
+    let warning = |(subject, times): (String, Vec<Time>)| {
+        match times[..] {
+        [first, .., last] if first >= first_fault && last > last_heal => Some(NoteKind::RestartLoop.about(&subject, format!(
             "{subject} may be in a restart loop: it exited with code 0 {} times, never before the first \
              fault and still after the last heal. Add a health check to test whether it works.",
             times.len()
-        )),
+        ))),
         _ => None,
+    }
     };
     times.into_iter().filter_map(warning).collect()
 }

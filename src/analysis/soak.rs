@@ -3,7 +3,7 @@
 mod trend;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
@@ -12,8 +12,8 @@ use splitbrain_checkers::history::{Function, Operation, Outcome as Response, Tim
 use super::fault_stats::FaultStats;
 use super::unknown::Cause;
 use super::{Outcome, RandomFaults, Reason, Role, RunData, Source, Status, Workloads};
-use crate::spec::RunSpec;
 use crate::spec::expect::{FIGURES, Part, Quantity};
+use crate::spec::{Note, RunSpec};
 use crate::store::Ending;
 use crate::store::rounds::{OldKeyCounts, RoundRecord};
 use crate::support::text::{self, seconds};
@@ -37,6 +37,12 @@ pub(crate) struct RoundResult {
     /// The checks and expectations that it had.
     pub checks: Vec<RoundCheck>,
     pub warnings: Vec<String>,
+    /// `None` in the lines that older versions stored.
+    #[serde(default)]
+    pub notes: Option<Vec<Note>>,
+    /// The status of each, if the run has several.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub workloads: BTreeMap<String, Status>,
     /// Identifies the recording and the program that it was judged from. `None` if `report` had options.
     pub source: Option<(SystemTime, String)>,
 }
@@ -51,10 +57,10 @@ pub(crate) struct RoundCheck {
 impl RoundResult {
     pub fn of(record: RoundRecord, workloads: &Workloads) -> RoundResult {
         let mut outcome = workloads.outcome();
-        if workloads
-            .data()
-            .all(|it| it.outcome.status == Status::Pass || it.lacks_only_random_faults())
-        {
+        let status = |it: &RunData| {
+            if it.lacks_only_random_faults() { Status::Pass } else { it.outcome.status }
+        };
+        if workloads.data().all(|it| status(it) == Status::Pass) {
             (outcome.status, outcome.reasons) = (Status::Pass, Vec::new());
         }
         let mut faults = workloads.worst().fault_stats.clone();
@@ -69,6 +75,8 @@ impl RoundResult {
         let mut latencies = Vec::from_iter(workloads.data().flat_map(healthy_latencies));
         latencies.sort_unstable();
         let operations = workloads.data().flat_map(|it| &it.history.operations);
+        let members = workloads.data().filter_map(|it| Some((it.plan.member.clone()?, status(it))));
+        let notes = workloads.notes();
         RoundResult {
             record: RoundRecord { probed_keys: BTreeSet::new(), ..record },
             outcome,
@@ -78,6 +86,9 @@ impl RoundResult {
             errors: workloads.data().filter_map(error_share).reduce(f64::max),
             faults,
             checks: workloads.data().flat_map(checks).collect(),
+            warnings: Note::warnings(&notes),
+            notes: Some(notes),
+            workloads: members.collect(),
             ..RoundResult::default()
         }
     }

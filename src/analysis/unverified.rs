@@ -18,6 +18,7 @@ use super::fault_stats::{FaultStats, by_kind};
 use super::unknown::{Cause, Doubt};
 use super::{Recorded, RunData, Source, Status, outside_files, triggers};
 use crate::faults::{SKIPPED, Unverified};
+use crate::spec::{Note, NoteKind};
 use crate::store::Ending;
 use crate::support::text::{self, seconds};
 use crate::workload::canaries::EXHAUSTED_MARK;
@@ -31,8 +32,7 @@ const LABEL_COLUMNS: usize = 60;
 /// the others of its kind can stand in for a few.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct RandomFaults {
-    /// Warnings.
-    pub tolerated: Vec<String>,
+    pub tolerated: Vec<Note>,
     /// Reasons for an unknown outcome.
     pub excessive: Vec<Doubt>,
 }
@@ -52,7 +52,7 @@ impl RandomFaults {
                 "{first} ({count} of {total} random `{kind}` faults; up to {TOLERATED_PERCENT} % are tolerated)"
             );
             match count * 100 <= total * TOLERATED_PERCENT {
-                true => all.tolerated.push(message),
+                true => all.tolerated.push(NoteKind::UnverifiedFault.about(kind, message + ".")),
                 false => all.excessive.push(Doubt { message, ..first }),
             }
         }

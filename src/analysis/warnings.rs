@@ -15,45 +15,47 @@ use super::window::invoked_in;
 use super::{RandomFaults, RunData, Status, baseline, durable, outside_files, rejected_writes};
 use crate::drivers::errors::is_not_leader;
 use crate::faults::fault_names;
+use crate::spec::Note;
+use crate::spec::NoteKind::{self, Errors, RejectedWrites, UncheckedLoss, Untested};
 use crate::support::text;
 use crate::workload::shell::UNREADABLE;
 
 const NO_FINAL_READS: &str = "without a `settle` phase, no final reads looked for lost writes.";
 
-/// One sentence each.
-pub fn warnings(data: &RunData) -> Vec<String> {
+pub(super) fn all(data: &RunData) -> Vec<Note> {
     let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
     let unchecked = data.unchecked_loss.as_ref().map(|loss| {
         format!("the final reads show {loss}. Add `durable` to `check` to fail such a run.")
     });
-    let serial = || Overlaps::of(&data.history)?.warning();
-    let doubts = || {
-        [
-            baseline::lasting_errors(data),
-            undecided_loss(data),
-            serial(),
-            unjudged_output(data),
-            data.partitions.first().and_then(|it| exhausted(&data.history, it.commanded)),
-            untested_failover(data),
-            unexplained_loss(data),
-            data.plan.workload.misses_loss().then(|| NO_FINAL_READS.into()),
-        ]
-    };
-    let doubts = (data.outcome.status == Status::Pass).then(doubts).into_iter().flatten();
-    let warnings = [rejected_writes::example(data), baseline::of(data).warning(), unchecked]
-        .into_iter()
-        .chain(doubts);
-    let files = outside_files::warnings(&data.outside_files, &data.plan.target);
+    let mut all = vec![
+        rejected_writes::example(data).map(|it| RejectedWrites.with(it)),
+        baseline::of(data).warning().map(|it| Errors.about("baseline", it)),
+        unchecked.map(|it| UncheckedLoss.with(it)),
+    ];
+    if data.outcome.status == Status::Pass {
+        let used_up = data.partitions.first().and_then(|it| exhausted(&data.history, it.commanded));
+        let serial = Overlaps::of(&data.history).and_then(|it| it.warning());
+        all.extend([
+            baseline::lasting_errors(data).map(|it| Errors.about("lasting", it)),
+            undecided_loss(data).map(|it| Untested.about("loss", it)),
+            serial.map(|it| Untested.about("races", it)),
+            unjudged_output(data).map(|it| Untested.about("output", it)),
+            used_up.map(|it| Untested.about("writes", it)),
+            untested_failover(data).map(|it| Untested.about("failover", it)),
+            unexplained_loss(data).map(Note::warning),
+            data.plan.workload.misses_loss().then(|| Note::warning(NO_FINAL_READS)),
+        ]);
+    }
     let isolation = data.plan.isolation_warning().filter(|_| data.outcome.status == Status::Fail);
-    warnings
+    let of_cluster = data.plan.survey_warnings().into_iter().chain(data.plan.replica_warnings());
+    all.into_iter()
         .flatten()
-        .chain(RandomFaults::of(&data.fault_stats).tolerated.into_iter().map(|it| it + "."))
-        .chain(isolation.map(|it| it + "."))
-        .chain(Retries::of(data).and_then(Retries::warning))
+        .chain(RandomFaults::of(&data.fault_stats).tolerated)
+        .chain(isolation.map(|it| Note::warning(it + ".")))
+        .chain(Retries::of(data).and_then(Retries::warning).map(Note::warning))
         .chain(restart_loops(data))
-        .chain(files)
-        .chain(data.plan.survey_warnings())
-        .chain(data.plan.replica_warnings())
+        .chain(outside_files::warnings(&data.outside_files, &data.plan.target))
+        .chain(of_cluster.map(Note::warning))
         .chain(of_replicas(data))
         .chain(command)
         .collect()
@@ -160,7 +162,8 @@ impl RunData {
     }
 }
 
-fn of_replicas(data: &RunData) -> Vec<String> {
+fn of_replicas(data: &RunData) -> Vec<Note> {
+    let about = |subject, message: String| NoteKind::Replicas.about(subject, message);
     let Some(replicas) = &data.replicas else { return Vec::new() };
     let Replicas { answers, eventual, blind_spot, unwritten_reads, .. } = replicas;
     if !data.plan.workload.checks_agreement() {
@@ -168,7 +171,9 @@ fn of_replicas(data: &RunData) -> Vec<String> {
             "the final reads violate `eventual`: {}. Add it to `check` to fail such a run.",
             eventual.summary
         );
-        return Vec::from_iter(eventual.validity.is_invalid().then_some(unchecked));
+        return Vec::from_iter(
+            eventual.validity.is_invalid().then(|| about("eventual", unchecked)),
+        );
     }
     let holds = eventual.validity.is_valid();
     let repaired = text::count(answers.repaired_by_reads, "key", "keys");
@@ -177,26 +182,31 @@ fn of_replicas(data: &RunData) -> Vec<String> {
     let reads = if has_diverged { "the clients' reads after the deadline" } else { "reads" };
     let mut warnings = Vec::new();
     if let Some(unwritten) = unwritten_reads.as_ref().filter(|_| has_passed) {
-        warnings.push(format!("the history has {unwritten}. Only the final values were checked."));
+        let message = format!("the history has {unwritten}. Only the final values were checked.");
+        warnings.push(about("reads", message));
     }
     if let Some(gap) = blind_spot.as_ref().filter(|_| holds) {
-        warnings.push(format!("{gap}. Put `settle` directly after that fault."));
+        warnings.push(about("gap", format!("{gap}. Put `settle` directly after that fault.")));
     }
-    warnings.extend(unjudged_heals(data, &answers.unjudged).filter(|_| holds));
+    warnings.extend(
+        unjudged_heals(data, &answers.unjudged).filter(|_| holds).map(|it| about("heals", it)),
+    );
     if answers.leader_only {
-        warnings.push("replicas were not inspected: only the leader serves reads.".into());
-        warnings.extend(unforwarded_requests(data));
+        warnings.push(Note::warning("replicas were not inspected: only the leader serves reads."));
+        warnings.extend(unforwarded_requests(data).map(Note::warning));
     } else if !answers.inspected && (holds || has_diverged) {
         let caveat = if holds { "" } else { " A node may have returned another node's data." };
         let owner = if data.plan.workload.shell.is_some() { "`shell`" } else { "the target" };
-        warnings
-            .push(format!("replicas were not inspected: {owner} has no `replica-read`.{caveat}"));
+        let message =
+            format!("replicas were not inspected: {owner} has no `replica-read`.{caveat}");
+        warnings.push(Note::warning(message));
     }
     // Load-balanced reads of diverged replicas also agree by chance.
     if answers.repaired_by_reads > 0 && (answers.inspected || !has_diverged) {
-        warnings.push(format!(
+        let message = format!(
             "only {reads} brought agreement on {repaired}. Keys that are not read may stay different."
-        ));
+        );
+        warnings.push(about("read-repair", message));
     }
     warnings
 }

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Outcome, Reason, RunData, Scope, Status, Summary, checks, judge_run_with};
-use crate::spec::{Change, RunSpec};
+use crate::spec::{Note, PartKind, RunSpec};
 use crate::store::RunFolder;
 
 /// The workloads of one run, in the order of its file. Never empty.
@@ -41,8 +41,8 @@ impl Workloads {
         self.0.iter().map(|(data, _)| data)
     }
 
-    pub fn changes(&self) -> Vec<Change> {
-        Change::join(self.data().map(|it| (&it.plan, super::changes(it))))
+    pub fn notes(&self) -> Vec<Note> {
+        PartKind::Workloads.merge(self.data().map(|it| (it.plan.part_name(), super::notes(it))))
     }
 
     /// The position of the first workload with the worst status.
@@ -112,14 +112,12 @@ impl Workloads {
         };
         scope.settings.retain(|name, _| self.share_setting(name));
         let unexcused = self.0.iter().filter_map(|(data, it)| Some((data, it.unexcused.as_ref()?)));
-        let warnings =
-            self.0.iter().flat_map(|(data, it)| it.warnings.iter().map(|text| named(data, text)));
         Summary {
             kind: outcome.cap.unwrap_or(Kind::Inconclusive),
             sentence: format!("{}: {}", scope.target_and_version(), outcome.headline),
             outcome: Some(outcome),
             unexcused: Some(merged(unexcused)),
-            warnings: warnings.collect(),
+            warnings: Note::warnings(&self.notes()),
             report: folder.report().to_string_lossy().into_owned(),
             scope,
             ..worst.clone()

@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::child_runs::{ChildRun, Digest, Outcome, REPEATS};
-use super::hunt::Symptom;
+use super::child_runs::{ChildRun, Outcome, REPEATS};
 use super::pool::{Finished, Pool};
 use super::queue::{Attempt, Queue};
 use super::suite::known_failure::KnownFailure;
 use crate::analysis::Status;
-use crate::support::exit::Exit;
+use crate::report::result::TestResult;
 use crate::support::text;
 
 /// A planned run. No two have the same workload and seed.
@@ -20,6 +19,8 @@ pub struct Job {
     /// The path or built-in name, and its short form for people.
     pub workload: String,
     pub name: String,
+    /// Precedes the names of its JUnit suites. It is the same every time that the command is repeated.
+    pub stable_name: String,
     /// Whether no other run may be active at the same time.
     pub is_exclusive: bool,
     pub run: ChildRun,
@@ -71,11 +72,8 @@ pub struct BatchRun {
     /// What limits the outcome, a sentence each.
     #[serde(default)]
     pub caveats: Vec<String>,
-    /// The lines of its summary above the outcome.
     #[serde(skip)]
-    pub body: Vec<String>,
-    #[serde(skip)]
-    pub symptoms: Vec<Symptom>,
+    pub(crate) result: TestResult,
 }
 
 impl BatchRun {
@@ -112,8 +110,7 @@ impl BatchRun {
             directory,
             error,
             caveats: Vec::new(),
-            body: Vec::new(),
-            symptoms: Vec::new(),
+            result: TestResult::default(),
         }
     }
 }
@@ -127,7 +124,8 @@ impl Batch {
         while let Some((Attempt { number, .. }, finished)) =
             queue.next(|it| Ok(jobs[it.number].run.clone()))
         {
-            let (job, Finished { outcome, was_stopped, took }) = (&jobs[number], finished);
+            let (job, Finished { outcome, result: tree, was_stopped, took }) =
+                (&jobs[number], finished);
             let plan = &job.run.plan;
             let own = outcome.as_ref().ok().and_then(|it| it.outcome.as_ref());
             let known = own.and_then(|it| KnownFailure::judge(plan, it));
@@ -149,8 +147,7 @@ impl Batch {
             if job.is_attached() && !was_stopped && result.may_have_damaged_cluster() {
                 was_halted = queue.cancel(|it| jobs[it.number].is_attached());
             }
-            let Digest { body, caveats, symptoms } = queue.pool.take_digest(number);
-            results[number] = Some(BatchRun { body, caveats, symptoms, ..result });
+            results[number] = Some(BatchRun { caveats: tree.caveats(), result: tree, ..result });
         }
         Batch { was_halted, ..Batch::new(jobs.len(), results.into_iter().flatten().collect()) }
     }
@@ -192,13 +189,6 @@ impl Batch {
     pub fn has_error(&self) -> bool {
         self.runs.iter().any(|run| run.error.is_some())
     }
-
-    pub fn exit(&self) -> Exit {
-        match self.outcome.status {
-            Status::Unknown if self.has_error() => Exit::HarnessFault,
-            status => status.into(),
-        }
-    }
 }
 
 #[cfg(test)]
@@ -207,6 +197,8 @@ mod tests {
 
     use super::*;
     use crate::campaign::child_runs::RunError;
+    use crate::campaign::suite::result::of_suite;
+    use crate::support::exit::Exit;
 
     #[test]
     fn a_batch_passes_only_if_every_planned_run_does() {
@@ -224,7 +216,10 @@ mod tests {
             (vec![error(), run(Fail)], Exit::Invalid, "1 of 2 runs failed, 1 with an error"),
         ] {
             let batch = Batch::new(2, runs);
-            assert_eq!((batch.exit(), &*batch.outcome.headline), (exit, headline));
+            assert_eq!(
+                (of_suite(&[], &batch, Duration::ZERO).exit(), &*batch.outcome.headline),
+                (exit, headline)
+            );
         }
     }
 }

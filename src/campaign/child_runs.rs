@@ -13,9 +13,9 @@ use std::process::{Command, Stdio};
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use serde::{Deserialize, Serialize};
 
-use super::hunt::Symptom;
 use crate::analysis::Summary;
 use crate::plan::plan_file;
+use crate::report::result::TestResult;
 use crate::spec::RunSpec;
 use crate::spec::command::UserCommand;
 
@@ -34,14 +34,20 @@ pub struct ChildRun {
 
 pub type Outcome = Result<Summary, RunError>;
 
-/// What a run of a suite would have printed. The child sends it, so that the parent need not judge again.
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub struct Digest {
-    /// The lines above the outcome.
+/// The only message on a child's standard output.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ChildResult {
+    pub outcome: Outcome,
+    /// Empty if the outcome is an error.
+    pub result: TestResult,
+    /// Of that result, which does not store it.
     pub body: Vec<String>,
-    pub caveats: Vec<String>,
-    /// Only for the replay of a finding, which can also fail through another bug.
-    pub symptoms: Vec<Symptom>,
+}
+
+impl From<RunError> for ChildResult {
+    fn from(error: RunError) -> ChildResult {
+        ChildResult { outcome: Err(error), result: TestResult::default(), body: Vec::new() }
+    }
 }
 
 /// Why a run has no verdict.

@@ -10,17 +10,17 @@ use std::time::Duration;
 use askama::Template;
 
 use crate::report::html::status_style;
-use crate::store::write_atomically;
+use crate::report::result::TestResult;
 use crate::support::text::{self, direction};
-pub use row::{Row, stored_junit};
+pub use row::Row;
 
 pub const INDEX: &str = "index.html";
 
 #[derive(Template)]
 #[template(path = "index.html", config = "src/report/askama.toml")]
-pub struct Index<'a> {
-    pub title: &'a str,
-    pub lead: &'a str,
+pub(crate) struct Index<'a> {
+    /// `None` for the list of all results.
+    pub suite: Option<&'a TestResult>,
     /// The directory that contains those of the rows, and its address relative to the page.
     pub results: &'a Path,
     pub to_results: &'a str,
@@ -28,9 +28,8 @@ pub struct Index<'a> {
 }
 
 impl Index<'_> {
-    pub fn write(&self, directory: &Path) -> io::Result<()> {
-        let page = self.render().map_err(io::Error::other)?;
-        write_atomically(directory, INDEX, direction::visible(&page).as_bytes())
+    pub fn html(&self) -> io::Result<String> {
+        Ok(direction::visible(&self.render().map_err(io::Error::other)?))
     }
 
     /// The relative address of a row's page, or else of its directory.

@@ -9,6 +9,7 @@ pub mod hunt;
 pub mod index;
 pub mod interrupt;
 pub mod job_files;
+pub mod load;
 pub mod matrix;
 pub mod pool;
 pub mod queue;

@@ -52,8 +52,12 @@ impl<'a> Queue<'a> {
                     match plan(attempt) {
                         Ok(run) => self.start(attempt, &run),
                         Err(error) => {
-                            let (outcome, took) = (Err(error), Duration::ZERO);
-                            return Some((attempt, Finished { outcome, was_stopped: false, took }));
+                            let (outcome, result, took) =
+                                (Err(error), Default::default(), Duration::ZERO);
+                            return Some((
+                                attempt,
+                                Finished { outcome, result, was_stopped: false, took },
+                            ));
                         }
                     }
                 }

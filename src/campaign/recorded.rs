@@ -8,6 +8,8 @@ use chrono::NaiveDateTime;
 use serde::Serialize;
 
 use crate::campaign::hunt::Record;
+use crate::campaign::index::INDEX;
+use crate::campaign::suite::reports::SUITE;
 use crate::spec::{RunSpec, built_in};
 use crate::store::{AUDIT, PLAN, WORKLOADS};
 
@@ -20,6 +22,7 @@ const DEPTH: usize = 4;
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
     Run,
+    Suite,
     Audit,
     Hunt,
 }
@@ -42,6 +45,7 @@ impl Kind {
         match directory {
             _ if directory.join(AUDIT).is_file() => Some(Kind::Audit),
             _ if directory.join(PLAN).is_file() => Some(Kind::Run),
+            _ if directory.join(SUITE).is_file() => Some(Kind::Suite),
             _ => Record::read(directory).ok()?.is_some_and(is_own).then_some(Kind::Hunt),
         }
     }
@@ -50,13 +54,15 @@ impl Kind {
     pub fn page(self) -> &'static str {
         match self {
             Kind::Run => "report.html",
+            Kind::Suite => INDEX,
             Kind::Audit => "audit.html",
             Kind::Hunt => "hunt.html",
         }
     }
 }
 
-/// The newest first. The runs of an audit or a hunt are not listed, and links are not followed.
+/// The newest first. The runs of an audit or a hunt are not listed, and a suite only as its runs. Links are not
+/// followed.
 pub fn find(results: &Path) -> io::Result<Vec<Entry>> {
     let mut entries = Vec::new();
     collect(results, DEPTH, &mut entries)?;
@@ -67,7 +73,7 @@ pub fn find(results: &Path) -> io::Result<Vec<Entry>> {
 }
 
 fn collect(directory: &Path, depth: usize, entries: &mut Vec<Entry>) -> io::Result<()> {
-    if let Some(kind) = Kind::of(directory) {
+    if let Some(kind) = Kind::of(directory).filter(|it| *it != Kind::Suite) {
         let metadata = fs::metadata(directory)?;
         let started = match split_name(directory) {
             Some((started, _)) => started,

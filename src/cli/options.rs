@@ -278,6 +278,9 @@ pub struct HuntOptions {
         value_parser = PossibleValuesParser::new(families(true).map(|family| family.name))
     )]
     pub exclude: Vec<String>,
+    /// Print hunt.json instead of the summary
+    #[arg(long, conflicts_with_all = ["collect", "plan"])]
+    pub(crate) json: bool,
     /// Skip the confirmation on an existing cluster
     #[arg(long)]
     pub yes: bool,

@@ -5,7 +5,7 @@
 use std::ffi::OsString;
 
 use crate::spec::url::{ConnectionUrl, ParsedUrl, Protocol, variable};
-use crate::support::screen::{self, say};
+use crate::support::screen::{self, inform};
 use crate::support::text;
 
 /// The arguments without passwords. A URL counts in any position, because usage errors quote arguments. The
@@ -34,8 +34,8 @@ pub(super) fn accept(text: &str) -> Result<ConnectionUrl, String> {
     }
     password.map_or(Ok(()), |it| export_password(&url, &it))?;
     if !ignored.is_empty() {
-        say(format!(
-            "splitbrain: note: these options of the URL are not applied: {}. `--set` chooses what the \
+        inform(format!(
+            "these options of the URL are not applied: {}. `--set` chooses what the \
              clients request",
             text::plain(&ignored.join(", "))
         ));

@@ -5,7 +5,7 @@ use tokio::time::timeout;
 
 use super::{CHECK_WITHIN, cluster, driver};
 use crate::spec::{NativeTypes, RunSpec, TargetSpec};
-use crate::support::screen::say;
+use crate::support::screen::inform;
 
 /// Changes each workload whose type has a [denied command](denied_command).
 pub(crate) async fn fit_to_login(plan: &mut RunSpec) {
@@ -28,9 +28,7 @@ pub(crate) async fn fit_to_login(plan: &mut RunSpec) {
 pub(crate) async fn for_driver_test(target: &TargetSpec) -> TargetSpec {
     for native in &target.types.0 {
         if let Some(command) = denied_command(target, &native.name).await {
-            say(format!(
-                "splitbrain: note: native types are not tested, because the login may lack {command}"
-            ));
+            inform(format!("native types are not tested, because the login may lack {command}"));
             return TargetSpec { types: NativeTypes::default(), ..target.clone() };
         }
     }

@@ -50,8 +50,6 @@ pub use load::kinds::Kind;
 pub(crate) use load::kinds::{has_phases, kind_of_file};
 pub(crate) use load::planner::Planner;
 pub(crate) use load::settings::{Setting, load_settings};
-#[cfg(test)]
-pub(crate) use load::soak::warnings as soak_warnings;
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
     load_admin_operations, load_faults, load_for_session, load_labelled_matrix,
@@ -65,8 +63,6 @@ pub use output::workload_file::in_yaml;
 pub(crate) use output::workload_file::{name_drawn_nodes, target_fields, workload_yaml};
 pub(crate) use output::{outlook, plan_file, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
-#[cfg(test)]
-pub(crate) use rules::warnings::warnings as limit_warnings;
 #[cfg(test)]
 pub(crate) use target::attached::kube::tests::plan_on_pods;
 pub(crate) use target::attached::{project_containers, stopped_containers};

@@ -243,8 +243,9 @@ mod tests {
         let mut data = chatty("line");
         data.diagnosis.story = crate::analysis::story::of_run(&data);
         let brief = crate::support::screen::Detail::Brief;
-        let summary = terminal::Printout::of_run(&data, Vec::new(), brief, Screen::PLAIN)
-            .render(Screen::PLAIN);
+        let result = &crate::report::result::TestResult::of_run(&data);
+        let frame = crate::report::frame::Frame { result, detail: brief, screen: Screen::PLAIN };
+        let summary = terminal::printout(&data, frame, Vec::new()).to_string();
         assert_eq!(summary.matches("exited").count(), 1, "{summary}");
         assert!(summary.contains("| line 7999.") && summary.lines().count() < 24, "{summary}");
     }

@@ -3,7 +3,8 @@
 use splitbrain_checkers::history::Function;
 
 use super::overview::Overview;
-use super::terminal::{end, headline, status_lines, verdict};
+use super::result::TestResult;
+use super::terminal::{end, status_lines, verdict};
 use crate::analysis::{Cost, RunData, Step, Wait};
 use crate::support::screen::{Detail, Screen, wrap};
 use crate::support::text;
@@ -94,12 +95,8 @@ pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
     let overview = Overview::of(data);
     lines.push(String::new());
     lines.extend(verdict(&overview, screen));
-    lines.extend(status_lines(
-        overview.status,
-        "PACELC  ".len(),
-        &headline(&overview, screen),
-        screen,
-    ));
+    let title = TestResult::of_run(data).title();
+    lines.extend(status_lines(overview.status, "PACELC  ".len(), &title, screen));
     text::ended(&lines)
 }
 

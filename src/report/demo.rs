@@ -9,7 +9,7 @@ use serde::Serialize;
 use splitbrain_checkers::availability::FirstSuccess;
 use splitbrain_checkers::verdict::Kind;
 
-use super::html::{HtmlError, STYLE};
+use super::html::HtmlError;
 use super::labels::State;
 use crate::analysis::Side;
 pub use crate::report::compat::demo::{page, table};
@@ -132,7 +132,7 @@ impl Demo {
 
     /// The same table with an explanation per design and a link to its report.
     pub fn page(&self, date: &str) -> Result<String, HtmlError> {
-        Ok(Page { style: STYLE, date, demo: self }.render()?)
+        Ok(Page { date, demo: self }.render()?)
     }
 
     /// The commands that test a real database.
@@ -195,7 +195,6 @@ fn layout(rows: &[[String; 7]], screen: usize) -> Vec<Column> {
 #[derive(Template)]
 #[template(path = "demo.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    style: &'a str,
     date: &'a str,
     demo: &'a Demo,
 }

@@ -21,6 +21,7 @@ use super::promises::{self, FreshRow, StepView};
 use super::recording::Recording;
 use super::regions::{self, RegionRow};
 use super::replicas;
+use super::result::TestResult;
 use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
 use super::{command, fault_stats, logs, messages};
@@ -48,14 +49,11 @@ pub enum HtmlError {
 struct Page<'a> {
     data: &'a RunData,
     overview: Overview,
-    /// `PASS`, and its class in the style sheet.
-    status: String,
-    status_style: &'a str,
+    result: &'a TestResult,
     /// `partition`, or `fault` if the run had other faults.
     stretch: &'a str,
     cuts_links: bool,
     hits_nodes: bool,
-    style: &'a str,
     sections: Sections,
     counts: FaultCounts,
     /// Rendered parts, each of which may be empty.
@@ -64,7 +62,6 @@ struct Page<'a> {
     messages: String,
     command: String,
     logs: String,
-    title: String,
     scope: &'a Scope,
     scope_line: Vec<(&'static str, String)>,
     ladder: Vec<StepView>,
@@ -109,6 +106,10 @@ struct Page<'a> {
 
 /// The page.
 pub fn html(data: &RunData) -> Result<String, HtmlError> {
+    page(data, &TestResult::of_run(data))
+}
+
+pub(super) fn page(data: &RunData, result: &TestResult) -> Result<String, HtmlError> {
     let recording = Recording::of_run(data);
     let (errors, other_errors) = tables::errors(data);
     let (outages, other_outages) = available::outages(data);
@@ -117,9 +118,6 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
     let measured = data.promises.as_ref().and_then(Promises::measured);
     let cost = data.cost.as_ref();
     let spread = spread::of(data);
-    let overview = Overview::of(data);
-    let status = overview.status.as_str().to_uppercase();
-    let title = format!("{status} {}: {} · splitbrain", overview.subject, overview.headline);
     let mut ladder =
         data.isolation.as_ref().map_or_else(|| promises::steps(data), isolation::steps);
     ladder.iter_mut().for_each(|step| step.state = step.state.in_run(data, step.model));
@@ -129,7 +127,6 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         stale_at: cost.map(cost::stale_row).unwrap_or_default(),
         regions: regions::rows(data),
         region_distances: distances(data),
-        style: STYLE,
         sections: Sections::of(&recording)?,
         counts: FaultCounts::of(&recording),
         story: story::render(&recording, &data.diagnosis.story)?,
@@ -140,10 +137,8 @@ pub fn html(data: &RunData) -> Result<String, HtmlError> {
         stretch: data.stretch(),
         cuts_links: data.is_cut(),
         hits_nodes: !data.faults.is_empty(),
-        title: text::plain(&text::fit(&title, 200)),
-        status,
-        status_style: status_style(overview.status),
-        overview,
+        result,
+        overview: Overview::of(data),
         data,
         scope: &data.scope,
         scope_line: scope_line(&data.scope)
@@ -235,11 +230,7 @@ pub fn scope_line(scope: &Scope) -> Vec<(&'static str, String)> {
 
 /// The class of the style sheet for an outcome.
 pub(crate) fn status_style(status: Status) -> &'static str {
-    state_style(match status {
-        Status::Pass => State::Valid,
-        Status::Unknown => State::Unknown,
-        Status::Fail => State::Refuted,
-    })
+    state_style(status.into())
 }
 
 /// The class of the style sheet for a state.
@@ -256,7 +247,7 @@ pub fn state_style(state: State) -> &'static str {
 /// A sentence on everything that the run could not determine.
 fn unknowns(data: &RunData) -> Vec<String> {
     let mut unknowns = data.unverified.clone();
-    unknowns.extend(RandomFaults::of(&data.fault_stats).tolerated);
+    unknowns.extend(RandomFaults::of(&data.fault_stats).tolerated.into_iter().map(|it| it.message));
     for finding in &data.findings {
         if let Validity::Unknown { reason } = &finding.validity {
             unknowns.push(format!("{} is unknown: {reason}", finding.check));

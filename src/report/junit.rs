@@ -1,155 +1,75 @@
-//! `junit.xml`, for CI servers: a suite per workload, with a case for each check, the verdict and each limit.
+//! `junit.xml`, for CI servers.
 //!
-//! It renders the run's outcome: each reason for a failure is a JUnit failure, each reason for unknown
-//! an error, and an excused check is skipped.
+//! Each reason for a failure is a JUnit failure, each reason for unknown an error, and an excused check is skipped.
 
-use std::path::Path;
+use quick_junit::{NonSuccessKind, Report, SerializeError, TestCase, TestCaseStatus, TestSuite};
 
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-
-use crate::analysis::{CheckResult, LimitView, Reason, Role, RunData, Source, Status, Workloads};
+use super::result::{Case, TestResult};
+use crate::analysis::{RunData, Status};
 pub use crate::report::compat::junit::without_verdict;
-use crate::spec::RunSpec;
-use crate::support::text::is_xml;
+use crate::support::text::{self, is_xml};
 
-/// The file.
-pub fn junit(data: &RunData) -> Result<String, quick_junit::SerializeError> {
-    document([suite(data)])
+/// The file of a run.
+pub fn junit(data: &RunData) -> Result<String, SerializeError> {
+    document(&TestResult::of_run(data))
 }
 
-pub(super) fn of_workloads(workloads: &Workloads) -> Result<String, quick_junit::SerializeError> {
-    document(workloads.data().map(suite))
-}
-
-fn suite(data: &RunData) -> TestSuite {
-    let scope = &data.scope;
-    let name = format!("{} on {}", scope.workload, scope.target_and_version());
-    let mut suite = TestSuite::new(name.as_str());
-    suite.set_time(std::time::Duration::from_nanos(data.history.end.0));
-    suite.add_property(("outcome", data.outcome.status.as_str()));
-    suite.add_property(("headline", data.outcome.headline.as_str()));
-    suite.add_property(("seed", scope.seed.to_string().as_str()));
-    suite.add_property(("settings", scope.settings_in_words().as_str()));
-    suite.add_property(("faults", scope.faults.join("; ").as_str()));
-    suite.add_property(("command", scope.command.as_str()));
-    if let Some(warning) = data.plan.lowered_rate_warning() {
-        suite.add_property(("lowered-rate", warning.as_str()));
-    }
-    for caveat in super::overview::caveats(data) {
-        suite.add_property(("caveat", caveat.as_str()));
-    }
-    let verdict = (data.plan.workload.clients > 0).then(|| verdict(data));
-    let findings = data.findings.iter().map(|finding| check(data, finding)).chain(verdict);
-    let limits = data.limits.iter().map(|view| limit(data, view));
-    let doubts = data.outcome.doubts().map(|it| TestCase::new(&*it.name, status(Some(it), "")));
-    with_cases(suite, findings.chain(limits).chain(doubts))
-}
-
-/// The file of a run that came to no verdict.
-pub(crate) fn no_verdict(
-    plan: &RunSpec,
-    folder: &Path,
-    reason: &str,
-) -> Result<String, quick_junit::SerializeError> {
-    let mut suite = TestSuite::new(format!("{} on {}", plan.workload.name, plan.target.name));
-    suite.add_property(("seed", plan.seed.to_string().as_str()));
-    suite.add_property(("command", plan.again(folder).as_str()));
-    let mut status = error("no verdict", reason.lines().next().unwrap_or_default());
-    status.set_description(reason);
-    document([with_cases(suite, [TestCase::new("verdict", status)])])
-}
-
-pub(super) fn with_cases(
-    mut suite: TestSuite,
-    cases: impl IntoIterator<Item = TestCase>,
-) -> TestSuite {
-    let name = suite.name.clone();
-    suite.add_test_cases(cases.into_iter().map(|mut case| {
-        case.set_classname(name.clone());
-        case
-    }));
-    suite
-}
-
-/// The XML of these suites. Characters that XML forbids become U+FFFD.
-pub(crate) fn document(
-    suites: impl IntoIterator<Item = TestSuite>,
-) -> Result<String, quick_junit::SerializeError> {
+/// Characters that XML forbids become U+FFFD.
+pub(crate) fn document(result: &TestResult) -> Result<String, SerializeError> {
     let mut report = Report::new("splitbrain");
-    report.add_test_suites(suites);
+    report.add_test_suites(suites(result, &[]));
     Ok(report.to_string()?.replace(|c| !is_xml(c), "\u{fffd}"))
 }
 
-fn check(data: &RunData, finding: &CheckResult) -> TestCase {
-    let reason = data.outcome.reason(Source::Check, &finding.check);
-    let mut status = status(reason, "invalid");
-    if let Some(why) = data.outcome.excuse(&finding.check) {
-        status = TestCaseStatus::skipped();
-        status.set_message(format!("{why}: {}", finding.summary));
-    } else if let Some(witness) = finding.validity.witness() {
-        let operations = witness.operations.iter().map(|operation| {
-            let node = operation.node.as_deref().unwrap_or("-");
-            let end = operation.complete.map_or("never".into(), |end| end.to_string());
-            format!("{node} {operation} {} to {end}", operation.invoke)
-        });
-        let lines: Vec<String> = [witness.sentence.clone()].into_iter().chain(operations).collect();
-        status.set_description(lines.join("\n"));
-    }
-    let mut case = TestCase::new(finding.check.as_str(), status);
-    case.set_system_out(match finding.role() == Role::Command {
-        true => format!("{}\n{}", finding.summary, super::command::junit_output(data)),
-        false => finding.summary.clone(),
-    });
-    case
-}
-
-fn verdict(data: &RunData) -> TestCase {
-    let reason = data.outcome.reason(Source::Verdict, "verdict");
-    let status = match reason {
-        Some(reason) if reason.status == Status::Unknown => unknown("inconclusive", reason),
-        reason => status(reason, "not as expected"),
+/// A result with a name is one suite, with the cases of its parts. Any other has the suites of its parts, and
+/// hands its own notes down to them.
+fn suites(result: &TestResult, inherited: &[String]) -> Vec<TestSuite> {
+    let parts = result.parts.iter().map(|(_, part)| part);
+    let Some(name) = &result.name else {
+        let own = result.own_notes.iter().map(|it| it.message.clone());
+        let inherited = Vec::from_iter(inherited.iter().cloned().chain(own));
+        return parts.flat_map(|part| suites(part, &inherited)).collect();
     };
-    let mut case = TestCase::new("verdict", status);
-    case.set_system_out(match data.outcome.cap {
-        Some(cap) => format!("{cap}: {}", data.verdict.reason),
-        None => format!("no CAP verdict: {}", data.verdict.reason),
-    });
-    case
-}
-
-fn limit(data: &RunData, view: &LimitView) -> TestCase {
-    let status = status(data.outcome.reason(Source::Limit, &view.limit), "limit");
-    let mut case = TestCase::new(view.limit.as_str(), status);
-    case.set_system_out(view.measured.as_str());
-    case
-}
-
-/// A success without a reason; `failure` is the JUnit type of a failure.
-pub(crate) fn status(reason: Option<&Reason>, failure: &str) -> TestCaseStatus {
-    match reason {
-        None => TestCaseStatus::success(),
-        Some(reason) if reason.status == Status::Fail => {
-            let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
-            status.set_type(failure);
-            status.set_message(reason.message.as_str());
-            status
+    let mut suite = TestSuite::new(name.as_str());
+    suite.time = result.duration;
+    suite.add_property(("outcome", result.outcome.status.as_str()));
+    suite.add_property(("headline", result.outcome.headline.as_str()));
+    suite.add_properties(result.properties.iter().map(|(name, it)| (name.as_str(), it.as_str())));
+    suite.add_property(("command", result.command.as_str()));
+    let caveats = |of: &TestResult| [&of.caveats(), inherited].concat();
+    suite.add_properties(caveats(result).iter().map(|it| ("caveat", it.as_str())));
+    for owner in parts.chain([result]) {
+        let mut footer = Vec::from_iter(caveats(owner).iter().map(|it| format!("caveat: {it}")));
+        footer.extend((!owner.command.is_empty()).then(|| format!("reproduce: {}", owner.command)));
+        for case in &owner.cases {
+            let mut element = TestCase::new(case.name.as_str(), status(case, &footer));
+            element.set_classname(name.as_str()).set_time(owner.duration.unwrap_or_default());
+            let output = [&case.output].into_iter().chain(&case.evidence).chain(&footer);
+            element.set_system_out(text::ended(&Vec::from_iter(output.cloned())).trim());
+            suite.add_test_case(element);
         }
-        Some(reason) => unknown("unknown", reason),
     }
+    vec![suite]
 }
 
-fn unknown(kind: &str, reason: &Reason) -> TestCaseStatus {
-    let mut status = error(kind, &reason.message);
-    if let Some(step) = &reason.next_step {
-        status.set_description(format!("fix: {step}"));
+/// The text repeats the message and the `footer`, because GitLab shows neither attributes nor properties.
+fn status(case: &Case, footer: &[String]) -> TestCaseStatus {
+    if let Some(why) = &case.skipped {
+        let mut status = TestCaseStatus::skipped();
+        status.set_message(why.as_str());
+        return status;
     }
-    status
-}
-
-fn error(kind: &str, message: &str) -> TestCaseStatus {
-    let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
-    status.set_type(kind);
-    status.set_message(message);
+    let Some(reason) = &case.reason else { return TestCaseStatus::success() };
+    let mut status = TestCaseStatus::non_success(match reason.status {
+        Status::Fail => NonSuccessKind::Failure,
+        _ => NonSuccessKind::Error,
+    });
+    let mut lines = vec![reason.message.clone()];
+    lines.extend(case.evidence.iter().filter(|it| **it != reason.message).cloned());
+    lines.extend(reason.next_step.iter().map(|step| format!("fix: {step}")));
+    lines.extend_from_slice(footer);
+    status.set_type(case.kind.as_str()).set_description(lines.join("\n"));
+    status.set_message(reason.message.lines().next().unwrap_or_default());
     status
 }
 
@@ -185,7 +105,8 @@ mod tests {
 
     #[test]
     fn characters_that_xml_forbids_are_replaced() {
-        let written = document([TestSuite::new("a\u{fffe}\u{ffff}\u{10000}")]).unwrap();
+        let name = Some("a\u{fffe}\u{ffff}\u{10000}".into());
+        let written = document(&TestResult { name, ..TestResult::default() }).unwrap();
         assert!(written.contains("a\u{fffd}\u{fffd}\u{10000}"), "{written}");
     }
 

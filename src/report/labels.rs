@@ -25,6 +25,16 @@ pub enum State {
     NotExercised,
 }
 
+impl From<Status> for State {
+    fn from(status: Status) -> State {
+        match status {
+            Status::Pass => State::Valid,
+            Status::Unknown => State::Unknown,
+            Status::Fail => State::Refuted,
+        }
+    }
+}
+
 impl State {
     pub fn of(finding: &Finding) -> State {
         match finding.validity {

@@ -1,5 +1,8 @@
 //! The outputs of a run: pure functions from data to text, which `conclude` writes to files.
 //!
+//! Runs, suites, audits and hunts each convert to one `result`. The terminal's `frame`, the template `result.html`,
+//! JSON and JUnit take the outcome and the notes from it.
+//!
 //! - [`html`]: the page `report.html`, one file without network
 //! - [`terminal`]: the summary, in 80 columns
 //! - [`junit`]: the file `junit.xml`
@@ -12,8 +15,7 @@
 //! - [`regions`]: what users of each region see
 //! - [`demo`]: the demo's table and its page over all modes
 //!
-//! Templates, style sheets and scripts are files beside these and in `page/`; they are built into the
-//! program.
+//! The files in `templates/`, the style sheets and the scripts are built into the program.
 
 mod available;
 pub mod badge;
@@ -27,7 +29,9 @@ mod counterexamples;
 pub mod demo;
 pub mod downtime;
 pub(crate) mod fault_stats;
+pub(crate) mod files;
 mod finals;
+pub(crate) mod frame;
 pub mod html;
 mod isolation;
 pub mod json;
@@ -44,6 +48,7 @@ mod recording;
 pub mod regions;
 pub(crate) mod replicas;
 mod requests;
+pub(crate) mod result;
 mod sample;
 pub(crate) mod soak;
 pub(crate) mod sparkline;

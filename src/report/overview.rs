@@ -1,4 +1,4 @@
-//! The top of every report, as plain text: outcome, CAP verdict, checks, faults and the worst
+//! The top of every report, as plain text: CAP verdict, checks, faults and the worst
 //! counterexample. The terminal and the page render the same [`Overview`].
 
 use std::ops::Range;
@@ -20,29 +20,23 @@ use crate::analysis::describe::{self, Description};
 use crate::analysis::requests::Retries;
 use crate::analysis::violations::Timing;
 use crate::analysis::{
-    CheckResult, KeyPrefix, Level, Role, RunData, ServerFailure, Source, Status, TriggerNote,
-    changes, conditions, faults_of, short_conditions, warnings, with_circumstances,
+    CheckResult, KeyPrefix, Level, Role, RunData, Status, TriggerNote, faults_of,
+    with_circumstances,
 };
 use crate::faults::fault_names;
-use crate::spec::{Change, Check};
+use crate::spec::Check;
 use crate::support::text;
 
 /// No text in it is escaped or fitted to a width.
 pub struct Overview {
     pub status: Status,
-    /// `register on etcd 3.4.23 (read=serializable)`.
-    pub subject: String,
-    /// `368 acknowledged writes lost`.
-    pub headline: String,
     /// `("CAP", "neither CP nor AP: ...")`, or the same for PACELC. `None` if the run is about neither,
     /// or failed without a verdict.
     pub verdict: Option<(&'static str, String)>,
     /// The checks, then the limits.
     pub checks: Vec<CheckRow>,
-    /// Sentences on what the rows do not show: further reasons for the status, warnings, isolation levels.
-    pub notes: Vec<String>,
-    /// Where the run differs from what the user wrote.
-    pub(super) changes: Vec<Change>,
+    /// Results that are no checks, and advice.
+    pub remarks: Vec<String>,
     pub faults: Vec<FaultRow>,
     /// The position of the fault that the most severe violation belongs to.
     pub main_fault: Option<usize>,
@@ -102,15 +96,9 @@ impl Overview {
         let recording = Recording::of_run(data);
         let overview = Overview {
             status: data.outcome.status,
-            subject: match data.plan.member {
-                Some(_) => data.subject(),
-                None => format!("{} on {}", data.workload_name(), data.subject()),
-            },
-            headline: data.plan.target.topology().labelled(&data.outcome.headline),
             verdict: verdict(data, &data.verdict.reason),
             checks: checks(data),
-            notes: notes(data),
-            changes: Change::condensed(changes(data)),
+            remarks: remarks(data),
             faults: faults(data),
             main_fault: recording
                 .main_violation()
@@ -127,8 +115,8 @@ impl Overview {
     }
 
     fn without(mut self, prefix: &KeyPrefix<'_>) -> Overview {
-        let mut texts = vec![&mut self.headline];
-        texts.extend(self.checks.iter_mut().map(|it| &mut it.detail).chain(&mut self.notes));
+        let details = self.checks.iter_mut().map(|it| &mut it.detail);
+        let mut texts = Vec::from_iter(details.chain(&mut self.remarks));
         if let Some(Counterexample { title, operations, witness, .. }) = &mut self.counterexample {
             texts.extend([title, &mut witness.sentence].into_iter().chain(&mut witness.instead));
             texts.extend(operations.iter_mut().map(|it| &mut it.request));
@@ -222,34 +210,6 @@ fn failed_in_turn(data: &RunData) -> bool {
     data.partitions.len() > 1 && data.availability.rows.iter().all(is_explained)
 }
 
-/// Further reasons for the status, and the warnings.
-fn doubts(data: &RunData) -> impl Iterator<Item = String> {
-    // The first reason is the headline; checks, limits and the verdict have lines of their own.
-    let others = data.outcome.reasons.iter().skip(1);
-    let doubts =
-        others.filter(|it| ![Source::Check, Source::Limit, Source::Verdict].contains(&it.source));
-    doubts.map(|reason| reason.message.clone()).chain(warnings(data))
-}
-
-/// Everything that limits the outcome and has no row among the checks.
-pub(super) fn caveats(data: &RunData) -> Vec<String> {
-    let changes = Change::condensed(changes(data)).into_iter().map(|it| it.message);
-    let loss = match data.outcome.status {
-        Status::Fail => data.faults.iter().find_map(|it| it.caveat()),
-        _ => replicas::allowed_loss(data),
-    };
-    let prefix = KeyPrefix::of(data);
-    // A crash in the headline explains an early end.
-    let role = data.outcome.reasons.first().and_then(|it| it.role());
-    let ending =
-        data.incomplete.as_ref().filter(|_| role == Some(Role::Server(ServerFailure::Crash)));
-    let all = changes
-        .chain(doubts(data).filter(|it| Some(it) != ending))
-        .chain(loss)
-        .chain(short_conditions(data));
-    all.map(|it| prefix.remove_from(&it)).collect()
-}
-
 /// Results that are no checks: isolation levels, messages and retries.
 pub(super) fn measurements(data: &RunData) -> Vec<String> {
     let messages = data.diagnosis.messages.map(|messages| messages.to_string());
@@ -257,12 +217,10 @@ pub(super) fn measurements(data: &RunData) -> Vec<String> {
     [isolation(data), messages, retries].into_iter().flatten().collect()
 }
 
-fn notes(data: &RunData) -> Vec<String> {
-    let warnings = doubts(data).chain(conditions(data));
-    let warnings = warnings.map(|warning| format!("Warning: {warning}"));
+fn remarks(data: &RunData) -> Vec<String> {
     let facts = [missing_verdict(data), replicas::advice(data), replicas::discarded_note(data)];
     let facts = facts.into_iter().flatten().chain(measurements(data));
-    warnings.chain(facts).chain(audit(data)).chain(regions::placement(data)).collect()
+    facts.chain(audit(data)).chain(regions::placement(data)).collect()
 }
 
 /// Clean partitions miss most stale reads of systems that behave CP in them.

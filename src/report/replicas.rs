@@ -12,7 +12,7 @@ use super::overview::fault_name;
 use super::tables::TOP;
 use crate::analysis::checks::convergent::discarded;
 use crate::analysis::replicas::{Conflicts, Heal, Polls, Replicas};
-use crate::analysis::{Role, RunData, Status};
+use crate::analysis::{Role, RunData, Status, allowed_loss};
 use crate::support::text;
 
 /// The most values that are shown for one replica.
@@ -187,14 +187,7 @@ pub fn advice(data: &RunData) -> Option<String> {
 pub const DIVERGENCE_ADVICE: &str = "If the system diverges by design, pass `--diverges` or set `diverges: true`. \
     If its repair is slow, raise `settle` or the target's `repair-time`.";
 
-/// The discarded writes that no check counts.
-pub(super) fn allowed_loss(data: &RunData) -> Option<String> {
-    let (replicas, finals) = compared(data).filter(|_| !data.plan.workload.checks_loss())?;
-    let loss = discarded(&data.plan, finals, &replicas.answers)?;
-    Some(format!("Writes were discarded, which `eventual` allows: {loss}."))
-}
-
-/// The same, and the side of a partition that lost most.
+/// The side of a partition that lost most. A failed run has no caveat about allowed losses, so they precede it.
 pub fn discarded_note(data: &RunData) -> Option<String> {
     let (replicas, _) = compared(data)?;
     let sides = replicas
@@ -213,5 +206,6 @@ pub fn discarded_note(data: &RunData) -> Option<String> {
             )
         },
     );
-    allowed_loss(data).into_iter().chain(loser).reduce(|one, other| format!("{one} {other}"))
+    let allowed = allowed_loss(data).filter(|_| data.outcome.status == Status::Fail);
+    allowed.into_iter().chain(loser).reduce(|one, other| format!("{one} {other}"))
 }

@@ -5,13 +5,15 @@
 
 pub(super) mod brief;
 
+use super::frame::{Content, Frame, Printout, field, fixes, reproduce, verbatim};
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
+use super::result::TestResult;
 use super::{command, fault_stats, logs, regions, replicas, requests};
 use crate::analysis::story::{Event, Story};
 use crate::analysis::{Outcome, RunData, Scope, Status};
-use crate::spec::Change;
-use crate::support::screen::{Detail, Screen, wrap_beside};
+use crate::store::{COMMAND_LOG, REPORT};
+use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
 /// The height of a screen. The full summary fits only its fault table to it.
@@ -26,54 +28,16 @@ const OPERATIONS: usize = 6;
 /// Statements of a transaction that are shown.
 const STATEMENTS: usize = 6;
 /// Lines of one step of the story.
-const STEP: usize = 8;
+pub(super) const STEP: usize = 8;
 /// Lines of one sentence.
-const SENTENCE: usize = 4;
+pub(super) const SENTENCE: usize = 4;
 
-/// A summary that ends with its outcome.
-pub(crate) struct Printout {
-    /// The lines above the outcome.
-    pub body: Vec<String>,
-    pub status: Status,
-    /// Not fitted to a width.
-    pub headline: String,
-}
-
-impl Printout {
-    /// The summary of one workload. `end` has the paths and the command.
-    pub fn of_run(data: &RunData, end: Vec<String>, detail: Detail, screen: Screen) -> Printout {
-        let overview = Overview::of(data);
-        let body = match detail {
-            Detail::Quiet => Vec::new(),
-            Detail::Brief => return brief::of_run(data, &overview, &end, screen),
-            Detail::Full => [details(data, &overview, end, screen), vec![String::new()]].concat(),
-        };
-        Printout { body, status: overview.status, headline: headline(&overview, screen) }
-    }
-
-    /// [`Detail::Quiet`] keeps only the outcome.
-    pub fn new(body: Vec<String>, status: Status, headline: String, detail: Detail) -> Printout {
-        Printout { body: if detail == Detail::Quiet { Vec::new() } else { body }, status, headline }
-    }
-
-    /// Every line ends with a line break.
-    pub fn render(&self, screen: Screen) -> String {
-        text::ended(&self.body) + &text::ended(&self.outcome(screen))
-    }
-
-    /// A long outcome breaks after its subject, unless that takes another line.
-    fn outcome(&self, screen: Screen) -> Vec<String> {
-        let filled = status_lines(self.status, 0, &self.headline, screen);
-        let Some((subject, result)) = self.headline.split_once(": ") else { return filled };
-        let mut lines = status_lines(self.status, 0, &format!("{subject}:"), screen);
-        lines.extend(paragraph(&" ".repeat(self.status.as_str().len() + 2), result, STEP, screen));
-        if lines.len() > filled.len() { filled } else { lines }
-    }
-
-    /// The rows that it takes in a terminal, which wraps long paths.
-    fn height(&self, screen: Screen) -> usize {
-        let rows = |line: &str| textwrap::core::display_width(line).div_ceil(screen.columns).max(1);
-        self.render(screen).lines().map(rows).sum()
+/// The summary of one workload. `end` has the paths and the command.
+pub(crate) fn printout(data: &RunData, frame: Frame<'_>, end: Vec<String>) -> Printout {
+    match frame.detail {
+        Detail::Quiet => frame.print(Content::default()),
+        Detail::Brief => frame.fit(brief::of_run(data, frame, &end)),
+        Detail::Full => frame.print(details(data, &Overview::of(data), frame, end)),
     }
 }
 
@@ -84,7 +48,8 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
 
 /// The same with other lines in place of the paths and the command.
 pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> String {
-    Printout::of_run(data, end, Detail::Full, screen).render(screen)
+    let frame = Frame { result: &TestResult::of_run(data), detail: Detail::Full, screen };
+    printout(data, frame, end).to_string()
 }
 
 /// The parts that have lines, with an empty line between them.
@@ -92,19 +57,21 @@ pub(super) fn joined(parts: impl IntoIterator<Item = Vec<String>>) -> Vec<String
     Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(&String::new())
 }
 
-/// Every section except the outcome.
+/// Every section of `-v`.
 pub(super) fn details(
     data: &RunData,
     overview: &Overview,
+    frame: Frame<'_>,
     end: Vec<String>,
-    screen: Screen,
-) -> Vec<String> {
+) -> Content {
+    let screen = frame.screen;
     let counterexample = overview.counterexample.as_ref().map(|it| counterexample(it, screen));
-    let above = top(overview, screen);
-    let end = [log_lines(data, Detail::Full, screen), end].concat();
-    let below = [counterexample.unwrap_or_default(), command::terminal_lines(data, screen), end];
-    let parts = above.iter().chain(&below).filter(|part| !part.is_empty());
-    let room = LINES.saturating_sub(parts.map(|part| part.len() + 1).sum());
+    let mut content = Content {
+        below: vec![counterexample.unwrap_or_default(), command::terminal_lines(data, screen)],
+        end: [log_lines(data, Detail::Full, screen), end].concat(),
+        ..top(overview, screen)
+    };
+    let room = LINES.saturating_sub(frame.print(content.clone()).body.len());
     let height = overview.faults.iter().map(|row| fault_cells(row).len()).max().unwrap_or(1);
     let room = (room / height).max(1 + if height == 1 { FAULTS } else { FAULTS_WITH_SIDES });
     let stats = fault_stats::terminal(fault_stats::of_run(data), screen);
@@ -119,29 +86,20 @@ pub(super) fn details(
             faults(&overview.faults, overview.main_fault, has_clients, room, screen)
         }
     };
-    let ([header, checks, notes], [example, output, end]) = (above, below);
-    let story = story(&data.diagnosis.story, screen);
-    joined([header, story, checks, notes, table, example, output, end])
+    content.above.push(story(&data.diagnosis.story, screen));
+    content.below.insert(0, table);
+    content
 }
 
-/// The CAP verdict with the changes, the checks and the notes.
-pub(super) fn top(overview: &Overview, screen: Screen) -> [Vec<String>; 3] {
-    let head = [verdict(overview, screen), changes(&overview.changes, screen)].concat();
-    [head, checks(&overview.checks, STEP, screen), notes(&overview.notes, screen)]
+/// The CAP verdict, the checks and the remarks.
+pub(super) fn top(overview: &Overview, screen: Screen) -> Content {
+    let (checks, remarks) = (overview.checks.clone(), overview.remarks.clone());
+    Content { above: vec![verdict(overview, screen)], checks, remarks, ..Content::default() }
 }
 
 fn log_lines(data: &RunData, detail: Detail, screen: Screen) -> Vec<String> {
     let all = logs::terminal_lines(data, detail).into_iter();
-    all.flat_map(|(label, line)| paragraph(&text::left(label, 11), &line, SENTENCE, screen))
-        .collect()
-}
-
-pub(super) fn changes(all: &[Change], screen: Screen) -> Vec<String> {
-    all.iter().flat_map(|it| paragraph("changed  ", &it.message, SENTENCE, screen)).collect()
-}
-
-pub(super) fn notes(notes: &[String], screen: Screen) -> Vec<String> {
-    notes.iter().flat_map(|note| paragraph("", note, SENTENCE, screen)).collect()
+    all.flat_map(|(label, line)| field(label, &line, SENTENCE, screen)).collect()
 }
 
 impl Screen {
@@ -176,11 +134,6 @@ pub(crate) fn paragraph(head: &str, words: &str, limit: usize, screen: Screen) -
         _ => format!("{:indent$}{}", "", text::fit(&line, width)),
     };
     lines.map(line).collect()
-}
-
-/// `register on etcd 3.4.23: no violations in 973 operations`.
-pub(super) fn headline(overview: &Overview, screen: Screen) -> String {
-    format!("{}: {}", text::fit(&overview.subject, 2 * screen.columns), overview.headline)
 }
 
 /// The CAP or PACELC verdict.
@@ -390,19 +343,15 @@ pub(super) fn end(
     let is_full = detail == Detail::Full;
     let mut lines = if is_full { Vec::new() } else { log_lines(data, detail, screen) };
     let cluster = data.diagnosis.cluster.iter();
-    lines.extend(cluster.flat_map(|it| paragraph("cluster    ", &it.summary, STEP, screen)));
+    lines.extend(cluster.flat_map(|it| field("cluster", &it.summary, STEP, screen)));
     let roles = data.plan.target.nodes.topology().describe_roles().filter(|_| is_full);
-    lines.extend(roles.map(|roles| format!("roles      {}", text::plain(&roles))));
+    lines.extend(roles.map(|roles| verbatim("roles", &roles)));
     if data.diagnosis.command.is_some() && (is_full || outcome.status != Status::Pass) {
-        lines.push(format!(
-            "output     {}/{}",
-            text::plain(&data.scope.folder),
-            crate::store::COMMAND_LOG
-        ));
+        lines.push(verbatim("output", &format!("{}/{COMMAND_LOG}", data.scope.folder)));
     }
     lines.extend(next_steps(&data.scope, outcome, detail, screen));
     let advice = replicas::advice(data).filter(|_| !is_full);
-    lines.extend(advice.iter().flat_map(|it| paragraph("hint       ", it, SENTENCE, screen)));
+    lines.extend(advice.iter().flat_map(|it| field("hint", it, SENTENCE, screen)));
     lines
 }
 
@@ -414,17 +363,13 @@ pub(super) fn next_steps(
     detail: Detail,
     screen: Screen,
 ) -> Vec<String> {
-    let mut lines = vec![format!("report     {}/report.html", text::plain(&scope.folder))];
+    let mut lines = vec![verbatim("report", &format!("{}/{REPORT}", scope.folder))];
     if detail == Detail::Full {
         lines.extend(reproduce(&scope.command, screen));
     } else if outcome.status == Status::Fail {
         lines.extend(reproduce(&relative_command(scope), screen));
     }
-    let shown = if detail == Detail::Full { usize::MAX } else { 1 };
-    let fixes = outcome.next_steps().into_iter().take(shown);
-    lines.extend(
-        fixes.flat_map(|it| wrap_beside("fix        ", 11, &text::plain(it), screen.columns)),
-    );
+    lines.extend(fixes(outcome, detail, screen));
     lines
 }
 
@@ -434,18 +379,6 @@ fn relative_command(Scope { command, folder, .. }: &Scope) -> String {
         Some(path) => command.replacen(&*path.to_string_lossy(), &format!("./{folder}"), 1),
         None => command.clone(),
     }
-}
-
-/// A long command continues over several lines as in a shell.
-pub(crate) fn reproduce(command: &str, screen: Screen) -> Vec<String> {
-    let command = text::plain(command);
-    let mut lines = wrap_beside("reproduce  ", 11, &command, screen.columns - 2);
-    // A line break inside quotes would change the command.
-    if lines.iter().any(|line| line.matches('\'').count() % 2 == 1) {
-        lines = vec![format!("reproduce  {command}")];
-    }
-    let last = lines.pop();
-    lines.into_iter().map(|line| line + " \\").chain(last).collect()
 }
 
 #[cfg(test)]

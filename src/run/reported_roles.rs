@@ -13,7 +13,7 @@ use crate::plan::plan_file;
 use crate::spec::{RunSpec, role_list};
 use crate::store::{PLAN, RunFolder};
 use crate::support::error::HarnessFault;
-use crate::support::screen::say;
+use crate::support::screen::warn;
 
 /// The timeout of one query.
 const RESPONSE_WITHIN: Duration = Duration::from_secs(5);
@@ -62,7 +62,7 @@ pub(super) fn apply(
     reported: &BTreeMap<Name, Roles>,
     folder: &RunFolder,
 ) -> Result<RunSpec, HarnessFault> {
-    overruled(plan, reported).for_each(|warning| say(format!("splitbrain: warning: {warning}")));
+    overruled(plan, reported).for_each(warn);
     let mut updated = plan.clone();
     updated.target.nodes.add_reported_roles(reported);
     if updated == *plan {

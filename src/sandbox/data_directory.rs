@@ -19,6 +19,7 @@ use super::data_paths::{BACKING_ROOT, DATA_ROOT, SHARED};
 use super::ids::IdRange;
 use super::namespaces::remaining_threads;
 use super::{Inside, Side, enter_with};
+use crate::support::screen::warn;
 
 /// The sandbox mounts its own file systems over these.
 const HIDDEN: [&str; 2] = ["/run", "/dev/shm"];
@@ -104,7 +105,7 @@ fn clean_up(path: &Path, mut liveness: PipeReader, ids: IdRange) -> ! {
         });
     }
     if let Err(error) = removed {
-        eprintln!("splitbrain: warning: cannot delete {}: {error}", path.display());
+        warn(format!("cannot delete {}: {error}", path.display()));
     }
     exit(0)
 }

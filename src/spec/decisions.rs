@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::transactions::Model;
 
-use super::{Change, Check, RunSpec};
+use super::{Check, Note, RunSpec};
 use crate::support::text;
 
 /// The default is that of a workload without `adapt`, run without flags.
@@ -28,7 +28,7 @@ pub(crate) struct Decisions {
     pub phase_lines: Vec<super::PhaseLine>,
     /// The fields and settings of the workload that are not applied as written.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub changes: Vec<Change>,
+    pub changes: Vec<Note>,
     /// The command of the native type that an existing cluster does not permit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub denied_command: Option<String>,

@@ -177,4 +177,9 @@ impl RunSpec {
     pub fn attributed(&self, message: &str) -> String {
         self.member.as_ref().map_or(message.into(), |name| Member::attribute(name, message))
     }
+
+    /// What merged notes call this view.
+    pub fn part_name(&self) -> String {
+        format!("workload `{}`", self.member.as_ref().unwrap_or(&self.workload.name))
+    }
 }

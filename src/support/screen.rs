@@ -130,6 +130,16 @@ pub(crate) fn say_above(bar: &ProgressBar) {
     PROGRESS.get_or_init(|| bar.downgrade());
 }
 
+/// Prints a warning on standard error.
+pub(crate) fn warn(text: impl Display) {
+    say(format!("splitbrain: warning: {text}"));
+}
+
+/// Prints a remark on standard error.
+pub(crate) fn inform(text: impl Display) {
+    say(format!("splitbrain: note: {text}"));
+}
+
 /// Says something on standard error. On a terminal it is broken between words; elsewhere somebody
 /// may search for it.
 pub fn say(text: impl Display) {

@@ -240,6 +240,11 @@ pub(crate) fn assignments(values: &BTreeMap<String, String>) -> String {
     each.join(", ")
 }
 
+/// ` (read=one, write=one)`, to follow a name. Empty without items.
+pub(crate) fn aside(items: &[String]) -> String {
+    if items.is_empty() { String::new() } else { format!(" ({})", items.join(", ")) }
+}
+
 /// Enough of a program's output or a response to recognise it in a message.
 pub(crate) fn excerpt(text: &str) -> String {
     text.trim().chars().take(200).collect()

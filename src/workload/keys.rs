@@ -10,7 +10,7 @@ use rand::{Rng, RngCore};
 use splitbrain_checkers::history::{Name, Value};
 
 use super::WorkloadType;
-use crate::support::screen::say;
+use crate::support::screen::warn;
 
 /// The `writes-per-key` that stands for `auto`: keys retire when a fault begins or ends.
 pub const AUTO_WRITES_PER_KEY: u32 = u32::MAX;
@@ -292,8 +292,8 @@ impl Keys {
             return false;
         }
         if self.spare.is_some() && self.replacements == 0 {
-            say(
-                "splitbrain: warning: the emulated type has used all keys that were created in advance, \
+            warn(
+                "the emulated type has used all keys that were created in advance, \
                  so its values grow and requests slow down from now on",
             );
             self.size_limit = u32::MAX;

@@ -3,8 +3,8 @@
 use std::process::{Command, Output};
 
 use crate::scene::Scene;
-use crate::support::splitbrain;
 use crate::shared::tier;
+use crate::support::splitbrain;
 
 const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts");
 

@@ -68,6 +68,7 @@ mod recovery;
 #[path = "../shared/released.rs"]
 mod released;
 mod repeat;
+mod results;
 mod roles;
 #[path = "../shared/runs.rs"]
 mod runs;

@@ -12,6 +12,7 @@ use super::{CheckDef, CheckResult, Evidence, Label, Listing, Rank, Role};
 use crate::analysis::Recorded;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::spec::command::UserCommand;
+use crate::spec::{Note, NoteKind};
 use crate::store::RunFolder;
 use crate::store::command::{
     CommandRecord, CommandStatus, Ended, Execution, OutputLine, assertion,
@@ -181,7 +182,7 @@ impl CommandRun {
     }
 
     /// Why an exit code of 0 says less than it seems to.
-    pub(crate) fn warnings(&self, windows: &[Partition]) -> Vec<String> {
+    pub(crate) fn warnings(&self, windows: &[Partition]) -> Vec<Note> {
         let Some(Ended { time, status: CommandStatus::Code(0), connections, reached_node }) =
             self.ended()
         else {
@@ -206,7 +207,8 @@ impl CommandRun {
             }
             _ => None,
         };
-        early.into_iter().chain(idle).collect()
+        let early = early.map(|it| NoteKind::Untested.about("command", it));
+        early.into_iter().chain(idle.map(Note::warning)).collect()
     }
 }
 
@@ -295,7 +297,7 @@ pub(crate) mod tests {
         let mut command = data.diagnosis.command.unwrap();
         command.record.as_mut().unwrap().ended.as_mut().unwrap().reached_node = Some(false);
         assert!(command.check(&data.partitions).validity.is_valid());
-        assert!(command.warnings(&data.partitions)[0].contains(UNSENT));
+        assert!(command.warnings(&data.partitions)[0].message.contains(UNSENT));
         command.has_clients = false;
         assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
     }

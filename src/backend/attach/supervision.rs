@@ -9,7 +9,7 @@ use super::keeper::KeeperError;
 use super::supervisor::{self, Supervisor};
 use super::{leftovers, open_machines};
 use crate::faults::{FaultSpec, RecoveredBy};
-use crate::spec::{NodeSpec, RunSpec, Topology};
+use crate::spec::{NodeSpec, Note, RunSpec, Topology};
 
 /// How the nodes are restarted.
 pub(super) enum Supervision {
@@ -76,18 +76,18 @@ pub(crate) async fn unsupervised(plan: &RunSpec) -> Vec<String> {
 }
 
 /// What `plan` says about faults that require systemd units. It looks them up only on this host.
-pub(crate) async fn supervision_outlook(plan: &RunSpec) -> Option<String> {
+pub(crate) async fn supervision_outlook(plan: &RunSpec) -> Option<Note> {
     let nodes = plan.target.nodes.all();
     if plan.target.is_containerized() || !nodes.iter().any(|node| is_signalled(plan, node)) {
         return None;
     }
     if plan.target.is_remote() {
-        return Some(
-            "note: `run` rejects `kill`, `stop` and `restart` unless each server has its own systemd unit".into(),
-        );
+        return Some(Note::info(
+            "`run` rejects `kill`, `stop` and `restart` unless each server has its own systemd unit",
+        ));
     }
     let error = KeeperError::Unattended(units(plan).await.err()?.join("\n"));
-    Some(format!("warning: `run` will reject this workload. {error}"))
+    Some(Note::warning(format!("`run` will reject this workload. {error}")))
 }
 
 /// Returns the units and containers that the plan may signal, as `systemd unit etcd.service (n2)`. Waits

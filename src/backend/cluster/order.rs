@@ -15,7 +15,7 @@ use crate::spec::{
 };
 use crate::support::error::HarnessFault;
 use crate::support::netns::EPHEMERAL;
-use crate::support::screen::say;
+use crate::support::screen::warn;
 use crate::support::text;
 
 /// How long a setup job may run.
@@ -250,8 +250,8 @@ impl<'a> Startup<'a> {
                     last_words: node.last_words(),
                 });
             }
-            (None, false) => say(format!(
-                "splitbrain: warning: {} listens on none of its ports after {within:?}. Give it a health \
+            (None, false) => warn(format!(
+                "{} listens on none of its ports after {within:?}. Give it a health \
                  check to say when it is ready",
                 spec.name
             )),

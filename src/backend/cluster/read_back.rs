@@ -14,7 +14,7 @@ use crate::config::{
     Adjusted, Config, Line, ReadBack, Step, Unknown, key, strip_loose, unconfirmed_warning, value,
 };
 use crate::support::error::HarnessFault;
-use crate::support::screen::say;
+use crate::support::screen::{inform, warn};
 use crate::support::text::excerpt;
 
 const COMMAND_WITHIN: Duration = Duration::from_secs(60);
@@ -71,9 +71,9 @@ pub async fn verify(config: &Config, nodes: &[Arc<RunningNode>]) -> Result<Notes
     let unconfirmed = BTreeSet::from_iter(unconfirmed.iter().filter(is_unconfirmed_everywhere));
     let unconfirmed = Vec::from_iter(unconfirmed.into_iter().cloned());
     if let Some(warning) = unconfirmed_warning(&unconfirmed) {
-        say(format!("splitbrain: warning: {warning}"));
+        warn(warning);
     }
-    adjusted.iter().for_each(|it| say(format!("splitbrain: note: {it}")));
+    adjusted.iter().for_each(inform);
     Ok(Notes { unconfirmed, adjusted })
 }
 

@@ -21,7 +21,7 @@ use crate::spec::{
     ContainerSpec, Mount, MountOptions, MountSource, NodeRole, NodeSpec, TargetSpec,
 };
 use crate::support::error::HarnessFault;
-use crate::support::screen::say;
+use crate::support::screen::{inform, warn};
 
 /// The storage of the nodes that have not started yet.
 pub struct Storage(BTreeMap<Name, NodeStorage>);
@@ -158,8 +158,8 @@ pub fn create_private_tmp(target: &TargetSpec) -> Result<(), HarnessFault> {
         })?;
     }
     if let Some(first) = shared.first() {
-        say(format!(
-            "splitbrain: warning: the nodes share existing directories of /tmp, such as {}, because \
+        warn(format!(
+            "the nodes share existing directories of /tmp, such as {}, because \
              the kernel refused an overlay mount",
             first.display()
         ));
@@ -252,8 +252,8 @@ fn user(node: &str, spec: &ContainerSpec, config: &Config, tree: &Tree) -> io::R
     else {
         return Ok(user);
     };
-    say(format!(
-        "splitbrain: note: {node} starts as user {uid}, who owns its volume, because this host gives the \
+    inform(format!(
+        "{node} starts as user {uid}, who owns its volume, because this host gives the \
          sandbox no subordinate IDs"
     ));
     find(&uid.to_string())

@@ -3,7 +3,7 @@
 
 use super::result::{Cause, ScheduleResult};
 use super::scorecard::ClassResult;
-use crate::spec::RunSpec;
+use crate::spec::{PartKind, RunSpec};
 
 /// How many runs a schedule takes.
 pub fn runs(RunSpec { workload, target, .. }: &RunSpec) -> usize {
@@ -31,6 +31,11 @@ pub fn combine(runs: &[ScheduleResult]) -> ScheduleResult {
     if let Some(run) = &mut combined.run {
         run.score = ClassResult::of(runs).score.unwrap_or(run.score);
         run.refused_episodes = judged().map(|run| run.refused_episodes).sum();
+        run.seconds = judged().map(|run| run.seconds).sum();
+        let episodes = (1..).zip(runs).filter_map(|(number, it)| {
+            Some((format!("episode {number}"), it.run.as_ref()?.notes.clone()))
+        });
+        run.notes = PartKind::Runs.merge(episodes);
         for reason in judged().flat_map(|run| &run.outcome.reasons) {
             let kind = (&reason.name, reason.status);
             if run.outcome.reasons.iter().all(|known| (&known.name, known.status) != kind) {

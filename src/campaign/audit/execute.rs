@@ -314,7 +314,7 @@ impl<'a> Execution<'a> {
         Ok(ChildRun { name: job.name(), plan, results: self.directory(job) })
     }
 
-    fn ended(&self, job: &Job<'_>, Finished { outcome, was_stopped, took }: &Finished) {
+    fn ended(&self, job: &Job<'_>, Finished { outcome, was_stopped, took, .. }: &Finished) {
         if *was_stopped {
             return self.violation(job).into_iter().for_each(|result| self.keep(job, result));
         }

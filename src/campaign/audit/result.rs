@@ -16,10 +16,10 @@ use crate::analysis::checks::convergent::lost_updates;
 use crate::analysis::unknown;
 use crate::analysis::{
     CheckResult, Held, LeaderSpan, Outcome, Reason, Role, RunData, ServerFailure, Source, Status,
-    faults_of, reasons_if,
+    faults_of, notes, reasons_if,
 };
 use crate::faults::FaultRecord;
-use crate::spec::Assumed;
+use crate::spec::{Assumed, Note};
 use crate::store::command::CommandStatus;
 use crate::support::text;
 
@@ -148,6 +148,10 @@ pub struct Run {
     pub report: String,
     /// The command that runs this schedule again.
     pub command: String,
+    #[serde(default)]
+    pub seconds: f64,
+    #[serde(default)]
+    pub(crate) notes: Vec<Note>,
 }
 
 fn is_zero(count: &usize) -> bool {
@@ -289,6 +293,8 @@ impl ScheduleResult {
             counterexample: counterexample(data),
             report: report.to_string_lossy().into_owned(),
             command: data.scope.command.clone(),
+            seconds: data.history.end.as_secs_f64().round(),
+            notes: Note::without_reasons(notes(data)),
             outcome,
         };
         ScheduleResult {

@@ -14,6 +14,7 @@ use super::result::{Cause, Effort, ScheduleResult, Score};
 use crate::analysis::{Held, Outcome, Status};
 use crate::store::AUDIT;
 use crate::support::exit::Exit;
+use crate::support::text;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Scorecard {
@@ -70,8 +71,7 @@ impl Subject {
     /// `etcd 3.4.23 (read=serializable)`.
     pub fn name(&self) -> String {
         let version = self.version.as_ref().map(|version| format!(" {version}"));
-        let set = (!self.set.is_empty()).then(|| format!(" ({})", self.set.join(", ")));
-        format!("{}{}{}", self.target, version.unwrap_or_default(), set.unwrap_or_default())
+        format!("{}{}{}", self.target, version.unwrap_or_default(), text::aside(&self.set))
     }
 }
 

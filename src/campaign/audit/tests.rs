@@ -8,10 +8,11 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::verdict::Kind;
 
-use super::report::{self, junit, page, terminal};
+use super::report::{self, page, terminal};
 use super::result::{Anomaly, Cause, Finding, ScheduleResult, explained_refusals, leader_changes};
 use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject, Unsupported};
 use crate::analysis::{Held, LeaderSpan, LimitView, RunData, synthetic};
+use crate::report::junit;
 use crate::store::command::CommandStatus;
 use crate::support::exit::Exit;
 use crate::support::screen::{Detail, Screen};
@@ -60,7 +61,8 @@ fn cells(card: &Scorecard, class: FaultClass) -> Option<(Held, Option<usize>)> {
 
 /// Failures, errors and skipped cases.
 fn junit_counts(card: &Scorecard) -> (usize, usize, usize) {
-    let report = Report::deserialize_from_str(&junit(card).unwrap()).unwrap();
+    let report =
+        Report::deserialize_from_str(&junit::document(&report::result(card)).unwrap()).unwrap();
     let suite = &report.test_suites[0];
     assert_eq!(suite.tests, card.schedules.len() + 1);
     (suite.failures, suite.errors, suite.disabled)

@@ -11,6 +11,7 @@ use super::{Bundle, Verification, evidence};
 use crate::analysis::{RunData, Workloads};
 use crate::campaign::hunt::report::without_unfinished_checks;
 use crate::plan::command;
+use crate::report::result::TestResult;
 use crate::report::{html, terminal, workloads};
 use crate::spec::quoted;
 use crate::store::{REPORT, RunFolder, WORKLOADS};
@@ -39,7 +40,8 @@ pub fn add(
         bundle.files.add(view.history().strip_prefix(run.path())?, history);
     }
     if all.are_several() {
-        bundle.files.add(REPORT, evidence::page(&bundle.redactor, &workloads::html(&all)?));
+        let page = workloads::html(&all, &TestResult::of_workloads(&all))?;
+        bundle.files.add(REPORT, evidence::page(&bundle.redactor, &page));
     }
     let data = all.into_worst();
     let nodes = data.plan.target.nodes.all_names();

@@ -11,7 +11,7 @@ use crate::config::ServerInput;
 use crate::document::source::Source;
 use crate::document::{self, Kind, Node};
 use crate::spec::RunSpec;
-use crate::support::screen::say;
+use crate::support::screen::warn;
 use crate::support::secrets::Secrets;
 use crate::support::text;
 
@@ -42,8 +42,8 @@ pub fn add_secrets(secrets: &mut Secrets, plan: &RunSpec) {
     for path in paths {
         match read_text(&path) {
             Some((text, _)) => add_file(secrets, &path, &without_comments(&text)),
-            None => say(format!(
-                "splitbrain: warning: cannot read {}, so its passwords may remain in the logs. Search the \
+            None => warn(format!(
+                "cannot read {}, so its passwords may remain in the logs. Search the \
                  bundle for them",
                 text::plain(&path.to_string_lossy())
             )),

@@ -14,8 +14,8 @@ use super::reach::{Reach, add_counts, missed};
 use super::scheduler::Failures;
 use crate::analysis::{Excused, Recorded, Role};
 use crate::faults::{At, Edge, TriggerEvent};
-use crate::spec::Check;
 use crate::spec::built_in::AUDIT_PREFIX;
+use crate::spec::{Check, Note, NoteKind, NoteTally};
 use crate::store::CrashPoint;
 use crate::store::node_logs::pattern;
 use crate::support::screen::wrap_beside;
@@ -70,6 +70,7 @@ pub struct Coverage {
     skipped: BTreeMap<String, String>,
     /// Runs without a result, by their reason with the numbers masked: an example, and their number.
     unknown: BTreeMap<String, (String, usize)>,
+    notes: NoteTally,
 }
 
 /// Its name, and the time in which it was in effect.
@@ -212,18 +213,25 @@ impl Coverage {
         joined(self.reach.missed_effects().into_iter().chain(states))
     }
 
-    /// The reasons why the runs tested less than was planned.
-    fn warnings(&self) -> impl Iterator<Item = String> {
-        let stress = self
-            .reach
-            .ineffective_stress()
-            .into_iter()
-            .map(|name| format!("the stress setting `{name}` had no visible effect"));
-        let runs = text::count(self.lowered_rate_runs, "run", "runs");
-        let rate = format!(
-            "the store fell behind, so the rate was lowered in {runs}, which makes races rarer"
-        );
-        stress.chain((self.lowered_rate_runs > 0).then_some(rate))
+    pub(crate) fn add_notes(&mut self, seed: u64, notes: Vec<Note>) {
+        self.notes.add(&format!("seed {seed}"), Note::without_reasons(notes));
+    }
+
+    /// Those of the runs, and the reasons why the search tested less than was planned.
+    pub(crate) fn notes(&self) -> Vec<Note> {
+        let mut all = self.notes.notes();
+        let stress = self.reach.ineffective_stress().into_iter();
+        all.extend(stress.map(|name| {
+            Note::warning(format!("the stress setting `{name}` had no visible effect"))
+        }));
+        // Older records have only this count.
+        if self.lowered_rate_runs > 0 && all.iter().all(|it| it.kind != NoteKind::LoweredRate) {
+            let runs = text::count(self.lowered_rate_runs, "run", "runs");
+            all.push(NoteKind::LoweredRate.with(format!(
+                "the store fell behind, so the rate was lowered in {runs}, which makes races rarer"
+            )));
+        }
+        all
     }
 
     /// Adds to the headline of a pass what was not tested, and how long that would take.
@@ -271,6 +279,7 @@ impl Coverage {
         self.skipped.extend(other.skipped);
         self.lowered_rate_runs += other.lowered_rate_runs;
         self.reach.merge(other.reach);
+        self.notes.merge(other.notes);
         add_counts(&mut self.faults, other.faults);
         add_counts(&mut self.audit_episodes, other.audit_episodes);
         for (effect, failures) in other.failures {
@@ -356,7 +365,6 @@ impl Coverage {
         }
         rows.push(("not covered", self.not_covered().join(", ")));
         rows.push(("not reached", self.not_reached()));
-        rows.extend(self.warnings().map(|warning| ("warning", warning)));
         if self.unverified > 0 {
             let faults = text::count(self.unverified, "fault", "faults");
             rows.push(("not counted", format!("{faults} without a verified effect")));
@@ -432,13 +440,11 @@ mod tests {
         assert_eq!(all.qualify("ok"), "ok. Not reached: fsync error, faults while electing");
         all.merge(&part(true, false));
         assert_eq!(all.qualify("ok"), "ok. Not reached: faults while electing");
-        assert!(all.table(200).contains("`snapshots` had no visible effect"));
+        assert!(all.notes()[0].message.contains("`snapshots` had no visible effect"));
         all.merge(&part(true, true));
         assert_eq!(all.qualify("ok"), "ok");
         assert_eq!(all.reach.state_row(), "effects on roles: electing 1 of 1");
-        assert!(
-            matches!(&Vec::from_iter(all.warnings())[..], [rate] if rate.contains("lowered in 3 runs"))
-        );
+        assert!(matches!(&all.notes()[..], [rate] if rate.message.contains("lowered in 3 runs")));
     }
 
     #[test]

@@ -12,6 +12,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use super::record::{Origin, RECORD, Record, Subject, found_name, is_found_name};
+use super::report;
 use crate::store::{create_unique, write_atomically};
 
 /// Below the shared directory: files that were there without an original.
@@ -39,7 +40,7 @@ impl HuntDirectory {
     /// Writes the record and the workload of each finding. The first call makes this the newest hunt.
     pub fn store(&self, record: Record, workloads: &[String]) -> io::Result<()> {
         let origin = Some(Origin { updated_ms: now_ms(), ..self.origin.clone() });
-        let record = serde_json::to_string_pretty(&Record { origin, ..record })?;
+        let record = report::json(&Record { origin, ..record }, &self.own)?;
         let named = workloads.iter().enumerate().map(|(at, text)| (found_name(at), text));
         // The record is last, so that it never lists a missing file.
         let files: Vec<(String, &String)> = named.chain([(RECORD.into(), &record)]).collect();

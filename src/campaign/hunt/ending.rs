@@ -1,89 +1,55 @@
 //! What a hunt prints when it ends, in the format of a run's summary.
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::analysis::Status;
-use crate::campaign::hunt::report::{self, Finding};
-use crate::campaign::hunt::{Asked, Coverage, Record, Shown};
+use crate::campaign::hunt::{Coverage, Record, report};
+use crate::report::frame::{Content, Frame, fixes, verbatim};
 use crate::report::terminal::paragraph;
 use crate::support::exit::Exit;
-use crate::support::screen::{Detail, Screen};
-use crate::support::text;
+use crate::support::screen::Detail;
 
-/// The coverage of a hunt without findings, the `footer` and the outcome.
-pub fn print_outcome(
-    status: Status,
-    asked: &Asked,
-    headline: &str,
+/// The summary of a hunt without findings. `headline` replaces that of the outcome.
+pub(crate) fn without_findings(
     coverage: &Coverage,
+    headline: Option<&str>,
     footer: Vec<String>,
-) {
-    let headline = if status == Status::Pass { &coverage.qualify(headline) } else { headline };
-    let screen = Screen::stdout();
-    let mut body = Vec::from_iter(coverage.table(screen.columns).lines().map(String::from));
-    body.extend((!body.is_empty()).then(String::new));
-    print!(
-        "{}",
-        report::with_outcome(
-            [body, footer].concat(),
-            status,
-            asked,
-            headline,
-            Detail::current(),
-            screen
-        )
-    );
+    frame: Frame<'_>,
+) -> String {
+    let Frame { result, detail, screen } = frame;
+    let has_passed = result.outcome.status == Status::Pass;
+    let content = Content {
+        above: vec![coverage.table(screen.columns).lines().map(String::from).collect()],
+        end: [footer, fixes(&result.outcome, detail, screen)].concat(),
+        headline: headline.map(|it| if has_passed { coverage.qualify(it) } else { it.into() }),
+        ..Content::default()
+    };
+    frame.print(content).to_string()
 }
 
-/// Findings from several directories, each with its workload file.
-pub fn print_collected(asked: &Asked, findings: &[(Shown, PathBuf)], coverage: &Coverage) {
-    let findings = findings.iter().map(|(shown, file)| Finding::new(asked, shown, file.clone()));
-    print!(
-        "{}",
-        report::summary(
-            asked,
-            &Vec::from_iter(findings),
-            coverage,
-            Vec::new(),
-            Detail::current(),
-            Screen::stdout()
-        )
-    );
-}
-
-/// Prints the result of the hunt in this directory, and writes its page. `headline` replaces the stored
+/// Prints the result of the hunt in this directory, and writes its reports. `headline` replaces the stored
 /// outcome's if there is no finding.
-pub fn conclude(directory: &Path, headline: Option<&str>) -> io::Result<Exit> {
+pub fn conclude(directory: &Path, headline: Option<&str>, json: bool) -> io::Result<Exit> {
     let record = Record::read(directory)?.ok_or(io::ErrorKind::NotFound)?;
-    let ((status, stored), findings) =
-        (report::outcome(&record), report::findings(&record, directory));
-    let (page, screen) = (report::write_page(&record, &findings, directory), Screen::stdout());
-    let line = |page: &PathBuf| format!("hunt page  {}", text::plain(&page.to_string_lossy()));
-    let mut footer = Vec::from_iter(page.iter().map(line));
+    let (result, findings) =
+        (report::result(&record, directory), report::findings(&record, directory));
+    let (page, frame) =
+        (report::write(&record, &result, &findings, directory), Frame::stdout(&result));
+    let mut footer =
+        Vec::from_iter(page.iter().map(|it| verbatim("hunt page", &it.to_string_lossy())));
     let Record { asked, coverage, stopped, .. } = &record;
-    if findings.is_empty() {
-        // The reason for a stop has its own advice.
-        if status == Status::Unknown && stopped.is_none() {
-            let fix = match coverage.unknown_runs() {
-                0 => "hunt again, and let it finish",
-                _ => {
-                    "open the report of an unknown run, in the directory of the hunt page, and follow its fix"
-                }
-            };
-            footer.extend(paragraph("fix        ", fix, 2, screen));
-        }
-        print_outcome(status, asked, headline.unwrap_or(&stored), coverage, footer);
+    if json {
+        println!("{}", report::json(&record, directory)?);
+    } else if findings.is_empty() {
+        print!("{}", without_findings(coverage, headline, footer, frame));
     } else {
-        if asked.keep_going && Detail::current() == Detail::Full {
-            println!("{}", coverage.table(screen.columns));
+        if asked.keep_going && frame.detail == Detail::Full {
+            println!("{}", coverage.table(frame.screen.columns));
         }
         let stopped = stopped.iter().map(|why| format!("The hunt stopped early: {why}"));
-        footer.extend(stopped.flat_map(|it| paragraph("", &it, 8, screen)));
-        print!(
-            "{}",
-            report::summary(asked, &findings, coverage, footer, Detail::current(), screen)
-        );
+        footer.extend(stopped.flat_map(|it| paragraph("", &it, 8, frame.screen)));
+        print!("{}", report::summary(asked, &findings, coverage, footer, frame));
     }
-    page.map(|_| status.into())
+    page.map(|_| result.exit())
 }

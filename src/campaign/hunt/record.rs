@@ -22,7 +22,7 @@ use crate::spec::command::{UserCommand, with_command};
 use crate::spec::hunt::mode_flags;
 use crate::spec::{Assumed, Diverges, Overrides, RunRequest, TargetRef, Tolerance};
 use crate::support::duration;
-use crate::support::text::count;
+use crate::support::text::{aside, count};
 
 pub(crate) const RECORD: &str = "hunt.json";
 
@@ -75,9 +75,8 @@ pub struct Part {
     pub of: u64,
 }
 
-/// What a part of a hunt came to.
+/// What a part of a hunt came to. Its file also has the outcome and the notes, which follow from it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct Record {
     pub asked: Asked,
     /// From 1 on.
@@ -244,10 +243,9 @@ impl FromStr for Part {
 impl Asked {
     /// `lock on etcd (read=serializable)`.
     pub fn title(&self) -> String {
-        let set = (!self.set.is_empty()).then(|| format!(" ({})", self.set.join(", ")));
         let own = self.project.clone().filter(|_| self.target.is_empty());
         let target = own.unwrap_or_else(|| self.target.to_string());
-        format!("{} on {target}{}", self.workload, set.unwrap_or_default())
+        format!("{} on {target}{}", self.workload, aside(&self.set))
     }
 
     /// The workload and the target with a seed.

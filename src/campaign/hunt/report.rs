@@ -1,9 +1,10 @@
-//! The reports of a hunt: its findings for the terminal, and `hunt.html`.
+//! The reports of a hunt: its result, its findings for the terminal, and its files.
 //!
 //! A finding is shown by the run of its smallest case, which is judged again for that.
 
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use std::{fs, io};
 
 use askama::Template;
@@ -14,15 +15,18 @@ use super::failure::Failure;
 use super::record::{Asked, Ended, Part, Record, Shown, found};
 use super::table;
 use crate::analysis::violations::ViolationKind;
-use crate::analysis::{RunData, Status, judge_run};
+use crate::analysis::{Outcome, Reason, RunData, Source, Status, judge_run};
 use crate::plan::command;
-use crate::report::html::{STYLE, status_style};
+use crate::report::files::write_campaign;
+use crate::report::frame::{Content, Frame, field, verbatim};
+use crate::report::result::{Case, TestResult};
 use crate::report::{page, terminal};
-use crate::store::{REPORT, RunFolder, finished_runs, write_atomically};
-use crate::support::screen::{Detail, Screen};
+use crate::store::{REPORT, RunFolder, finished_runs};
 use crate::support::text::{self, direction};
 
 pub const PAGE: &str = "hunt.html";
+/// The name of the JUnit case and of the reason that stand for the whole hunt.
+const SEARCH: &str = "search";
 
 /// A finding with what its files add.
 pub struct Finding<'a> {
@@ -37,53 +41,96 @@ pub struct Finding<'a> {
 #[derive(Template)]
 #[template(path = "hunt.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    style: &'a str,
-    status: Status,
-    subject: String,
-    headline: String,
+    result: &'a TestResult,
     record: &'a Record,
     findings: &'a [Finding<'a>],
     directory: &'a Path,
-    command: String,
 }
 
 /// `etcd (read=serializable)`.
 pub fn subject(asked: &Asked) -> String {
-    let settings = (!asked.set.is_empty()).then(|| format!(" ({})", asked.set.join(", ")));
     let target = asked.project.clone().unwrap_or_else(|| asked.target.to_string());
-    format!("{target}{}", settings.unwrap_or_default())
+    target + &text::aside(&asked.set)
 }
 
-/// The status of a stored hunt, and its headline.
-pub fn outcome(record: &Record) -> (Status, String) {
-    let findings = record.findings();
-    match (findings.first(), record.passed_runs(), &record.stopped, &record.ended) {
-        (Some(first), ..) => {
-            let count = text::count(findings.len(), "finding", "findings");
-            (Status::Fail, format!("{count}: {}", first.witness))
-        }
-        (_, Some(runs), ..) => {
-            (Status::Pass, format!("no failures in {}", text::count(runs, "run", "runs")))
-        }
-        (_, _, Some(why), _) => (Status::Unknown, why.clone()),
-        (.., Ended::CutShort) if record.coverage.unknown_runs() == 0 => {
-            (Status::Unknown, "it was interrupted, or is still running".into())
-        }
-        _ => (Status::Unknown, "it did not finish, or most of its runs had no result".into()),
+/// It has a JUnit case for each finding, and one for the search.
+pub(crate) fn result(record: &Record, directory: &Path) -> TestResult {
+    let Record { asked, coverage, origin, stopped, .. } = record;
+    let finding = |(at, shown): (usize, &Shown)| {
+        let name = format!("finding {}", at + 1);
+        let reason = Reason::failure(Source::Check, &name, shown.witness.clone());
+        let result = TestResult {
+            duration: Some(shown.length),
+            command: asked.again(&found(directory, at), shown),
+            cases: vec![Case::new(&name, Some(&reason), "invalid", &shown.to_string())],
+            ..TestResult::default()
+        };
+        (name, result)
+    };
+    let outcome = outcome(record);
+    let search = Case::new(SEARCH, outcome.reasons.first(), "invalid", &outcome.headline);
+    let millis = origin.as_ref().map(|it| it.updated_ms.abs_diff(it.started_ms));
+    TestResult {
+        parts: record.findings().into_iter().enumerate().map(finding).collect(),
+        duration: millis.map(Duration::from_millis),
+        command: command(&asked.words(Part { number: record.part, of: asked.parts }, "results")),
+        name: Some(format!("hunt of {}", subject(asked))),
+        properties: vec![("seed".into(), asked.seed.to_string())],
+        cases: vec![Case { evidence: Vec::from_iter(stopped.clone()), ..search }],
+        outcome,
+        ..of_search(asked, coverage, Status::Unknown)
     }
 }
 
-/// The lines of `body`, and then `FAIL  etcd: headline`.
-pub fn with_outcome(
-    body: Vec<String>,
-    status: Status,
-    asked: &Asked,
-    headline: &str,
-    detail: Detail,
-    screen: Screen,
-) -> String {
-    let headline = format!("{}: {headline}", subject(asked));
-    terminal::Printout::new(body, status, headline, detail).render(screen)
+/// Enough for the terminal, where the content has the headline.
+pub(crate) fn of_search(asked: &Asked, coverage: &Coverage, status: Status) -> TestResult {
+    let outcome = Outcome { status, ..Outcome::default() };
+    TestResult {
+        subject: subject(asked),
+        outcome,
+        own_notes: coverage.notes(),
+        ..TestResult::default()
+    }
+}
+
+fn outcome(record: &Record) -> Outcome {
+    let findings = record.findings();
+    let (status, headline) =
+        match (findings.first(), record.passed_runs(), &record.stopped, &record.ended) {
+            (Some(first), ..) => {
+                let count = text::count(findings.len(), "finding", "findings");
+                (Status::Fail, format!("{count}: {}", first.witness))
+            }
+            (_, Some(runs), ..) => {
+                let headline = format!("no failures in {}", text::count(runs, "run", "runs"));
+                (Status::Pass, record.coverage.qualify(&headline))
+            }
+            (_, _, Some(why), _) => (Status::Unknown, why.clone()),
+            (.., Ended::CutShort) if record.coverage.unknown_runs() == 0 => {
+                (Status::Unknown, "it was interrupted, or is still running".into())
+            }
+            _ => (Status::Unknown, "it did not finish, or most of its runs had no result".into()),
+        };
+    let fix = match record.coverage.unknown_runs() {
+        0 => "hunt again, and let it finish",
+        _ => {
+            "open the report of an unknown run, in the directory of the hunt page, and follow its fix"
+        }
+    };
+    // The reason for a stop has its own advice.
+    let next_step = (status == Status::Unknown && record.stopped.is_none()).then(|| fix.into());
+    let source = if status == Status::Fail { Source::Check } else { Source::Incomplete };
+    let reason =
+        Reason { source, name: SEARCH.into(), status, message: headline.clone(), next_step };
+    let reasons = Vec::from_iter((status != Status::Pass).then_some(reason));
+    Outcome { status, headline, reasons, ..Outcome::default() }
+}
+
+/// The text of `hunt.json`.
+pub fn json(record: &Record, directory: &Path) -> serde_json::Result<String> {
+    let (result, mut file) = (result(record, directory), serde_json::to_value(record)?);
+    file["outcome"] = serde_json::to_value(&result.outcome)?;
+    serde_json::to_string_pretty(&result.json(file))
 }
 
 /// The findings of the hunt in this directory.
@@ -93,42 +140,36 @@ pub fn findings<'a>(record: &'a Record, directory: &Path) -> Vec<Finding<'a>> {
 }
 
 /// The findings for the terminal. Several of `--keep-going` are one table. `footer` precedes the outcome.
-pub fn summary(
+pub(crate) fn summary(
     asked: &Asked,
     findings: &[Finding<'_>],
     coverage: &Coverage,
     footer: Vec<String>,
-    detail: Detail,
-    screen: Screen,
+    frame: Frame<'_>,
 ) -> String {
-    let (label, outlook) = outlook(asked, findings, coverage);
-    let mut footer =
-        [terminal::paragraph(&text::left(label, 11), &outlook, 20, screen), footer].concat();
-    if !has_table(asked, findings) {
-        // The worst comes last, with the footer.
-        let mut summaries = Vec::from_iter(
-            findings
-                .iter()
-                .map(|it| it.terminal(asked, std::mem::take(&mut footer), detail, screen)),
-        );
-        summaries.reverse();
-        return summaries.join("\n");
+    let ((label, outlook), screen) = (outlook(asked, findings, coverage), frame.screen);
+    let footer = [field(label, &outlook, 20, screen), footer].concat();
+    if let Some((worst, others)) = findings.split_first().filter(|_| !has_table(asked, findings)) {
+        // The worst comes last, with the notes and the footer.
+        let bare = Frame {
+            result: &TestResult { own_notes: Vec::new(), ..frame.result.clone() },
+            ..frame
+        };
+        let others = others.iter().rev().map(|it| it.terminal(Vec::new(), bare));
+        return Vec::from_iter(others.chain([worst.terminal(footer, frame)])).join("\n");
     }
-    let mut lines = vec![format!("The replays of #1 to #{}:", findings.len())];
-    // Each on one line, for scripts.
-    lines.extend(findings.iter().map(|it| format!("reproduce  {}", text::plain(&it.command))));
-    lines.push(String::new());
-    lines.extend(table::lines(&table::HEADINGS, screen.columns));
-    for row in table::rows(&shown(findings)) {
-        lines.extend(table::lines(&row, screen.columns));
-    }
-    lines.push(String::new());
-    let caveats = table::replay_caveats(&shown(findings));
-    if !caveats.is_empty() {
-        lines.extend(terminal::paragraph("replays    ", &caveats, 8, screen));
-    }
-    let count = text::count(findings.len(), "finding", "findings");
-    with_outcome([lines, footer].concat(), Status::Fail, asked, &count, detail, screen)
+    let mut replays = vec![format!("The replays of #1 to #{}:", findings.len())];
+    replays.extend(findings.iter().map(|it| verbatim("reproduce", &it.command)));
+    let mut rows = table::lines(&table::HEADINGS, screen.columns);
+    rows.extend(
+        table::rows(&shown(findings)).iter().flat_map(|it| table::lines(it, screen.columns)),
+    );
+    let caveats = Some(table::replay_caveats(&shown(findings))).filter(|it| !it.is_empty());
+    let end = caveats.iter().flat_map(|it| field("replays", it, 8, screen)).chain(footer).collect();
+    let headline = Some(text::count(findings.len(), "finding", "findings"));
+    frame
+        .print(Content { above: vec![replays, rows], end, headline, ..Content::default() })
+        .to_string()
 }
 
 fn shown<'a>(findings: &[Finding<'a>]) -> Vec<&'a Shown> {
@@ -159,33 +200,21 @@ fn outlook(asked: &Asked, findings: &[Finding<'_>], coverage: &Coverage) -> (&'s
     (label, text)
 }
 
-/// Writes the page into the hunt's directory.
-pub fn write_page(
+/// Writes the page and the JUnit file into the hunt's directory. Returns the path of the page.
+pub(crate) fn write(
     record: &Record,
+    result: &TestResult,
     findings: &[Finding<'_>],
     directory: &Path,
 ) -> io::Result<PathBuf> {
-    let (status, mut headline) = outcome(record);
-    if status == Status::Pass {
-        headline = record.coverage.qualify(&headline);
-    }
+    let mut titled = result.clone();
+    titled.subject = format!("Hunt of {}", result.subject);
     if !findings.is_empty() {
-        headline = text::count(findings.len(), "finding", "findings");
+        titled.outcome.headline = text::count(findings.len(), "finding", "findings");
     }
-    let part = Part { number: record.part, of: record.asked.parts };
-    let page = Page {
-        style: STYLE,
-        status,
-        subject: subject(&record.asked),
-        headline,
-        record,
-        findings,
-        directory: &directory.canonicalize()?,
-        command: command(&record.asked.words(part, "results")),
-    };
+    let page = Page { result: &titled, record, findings, directory: &directory.canonicalize()? };
     let page = direction::visible(&page.render().map_err(io::Error::other)?);
-    write_atomically(directory, PAGE, page.as_bytes())?;
-    Ok(directory.join(PAGE))
+    write_campaign(directory, result, &[(PAGE, page)]).map(|()| directory.join(PAGE))
 }
 
 impl<'a> Finding<'a> {
@@ -223,24 +252,21 @@ impl<'a> Finding<'a> {
     }
 
     /// The summary of the run, with the size of the case and the command that reproduces it.
-    fn terminal(
-        &self,
-        asked: &Asked,
-        footer: Vec<String>,
-        detail: Detail,
-        screen: Screen,
-    ) -> String {
-        let mut end = terminal::paragraph("smallest   ", &self.case(), 4, screen);
-        end.extend(self.duplicates().map(|it| format!("           {it}")));
-        let report = self.run.as_ref().map(|(data, _)| text::plain(&data.scope.folder));
-        end.extend(report.map(|directory| format!("report     {directory}/report.html")));
-        // On one line, for scripts.
-        end.push(format!("reproduce  {}", text::plain(&self.command)));
+    fn terminal(&self, footer: Vec<String>, hunt: Frame<'_>) -> String {
+        let mut end = field("smallest", &self.case(), 4, hunt.screen);
+        end.extend(self.duplicates().map(|it| verbatim("", &it)));
+        let folder = self.run.as_ref().map(|(data, _)| &data.scope.folder);
+        end.extend(folder.map(|it| verbatim("report", &format!("{it}/{REPORT}"))));
+        end.push(verbatim("reproduce", &self.command));
         end.extend(footer);
-        match self.run.as_ref().filter(|_| self.is_main()) {
-            Some((data, _)) => terminal::Printout::of_run(data, end, detail, screen).render(screen),
-            None => with_outcome(end, Status::Fail, asked, &self.shown.witness, detail, screen),
-        }
+        let Some((data, _)) = self.run.as_ref().filter(|_| self.is_main()) else {
+            let headline = Some(self.shown.witness.clone());
+            return hunt.print(Content { end, headline, ..Content::default() }).to_string();
+        };
+        let (mut result, mut others) = (TestResult::of_run(data), hunt.result.notes());
+        others.retain(|it| !result.own_notes.iter().any(|own| own.is_like(it)));
+        result.own_notes.extend(others);
+        terminal::printout(data, Frame { result: &result, ..hunt }, end).to_string()
     }
 
     fn workload(&self) -> String {
@@ -306,9 +332,5 @@ impl Page<'_> {
     /// That of a search which ended at its first finding says nothing about the target.
     fn shows_coverage(&self) -> bool {
         self.findings.is_empty() || self.record.asked.keep_going
-    }
-
-    fn status_style(&self) -> &'static str {
-        status_style(self.status)
     }
 }

@@ -25,7 +25,7 @@ use crate::plan::name_drawn_nodes;
 use crate::spec::RunRequest;
 use crate::store::{CrashPoint, RunFolder};
 use crate::support::exit::Exit;
-use crate::support::screen::say;
+use crate::support::screen::{say, warn};
 use crate::support::text;
 
 /// A drawn schedule can be fitted to a command that takes at least this long.
@@ -46,6 +46,8 @@ pub struct Search<'a> {
     pub measured: Measurements,
     pub coverage: Coverage,
     pub restarts_after_crash: bool,
+    /// Print the record in place of the summary.
+    pub json: bool,
 }
 
 /// How the runs have ended so far.
@@ -110,7 +112,7 @@ impl Search<'_> {
         let record = self.record(ended, stop.as_ref());
         findings.store(record)?;
         if !findings.is_empty() {
-            return conclude(self.directory.path(), None);
+            return conclude(self.directory.path(), None, self.json);
         }
         let runs = text::count(tally.runs, "run", "runs");
         let (first, last) = (self.seed(0), self.seed(tally.started.saturating_sub(1)));
@@ -122,7 +124,8 @@ impl Search<'_> {
         let heading = match (stop, tally.runs - tally.clean) {
             (Some(Stop::Error(error)), _) => {
                 say(format!("splitbrain: {error}"));
-                return Ok(Exit::HarnessFault);
+                return conclude(self.directory.path(), None, self.json)
+                    .map(|_| Exit::HarnessFault);
             }
             (Some(Stop::Interrupted), _) => format!("interrupted after {runs} without a failure"),
             (Some(stop), _) => text::plain(&stop.to_string()),
@@ -135,7 +138,7 @@ impl Search<'_> {
                 format!("no failures in {runs}, {seeds}{}", unknown.unwrap_or_default())
             }
         };
-        conclude(self.directory.path(), Some(&heading))
+        conclude(self.directory.path(), Some(&heading), self.json)
     }
 
     /// Checks that the command passes without faults, and fits the drawn schedules to it.
@@ -210,7 +213,7 @@ impl Search<'_> {
     fn ended(
         &mut self,
         Attempt { seed, stress, searches_rate }: Attempt,
-        Finished { outcome, was_stopped, took }: Finished,
+        Finished { outcome, result, was_stopped, took }: Finished,
         tally: &mut Tally,
         findings: &mut Findings<'_>,
     ) -> io::Result<Option<Stop>> {
@@ -224,6 +227,7 @@ impl Search<'_> {
         };
         tally.runs += 1;
         tally.errors = 0;
+        self.coverage.add_notes(seed, result.notes());
         tally.severe.merge(&summary.severe_log_lines);
         let folder = RunFolder::open(Path::new(&summary.scope.folder))?;
         let points = folder.crash_points()?;
@@ -304,8 +308,8 @@ impl Search<'_> {
         let missed = verified_faults(run, Time::MAX).len() - faults.len();
         if missed > 0 && !has_failed {
             let missed = text::count(missed, "fault", "faults");
-            say(format!(
-                "splitbrain: warning: the command exited early and missed {missed}. Repeat it \
+            warn(format!(
+                "the command exited early and missed {missed}. Repeat it \
                  until the file $SPLITBRAIN_DONE exists"
             ));
         }

@@ -10,7 +10,6 @@
 mod capacity;
 mod usage;
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader, Read};
 use std::process::Child;
@@ -20,8 +19,9 @@ use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget};
 
-use super::child_runs::{ChildRun, Digest, Outcome, RunError};
+use super::child_runs::{ChildResult, ChildRun, Outcome, RunError};
 use super::interrupt::Interrupt;
+use crate::report::result::TestResult;
 use crate::spec::TargetSpec;
 use crate::support::cpu::{Cpus, Reading};
 use crate::support::memory;
@@ -78,6 +78,8 @@ pub enum Event {
 
 pub struct Finished {
     pub outcome: Outcome,
+    /// Empty if the outcome is an error.
+    pub(crate) result: TestResult,
     /// Whether an interrupt or [`Pool::cancel`] came before the run was complete.
     pub was_stopped: bool,
     pub took: Duration,
@@ -86,8 +88,7 @@ pub struct Finished {
 /// From the thread that reads a child's output.
 enum Message {
     Update(Update),
-    Digest(Digest),
-    Closed(Box<Outcome>),
+    Closed(Box<ChildResult>),
 }
 
 /// With the number of its run.
@@ -115,7 +116,6 @@ pub struct Pool<'a> {
     sampled: (Instant, Option<Reading>),
     free_memory: u64,
     flags: Vec<OsString>,
-    digests: BTreeMap<usize, Digest>,
 }
 
 impl<'a> Pool<'a> {
@@ -135,7 +135,6 @@ impl<'a> Pool<'a> {
             scanner: Scanner::default(),
             free_memory: 0,
             flags: Vec::new(),
-            digests: BTreeMap::new(),
         }
     }
 
@@ -154,11 +153,6 @@ impl<'a> Pool<'a> {
     /// For more bars, and to print above them.
     pub fn bars(&self) -> &MultiProgress {
         &self.bars
-    }
-
-    /// Of a run that has ended. Empty if it sent none.
-    pub fn take_digest(&mut self, number: usize) -> Digest {
-        self.digests.remove(&number).unwrap_or_default()
     }
 
     /// About how many clusters run in parallel.
@@ -194,7 +188,7 @@ impl<'a> Pool<'a> {
                 Some(child)
             }
             Err(error) => {
-                send(Message::Closed(Box::new(Err(RunError::new(error)))));
+                send(Message::Closed(Box::new(RunError::new(error).into())));
                 None
             }
         };
@@ -272,19 +266,17 @@ impl<'a> Pool<'a> {
                 let is_new = std::mem::replace(&mut meter.stage, stage) != stage;
                 update.suspicion.filter(|_| is_new).map(|text| Event::Suspects(number, text))
             }
-            Message::Digest(digest) => {
-                self.digests.insert(number, digest);
-                None
-            }
-            Message::Closed(outcome) => {
+            Message::Closed(sent) => {
                 let Running { child, started, is_cancelled, .. } = self.running.remove(position);
-                let outcome = match child.map(|child| self.interrupt.wait(child)) {
-                    Some(Err(error)) => Err(RunError::new(error)),
-                    _ => *outcome,
-                };
+                let ChildResult { outcome, result, body } =
+                    match child.map(|child| self.interrupt.wait(child)) {
+                        Some(Err(error)) => RunError::new(error).into(),
+                        _ => *sent,
+                    };
                 let is_whole = outcome.as_ref().is_ok_and(|summary| summary.incomplete.is_none());
                 let was_stopped = !is_whole && (is_cancelled || self.interrupt.came());
-                let finished = Finished { outcome, was_stopped, took: started.elapsed() };
+                let (result, took) = (TestResult { body, ..result }, started.elapsed());
+                let finished = Finished { outcome, result, was_stopped, took };
                 Some(Event::Ended(number, Box::new(finished)))
             }
         }
@@ -305,16 +297,15 @@ fn follow(mut stdout: impl Read + Send, stderr: impl Read, send: &dyn Fn(Message
         // After an error the summary is incomplete, and fails to parse.
         scope.spawn(|| drop(stdout.read_to_end(&mut printed)));
         for line in BufReader::new(stderr).split(b'\n').map_while(Result::ok) {
-            let digest = serde_json::from_slice::<Digest>(&line).map(Message::Digest);
-            match digest.or_else(|_| serde_json::from_slice::<Update>(&line).map(Message::Update)) {
-                Ok(message) => send(message),
+            match serde_json::from_slice(&line) {
+                Ok(update) => send(Message::Update(update)),
                 Err(_) => errors += &format!("{}\n", String::from_utf8_lossy(&line)),
             }
         }
     });
     // Only a child that panicked or was killed has no outcome.
-    let outcome = serde_json::from_slice(&printed).unwrap_or_else(|_| {
-        Err(RunError::new(format!("the run exited without a result\n{errors}")))
+    let result = serde_json::from_slice(&printed).unwrap_or_else(|_| {
+        RunError::new(format!("the run exited without a result\n{errors}")).into()
     });
-    send(Message::Closed(Box::new(outcome)));
+    send(Message::Closed(Box::new(result)));
 }

@@ -8,7 +8,7 @@ use crate::campaign::recorded::{LATEST, has_generated_name, split_workload, stor
 use crate::plan::{Kind, Registry, has_phases, kind_of_file};
 use crate::spec::built_in;
 use crate::store::PLAN;
-use crate::support::screen::say;
+use crate::support::screen::{say, warn};
 use crate::support::text;
 
 /// Directories with other programs' files, or with generated workloads.
@@ -101,8 +101,8 @@ impl Files {
         }
         files.misnamed.retain(|it| !seen.contains(&identity(it.as_ref())));
         for file in &files.misnamed {
-            say(format!(
-                "splitbrain: warning: {} has `phases`, but is not run. A workload's name must end in .yaml or \
+            warn(format!(
+                "{} has `phases`, but is not run. A workload's name must end in .yaml or \
                  .yml, and must not start with a dot",
                 text::plain(file)
             ));

@@ -2,10 +2,12 @@
 //!
 //! - `files`: finds the workloads
 //! - `known_failure`: the outcome of a run that must fail
+//! - `result`: combines the results of the runs
 //! - `summary`: the result in the terminal
-//! - `reports`: the JUnit file and the index page
+//! - `reports`: its files
 
 pub mod files;
 pub mod known_failure;
 pub mod reports;
+pub mod result;
 pub mod summary;

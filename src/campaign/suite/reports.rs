@@ -1,95 +1,94 @@
-//! `results/suite`: the JUnit file and the index page of the latest suite.
+//! `results/suite`: the JSON file, the JUnit file and the page of the latest suite.
 
+use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use serde::{Deserialize, Serialize};
 
-use crate::analysis::Status;
-use crate::campaign::batch::{Batch, BatchRun, Brief, Job};
-use crate::campaign::index::{INDEX, Index, Row, stored_junit};
-use crate::report::junit::document;
+use crate::analysis::from_here;
+use crate::campaign::batch::Batch;
+use crate::campaign::index::{INDEX, Index, Row};
+use crate::campaign::recorded::{self, Kind};
+use crate::report::files::write_campaign;
+use crate::report::result::TestResult;
 use crate::store::{JUNIT, write_atomically};
 
-const DIRECTORY: &str = "suite";
+pub const DIRECTORY: &str = "suite";
+pub const SUITE: &str = "suite.json";
 
-pub struct Reports<'a> {
-    results: &'a Path,
+/// `report` needs only the tree.
+#[derive(Serialize, Deserialize)]
+struct SuiteFile<B, T> {
+    #[serde(flatten)]
+    batch: B,
+    tree: T,
 }
 
-impl<'a> Reports<'a> {
-    /// Removes those of an earlier suite, so that one that is rejected or killed leaves no stale pass.
-    pub fn remove(results: &Path) -> io::Result<()> {
-        let stale = [JUNIT, INDEX].map(|name| results.join(DIRECTORY).join(name));
-        stale.iter().filter(|file| file.exists()).try_for_each(fs::remove_file)
-    }
-
-    pub fn create(results: &'a Path) -> io::Result<Reports<'a>> {
-        fs::create_dir_all(results.join(DIRECTORY)).map(|()| Reports { results })
-    }
-
-    /// Returns the path of the index page.
-    pub fn write(&self, jobs: &[Job], batch: &Batch) -> io::Result<PathBuf> {
-        let directory = self.results.join(DIRECTORY);
-        let junit = document(jobs.iter().flat_map(|job| suites(job, batch.result(job))));
-        write_atomically(&directory, JUNIT, junit.map_err(io::Error::other)?.as_bytes())?;
-        let mut rows = Vec::from_iter(jobs.iter().map(|job| Row::of_job(job, batch.result(job))));
-        rows.sort_by_key(|row| std::cmp::Reverse(row.status.unwrap_or(Status::Unknown)));
-        let (results, lead) =
-            (&self.results.canonicalize()?, &format!("{}.", batch.outcome.headline));
-        Index { title: "Suite", lead, results, to_results: "../", rows: &rows }
-            .write(&directory)?;
-        Ok(directory.join(INDEX))
-    }
+/// Removes the files of an earlier suite, so that one that is rejected or killed leaves no stale pass.
+pub fn remove(directory: &Path) -> io::Result<()> {
+    let stale = [SUITE, JUNIT, INDEX].map(|name| directory.join(name));
+    stale.iter().filter(|file| file.exists()).try_for_each(fs::remove_file)
 }
 
-/// The run's own suites, under names that are unique in the file.
-fn suites(job: &Job, run: Option<&BatchRun>) -> Vec<TestSuite> {
-    let stored = run.and_then(|it| stored_junit(it.directory.as_ref()?));
-    let mut suites = stored.unwrap_or_else(|| vec![without_file(job, run)]);
-    if let Some(run) = run.filter(|it| it.known_failure.is_some()) {
-        mark_known_failure(&mut suites, &run.outcome);
-    }
-    for suite in &mut suites {
-        suite.name = format!("{}: {}", job.run.name, suite.name.as_str()).into();
-        for case in &mut suite.test_cases {
-            case.set_classname(suite.name.clone());
+/// What `--json` prints.
+pub(crate) fn json(batch: &Batch, tree: &TestResult) -> serde_json::Result<String> {
+    Ok(serde_json::to_string_pretty(&tree.json(SuiteFile { batch, tree }))? + "\n")
+}
+
+/// Writes all files. Returns the path of the page.
+pub(crate) fn store(directory: &Path, json: &str, suite: &TestResult) -> io::Result<PathBuf> {
+    write_atomically(directory, SUITE, json.as_bytes())?;
+    render(directory, suite)
+}
+
+/// Writes the JUnit file and the page. Returns the path of the latter.
+pub(crate) fn render(directory: &Path, suite: &TestResult) -> io::Result<PathBuf> {
+    let results = &results(directory)?;
+    let row = |run: &TestResult| {
+        let started = recorded::split_name(&run.directory).map(|(started, _)| started);
+        Row::new(Kind::Run, started, TestResult { directory: located(run, results), ..run.clone() })
+    };
+    let mut rows = Vec::from_iter(runs(suite).map(row));
+    rows.sort_by_key(|row| Reverse(row.status.unwrap_or_default()));
+    let page = Index { suite: Some(suite), results, to_results: "../", rows: &rows }.html()?;
+    write_campaign(directory, suite, &[(INDEX, page)]).map(|()| directory.join(INDEX))
+}
+
+pub(crate) fn read(directory: &Path) -> io::Result<TestResult> {
+    let SuiteFile::<(), TestResult> { mut tree, .. } =
+        serde_json::from_slice(&fs::read(directory.join(SUITE))?)?;
+    let results = results(directory)?;
+    for (_, run) in tree.parts.iter_mut().flat_map(|(_, file)| &mut file.parts) {
+        let directory = located(run, &results);
+        if directory.starts_with(&results) {
+            run.directory = from_here(&directory).into();
         }
     }
-    suites
+    Ok(tree)
 }
 
-/// The failed cases are skipped, as pytest reports an `xfail`, unless the run fails the suite. A further case says
-/// whether it failed as it must.
-fn mark_known_failure(suites: &mut [TestSuite], outcome: &Brief) {
-    let Some(suite) = suites.first_mut() else { return };
-    for case in suite.test_cases.iter_mut().filter(|_| outcome.status != Status::Fail) {
-        if let TestCaseStatus::NonSuccess { kind: NonSuccessKind::Failure, description, .. } =
-            &case.status
-        {
-            let (message, ty) = (Some("known failure".into()), None);
-            case.status = TestCaseStatus::Skipped { message, ty, description: description.clone() };
-            suite.failures -= 1;
-            suite.disabled += 1;
-        }
-    }
-    let mut status = case_status(Some(outcome.status));
-    status.set_message(outcome.headline.as_str()).set_description(outcome.headline.as_str());
-    suite.add_test_case(TestCase::new("known-failure", status));
+/// The directory and the result of the latest suite, if this run belongs to it.
+pub(crate) fn containing(run: &Path) -> Option<(PathBuf, TestResult)> {
+    let run = run.canonicalize().ok()?;
+    let directory = run.ancestors().nth(2)?.join(DIRECTORY);
+    let suite = read(&directory).ok()?;
+    let is_part = runs(&suite).any(|it| it.directory == from_here(&run));
+    is_part.then(|| (from_here(&directory).into(), suite))
 }
 
-fn case_status(status: Option<Status>) -> TestCaseStatus {
-    match status {
-        Some(Status::Pass) => TestCaseStatus::success(),
-        Some(Status::Fail) => TestCaseStatus::non_success(NonSuccessKind::Failure),
-        _ => TestCaseStatus::non_success(NonSuccessKind::Error),
-    }
+fn runs(suite: &TestResult) -> impl Iterator<Item = &TestResult> {
+    suite.parts.iter().flat_map(|(_, file)| &file.parts).map(|(_, run)| run)
 }
 
-fn without_file(job: &Job, run: Option<&BatchRun>) -> TestSuite {
-    let mut status = case_status(run.map(|it| it.outcome.status));
-    status.set_message(run.map_or("not completed", |it| it.outcome.headline.as_str()));
-    let mut suite = TestSuite::new(job.run.plan.target.name.as_str());
-    suite.add_test_case(TestCase::new("verdict", status));
-    suite
+fn results(directory: &Path) -> io::Result<PathBuf> {
+    directory.join("..").canonicalize()
+}
+
+/// `WORKLOAD-TARGET/TIME` below `results`, which may have been moved. Empty if the run did not start.
+fn located(run: &TestResult, results: &Path) -> PathBuf {
+    let above = run.directory.ancestors().nth(2);
+    above
+        .and_then(|it| Some(results.join(run.directory.strip_prefix(it).ok()?)))
+        .unwrap_or_default()
 }

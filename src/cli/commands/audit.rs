@@ -111,8 +111,8 @@ fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> 
 pub(super) fn conclude(card: &Scorecard, directory: &Path, json: bool) -> Exit {
     let written = report::write(card, directory);
     if json {
-        match serde_json::to_string_pretty(card) {
-            Ok(text) => println!("{text}"),
+        match report::json(card) {
+            Ok(text) => print!("{text}"),
             Err(error) => return harness_error(error),
         }
     } else {

@@ -138,6 +138,10 @@ fn run_directory(given: &Path, results: &Path) -> Result<PathBuf> {
         Kind::of(&directory) != Some(Kind::Audit),
         "{shown} is an audit. Pass the directory of a failed run in it"
     );
+    ensure!(
+        Kind::of(&directory) != Some(Kind::Suite),
+        "{shown} is a suite. Pass the directory of one of its failed runs"
+    );
     if let Some(run) = RunFolder::open(&directory).ok().filter(|it| it.last_round() > 0) {
         let rounds = Rounds(run.lines(ROUND_RESULTS)?);
         let failed = rounds.decisive().filter(|it| it.outcome.status == Status::Fail);

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::analysis::{BASE_MEMORY, MEMORY_PER_HISTORY_BYTE};
-use crate::spec::RunSpec;
+use crate::spec::{Note, RunSpec};
 use crate::store::free_space;
 use crate::support::memory::{Headroom, headroom};
 use crate::support::{bytes, duration, text};
@@ -27,15 +27,14 @@ struct Needs {
     instead: String,
 }
 
-/// Lines that start with `note:` or `warning:`. `results` need not exist yet.
-pub(super) fn estimate(plan: &RunSpec, results: &Path, data_dir: Option<&Path>) -> Vec<String> {
+/// `results` need not exist yet.
+pub(super) fn estimate(plan: &RunSpec, results: &Path, data_dir: Option<&Path>) -> Vec<Note> {
     let needs = Needs::of(plan);
     let mut lines = needs.lines(free_space(results), headroom());
     if needs.operations >= NOTABLE_OPERATIONS && data_dir.is_none() && !plan.target.is_attached() {
-        lines.push(
-            "note: the nodes' data also grows in memory. To keep it on disk, use `--data-dir`"
-                .into(),
-        );
+        lines.push(Note::info(
+            "the nodes' data also grows in memory. To keep it on disk, use `--data-dir`",
+        ));
     }
     lines
 }
@@ -82,28 +81,28 @@ impl Needs {
         needs
     }
 
-    fn lines(&self, free_disk: u64, memory: Headroom) -> Vec<String> {
-        let mut lines = vec![format!(
-            "note: {} operations{} need about {} of disk space, and {} of memory for the analysis",
+    fn lines(&self, free_disk: u64, memory: Headroom) -> Vec<Note> {
+        let mut lines = vec![Note::info(format!(
+            "{} operations{} need about {} of disk space, and {} of memory for the analysis",
             text::thousands(self.operations),
             if self.has_closed_loop { " (a guess for a closed loop)" } else { "" },
             bytes::rounded(self.disk),
             bytes::rounded(self.memory),
-        )];
+        ))];
         if self.memory > memory.bytes {
-            lines.push(format!(
-                "warning: the {} {} may not suffice, and the run then cannot pass. {}",
+            lines.push(Note::warning(format!(
+                "the {} {} may not suffice, and the run then cannot pass. {}",
                 bytes::rounded(memory.bytes),
                 memory.source,
                 self.instead,
-            ));
+            )));
         }
         if self.disk > free_disk {
-            lines.push(format!(
-                "warning: only {} are free for the results, and the run ends when the disk is full. Choose \
+            lines.push(Note::warning(format!(
+                "only {} are free for the results, and the run ends when the disk is full. Choose \
                  another directory with `--results`, or lower `--rate`",
                 bytes::rounded(free_disk)
-            ));
+            )));
         }
         if lines.len() > 1 || self.operations >= NOTABLE_OPERATIONS { lines } else { Vec::new() }
     }
@@ -120,7 +119,8 @@ mod tests {
         let mut plan = synthetic::consistent().plan;
         plan.workload.phases = vec![PhaseSpec::healthy(Duration::from_secs(60 * minutes))];
         plan.workload.rate = Some(5_000.0 / plan.total_rate(1.0));
-        Needs::of(&plan).lines(disk << 30, Headroom { bytes: memory << 30, source: "of memory" })
+        let memory = Headroom { bytes: memory << 30, source: "of memory" };
+        Needs::of(&plan).lines(disk << 30, memory).into_iter().map(|it| it.message).collect()
     }
 
     #[test]

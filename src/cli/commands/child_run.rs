@@ -1,6 +1,6 @@
 //! The hidden `splitbrain child-run`: one run of a campaign.
 //!
-//! It reads `plan.yaml` from standard input, and writes its [`Outcome`] to standard output and its progress
+//! It reads `plan.yaml` from standard input, and writes its [`ChildResult`] to standard output and its progress
 //! to standard error, both as JSON. The parent has planned the run and asked for consent.
 
 use std::ffi::OsString;
@@ -11,11 +11,14 @@ use clap::Args;
 
 use super::run::{self, RunSettings};
 use super::{consent, harness_error, replay, runtime, unwritable};
-use crate::campaign::child_runs::{Digest, Outcome, RunError};
+use crate::campaign::child_runs::{ChildResult, RunError};
 use crate::campaign::hunt::Failure;
 use crate::cli::CommandOptions;
 use crate::plan::plan_file;
-use crate::report::conclude::NoVerdict;
+use crate::report::conclude::conclude_without_verdict;
+use crate::report::frame::Frame;
+use crate::report::result::TestResult;
+use crate::spec::NoteKind;
 use crate::spec::command::UserCommand;
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
@@ -30,9 +33,9 @@ pub(crate) struct ChildRunArgs {
     /// Let the command inject faults
     #[arg(long)]
     accept_faults: bool,
-    /// Send a digest for a terminal of this width
+    /// Send the summary for a terminal of this width
     #[arg(long)]
-    digest: Option<usize>,
+    columns: Option<usize>,
     #[arg(long)]
     colours: bool,
     #[arg(long)]
@@ -45,7 +48,7 @@ pub(crate) struct ChildRunArgs {
 pub(super) fn flags(data_dir: Option<&Path>) -> Vec<OsString> {
     let screen = Screen::stdout();
     let mut flags = vec![OsString::from("--accept-faults")];
-    flags.push(OsString::from(format!("--digest={}", screen.columns)));
+    flags.push(OsString::from(format!("--columns={}", screen.columns)));
     flags.extend(screen.colours.then(|| OsString::from("--colours")));
     flags.extend((Detail::current() == Detail::Full).then(|| OsString::from("--verbose")));
     if let Some(directory) = data_dir {
@@ -55,16 +58,16 @@ pub(super) fn flags(data_dir: Option<&Path>) -> Vec<OsString> {
 }
 
 pub(crate) fn execute(arguments: &ChildRunArgs) -> Exit {
-    match serde_json::to_string(&outcome(arguments)) {
+    match serde_json::to_string(&play(arguments).unwrap_or_else(Into::into)) {
         Ok(text) => println!("{text}"),
         Err(error) => return harness_error(error),
     }
     Exit::Valid
 }
 
-fn outcome(
-    ChildRunArgs { results, data_dir, accept_faults, digest, colours, allow, command }: &ChildRunArgs,
-) -> Outcome {
+fn play(
+    ChildRunArgs { results, data_dir, accept_faults, columns, colours, allow, command }: &ChildRunArgs,
+) -> Result<ChildResult, RunError> {
     let text = io::read_to_string(io::stdin()).map_err(RunError::new)?;
     let mut plan = plan_file::parse("standard input", &text).map_err(RunError::new)?;
     // A stored command is never executed.
@@ -84,25 +87,27 @@ fn outcome(
         .map_err(|error| RunError::new(unwritable(results, &error)))?;
     let settings = RunSettings { progress_json: true, ..RunSettings::new(results, false, 0) };
     let names_symptoms = plan.for_hunt && !plan.fail_fast;
-    let concluded = run::record(plan, resources, &folder, &settings, console);
-    if let (Ok(conclusion), Some(columns)) = (&concluded, *digest) {
-        if let (Exit::HarnessFault, Some(error)) = (conclusion.exit(), &conclusion.unwritten) {
-            let directory = Some(folder.path().display().to_string());
-            return Err(RunError { reason: format!("{error:#}"), directory });
+    let error = |reason| RunError { reason, directory: Some(folder.path().display().to_string()) };
+    let conclusion = run::record(plan, resources, &folder, &settings, console)
+        // The parent gets the reason even if it cannot be written.
+        .map_err(|(_, why)| error(conclude_without_verdict(&folder, &why).0.reason))?;
+    let (mut result, mut body) = (conclusion.result.clone(), Vec::new());
+    if let Some(columns) = *columns {
+        if let (Exit::HarnessFault, Some(why)) = (conclusion.exit(), &conclusion.unwritten) {
+            return Err(error(format!("{why:#}")));
         }
-        let body =
-            conclusion.printout(Detail::current(), Screen { colours: *colours, columns }).body;
+        // The suite prints the notes, merged with those of the other seeds.
+        let mut bare = TestResult { own_notes: Vec::new(), description: None, ..result.clone() };
+        bare.parts.iter_mut().for_each(|(_, part)| part.own_notes.clear());
+        let screen = Screen { colours: *colours, columns };
+        body = conclusion.printout(Frame { result: &bare, detail: Detail::current(), screen }).body;
+        // The replay of a finding can also fail through another bug. The outcome does not depend on this.
         let symptoms = names_symptoms.then(|| Failure::symptoms(&folder, &conclusion.workloads));
-        // The outcome does not depend on them.
-        let symptoms = symptoms.and_then(Result::ok).unwrap_or_default();
-        let digest = Digest { body, caveats: conclusion.caveats(), symptoms };
-        let line = serde_json::to_string(&digest).map_err(RunError::new)?;
-        eprintln!("{line}");
+        let symptoms = symptoms.and_then(Result::ok).into_iter().flatten();
+        result.own_notes.extend(
+            symptoms
+                .map(|it| NoteKind::Symptom.about(&format!("{:?} {}", it.kind, it.key), it.name)),
+        );
     }
-    concluded.map(|conclusion| conclusion.summary).map_err(|(_, why)| {
-        let no_verdict = NoVerdict::of(&folder, &why);
-        // The parent gets the reason in any case.
-        let _ = no_verdict.write(&folder);
-        RunError { reason: no_verdict.reason, directory: Some(folder.path().display().to_string()) }
-    })
+    Ok(ChildResult { outcome: Ok(conclusion.file.summary), result, body })
 }

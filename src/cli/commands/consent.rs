@@ -17,7 +17,7 @@ use crate::plan::outlook;
 use crate::plan::{plan_file, stopped_containers};
 use crate::spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, Survey, quoted};
 use crate::support::exit::Exit;
-use crate::support::screen::{say, wrap_beside};
+use crate::support::screen::{say, warn, wrap_beside};
 use crate::support::{duration, engine, text};
 
 /// A label with its text. A row without a text is omitted.
@@ -75,7 +75,7 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     }
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
-    warn(plan)?;
+    review(plan)?;
     if !is_unattended {
         // The runs of a campaign have their own plans, so it takes the flag.
         if plan.needs_failover_answer() && !faults.is_hunt() && faults != Faults::Audited {
@@ -89,7 +89,7 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if plan.target.has_pods() {
         survey(plan, &runtime)?;
         plan.target.overview().iter().for_each(|(label, text)| say(row(label, text)));
-        warn(plan)?;
+        review(plan)?;
     }
     Ok(())
 }
@@ -109,11 +109,11 @@ pub(super) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<()
 }
 
 /// Prints what the survey has found, and rejects partitions that could block nothing.
-fn warn(plan: &RunSpec) -> Result<(), Exit> {
+fn review(plan: &RunSpec) -> Result<(), Exit> {
     let cautions = plan.cautions().map(|it| it.sentence());
     let fatal = plan.missing_voters().map(|reason| format!("the run cannot pass: {reason}"));
     for warning in fatal.into_iter().chain(plan.survey_warnings()).chain(cautions) {
-        say(format!("splitbrain: warning: {warning}"));
+        warn(warning);
     }
     match plan.has_only_open_links() {
         true => Err(refuse("no link between these nodes can be blocked. Nothing was written")),

@@ -16,7 +16,7 @@ use crate::cli::{Selection, TargetArgs, TargetUse};
 use crate::plan::load_proposal;
 use crate::spec::{PodSelection, TargetRef, TargetSource, TargetSpec};
 use crate::support::exit::Exit;
-use crate::support::screen::say;
+use crate::support::screen::{inform, say};
 
 /// For a command that injects faults.
 pub fn require_consent(flags: &TargetArgs, yes: bool) -> Result<(), Exit> {
@@ -49,7 +49,7 @@ pub fn select(flags: &TargetArgs, usage: TargetUse) -> Result<Selection, Exit> {
         }
     };
     say(format!("splitbrain: discovered the nodes: {}", target.arguments()));
-    notes.iter().for_each(|note| say(format!("splitbrain: note: {note}")));
+    notes.iter().for_each(inform);
     selection.target = Some(target);
     Ok(selection)
 }

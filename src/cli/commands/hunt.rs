@@ -27,7 +27,7 @@ use crate::plan::{Planner, load_target_spec, outlook};
 use crate::spec::{RunRequest, RunSpec};
 use crate::support::duration;
 use crate::support::exit::Exit;
-use crate::support::screen::say;
+use crate::support::screen::{inform, say};
 use crate::support::text::plain;
 use host::Host;
 
@@ -41,7 +41,7 @@ pub(crate) fn execute(
     }
     if !arguments.collect.is_empty() {
         if !target.is_empty() {
-            say("splitbrain: note: `--collect` merges all hunts and ignores the target flags");
+            inform("`--collect` merges all hunts and ignores the target flags");
         }
         return collected::print(&arguments.collect);
     }
@@ -151,13 +151,14 @@ fn hunted(
         measured: Measurements::new(&plan.target),
         coverage,
         restarts_after_crash: asked.keep_going && has_kills && !plan.target.is_attached(),
+        json: options.json,
     };
     search.run().map_err(unwritten)
 }
 
 /// `splitbrain report` for the directory of a hunt.
-pub(super) fn reopen(directory: &Path) -> Exit {
-    ending::conclude(directory, None).unwrap_or_else(|error| match error.kind() {
+pub(super) fn reopen(directory: &Path, json: bool) -> Exit {
+    ending::conclude(directory, None, json).unwrap_or_else(|error| match error.kind() {
         io::ErrorKind::InvalidData => refuse(format!("{}: {error}", directory.display())),
         _ => harness_error(format!("{}: {error}", directory.display())),
     })
@@ -199,7 +200,7 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
     let mut changes = input.plan().all_changes();
     // A hunt that draws its schedules chooses the faults and operations itself.
     changes.retain(|it| {
-        it.kind != crate::spec::ChangeKind::Adaptation || matches!(input, HuntInput::Scheduled(_))
+        it.kind != crate::spec::NoteKind::Adaptation || matches!(input, HuntInput::Scheduled(_))
     });
     outlook::say_changes(&changes);
     let is_own_recipe = target.folder.is_some()
@@ -207,19 +208,21 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
         && !target.is_attached()
         && !target.is_maelstrom();
     if is_own_recipe && matches!(&input, HuntInput::Open(space) if !space.declares_stress) {
-        say("splitbrain: note: the target has no stress setting, so short runs may never take a \
-             snapshot. Add one such as `hunt: { stress: { snapshot-count: [100] } }`");
+        inform(
+            "the target has no stress setting, so short runs may never take a \
+             snapshot. Add one such as `hunt: { stress: { snapshot-count: [100] } }`",
+        );
     }
     if target.driver.is_some() && input.plan().workload.clients == 0 && asked.workload == DEFAULT {
-        say(
-            "splitbrain: note: only the command tests the target. To add clients and their checks, \
+        inform(
+            "only the command tests the target. To add clients and their checks, \
              name a data type: `hunt register`",
         );
     }
     if target.is_maelstrom() && asked.workload == DEFAULT {
         let workload = target.settings.get("workload").map_or("", String::as_str);
-        say(format!(
-            "splitbrain: note: the program must implement `{workload}`. For another workload, name \
+        inform(format!(
+            "the program must implement `{workload}`. For another workload, name \
              it: `hunt broadcast`"
         ));
     }

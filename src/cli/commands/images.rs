@@ -7,7 +7,7 @@ use crate::image::{self, ImageError, Tree, User, signal_number};
 use crate::sandbox::container::{bind_source, is_mounted};
 use crate::sandbox::ids::IdRange;
 use crate::spec::{ContainerSpec, ImageRef, Mount, MountSource, ServerSpec, Site, TargetSpec};
-use crate::support::screen::say;
+use crate::support::screen::{inform, say};
 
 /// Why an image has no digest.
 enum Problem {
@@ -45,8 +45,8 @@ fn digest(image: &ImageRef) -> Result<String, Problem> {
     });
     let Some(recorded) = &image.digest else { return current };
     match (current, image::is_cached(recorded)) {
-        (Ok(current), true) if current != *recorded => say(format!(
-            "splitbrain: note: the image {source} has changed since the recorded run. This run uses \
+        (Ok(current), true) if current != *recorded => inform(format!(
+            "the image {source} has changed since the recorded run. This run uses \
              the recorded image from the cache. Start a new run to test the current one"
         )),
         (Ok(current), false) if current != *recorded => {

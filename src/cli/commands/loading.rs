@@ -30,7 +30,7 @@ use crate::spec::{
 };
 use crate::support::engine;
 use crate::support::exit::Exit;
-use crate::support::screen::{Screen, concealed, say};
+use crate::support::screen::{Screen, concealed, inform};
 use crate::workload::REGISTRY;
 
 /// What is to be run.
@@ -45,8 +45,8 @@ pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequ
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let name = &arguments.workload;
     if built_in::text(name).is_some() && Path::new(name).is_dir() {
-        say(format!(
-            "splitbrain: note: `{name}` is the built-in workload. For the directory of that name, use `{name}/`"
+        inform(format!(
+            "`{name}` is the built-in workload. For the directory of that name, use `{name}/`"
         ));
     }
     Ok(RunRequest {

@@ -10,12 +10,12 @@ use crate::plan::load_minimum_version;
 use crate::sandbox::HostPath;
 use crate::spec::versions::{MinimumVersion, Version};
 use crate::spec::{TargetRef, TargetSpec, quoted};
-use crate::support::screen::say;
+use crate::support::screen;
 
 /// An older server may still work with some settings, so it is not rejected.
 pub(super) fn warn(target: &TargetSpec, written: &TargetRef) {
     if let Some(text) = examine(target, written) {
-        say(format!("warning: {text}"));
+        screen::warn(text);
     }
 }
 

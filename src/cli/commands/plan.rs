@@ -14,7 +14,7 @@ use crate::plan::outlook;
 use crate::plan::search_space;
 use crate::plan::summary::{brief, printed};
 use crate::sandbox::{DataDirectory, Family};
-use crate::spec::{Partition, PhaseSpec, RunSpec};
+use crate::spec::{Note, Partition, PhaseSpec, RunSpec};
 use crate::support::exit::Exit;
 use crate::support::screen::{Detail, Screen, say, wrap};
 
@@ -36,27 +36,29 @@ pub(crate) fn execute(
 }
 
 /// Validates what depends on this host, and returns the notes and warnings.
-pub(super) fn review(plan: &mut RunSpec, options: &RunOptions) -> Result<Vec<String>, Exit> {
+pub(super) fn review(plan: &mut RunSpec, options: &RunOptions) -> Result<Vec<Note>, Exit> {
     let data_dir = options.data_dir.as_deref();
     if let Some(parent) = data_dir {
         super::run::data_directory(parent, plan, DataDirectory::reserve).map_err(super::refuse)?;
     }
     command::allowed_faults(plan)?;
-    let mut remarks = Vec::from_iter(images::pin(&mut plan.target).map_err(super::refuse)?);
+    let missing = images::pin(&mut plan.target).map_err(super::refuse)?;
+    let mut remarks = Vec::from_iter(missing.into_iter().map(Note::warning));
     remarks.extend(outlook::outlook(plan));
     remarks.extend(super::capacity::estimate(plan, "results".as_ref(), data_dir));
     remarks.extend(supervision_warning(plan));
-    remarks.extend(command::rejection(plan.command.as_ref()).map(|why| format!("warning: {why}")));
+    remarks.extend(command::rejection(plan.command.as_ref()).map(Note::warning));
     if plan.request.workload == search_space::DEFAULT {
-        let note = "note: this is the schedule of `run hunt`. The command `hunt` generates its own \
-                    schedules and loads from what its earlier runs have seen";
-        remarks.push(note.into());
+        remarks.push(Note::info(
+            "this is the schedule of `run hunt`. The command `hunt` generates its own \
+             schedules and loads from what its earlier runs have seen",
+        ));
     }
     Ok(remarks)
 }
 
 /// The notes and warnings in `remarks` follow the plan, so that a long one does not scroll them away.
-fn print(plan: &RunSpec, remarks: &[String], with_rules: bool, with_commands: bool) {
+fn print(plan: &RunSpec, remarks: &[Note], with_rules: bool, with_commands: bool) {
     let (columns, is_attached) = (Screen::stdout().columns, plan.target.is_attached());
     let is_full = with_rules || with_commands || Detail::current() == Detail::Full;
     let rules = |phase: &PhaseSpec| partitions(plan, phase, with_rules);
@@ -89,7 +91,7 @@ fn asks_about_cap(plan: &RunSpec) -> bool {
 }
 
 /// For kills that `run` would reject.
-fn supervision_warning(plan: &RunSpec) -> Option<String> {
+fn supervision_warning(plan: &RunSpec) -> Option<Note> {
     let runtime = plan.target.is_attached().then(super::runtime)?.ok()?;
     runtime.block_on(attach::supervision_outlook(plan))
 }

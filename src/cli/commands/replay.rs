@@ -153,7 +153,7 @@ pub fn differences(before: &[String], cuts: &[Partition]) -> Vec<String> {
         .map(|(number, (before, cut))| {
             let number = number + 1;
             let [before, now] = [before, &cut.name].map(|it| record_name(it, Spelling::Display));
-            format!("note: partition {number} was `{now}`, but `{before}` in the recorded run")
+            format!("partition {number} was `{now}`, but `{before}` in the recorded run")
         })
         .collect()
 }
@@ -233,7 +233,7 @@ mod tests {
         let told = differences(&["isolate n2 (primary)".into()], std::slice::from_ref(&cut));
         assert_eq!(
             told,
-            ["note: partition 1 was `isolate n1 (leader)`, but `isolate n2 (leader)` in the \
+            ["partition 1 was `isolate n1 (leader)`, but `isolate n2 (leader)` in the \
                  recorded run"]
         );
         let before = vec!["isolate n2".to_string(); 3];

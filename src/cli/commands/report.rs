@@ -1,5 +1,5 @@
-//! `splitbrain report DIR`: checks a recorded run again and writes its reports again. For an audit or a
-//! hunt, it renders the stored result again.
+//! `splitbrain report DIR`: checks a recorded run again and writes its reports again. For a suite, an
+//! audit or a hunt, it renders the stored result again.
 
 use std::env;
 use std::path::{Path, PathBuf};
@@ -9,26 +9,27 @@ use std::time::{Duration, Instant};
 use clap::Args;
 
 use super::criteria::{Criteria, has_verdict};
-use super::run::print_conclusion;
-use super::{audit, harness_error, hunt, refuse};
+use super::run::{self, RunSettings};
+use super::{audit, harness_error, hunt, refuse, suite};
 use crate::campaign::audit::Scorecard;
 use crate::campaign::recorded::{self, Kind};
+use crate::campaign::suite::reports;
 use crate::cli::DivergesOption;
 pub use crate::cli::compat::commands::report;
 use crate::plan::rounds;
 use crate::report::conclude::conclude_views;
 use crate::report::soak;
-use crate::spec::{Assumed, FailoverFlags, ReportFlags, RunSpec, Tolerance};
+use crate::spec::{Assumed, FailoverFlags, ReportFlags, RunSpec, Tolerance, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
-use crate::support::screen::say;
+use crate::support::screen::{inform, say};
 
 /// An opener that has not failed by then is the browser itself.
 const OPENER_FAILS_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
-    /// Directory of a run, an audit or a hunt; a directory above them for the newest in it; or `latest`
+    /// Directory of a run, a suite, an audit or a hunt; a directory above them for the newest in it; or `latest`
     #[arg(default_value = "latest")]
     pub run: PathBuf,
     /// Require this CAP verdict instead of the run's own, or add this limit (repeatable)
@@ -44,6 +45,9 @@ pub(crate) struct ReportArgs {
     /// Also estimate the yearly downtime caused by N such partitions
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub cuts_per_year: Option<u32>,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
     /// Open the page with $BROWSER or xdg-open
     #[arg(long)]
     pub open: bool,
@@ -70,19 +74,30 @@ pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
             Err(error) => return refuse(error),
         };
     let (kind, shown) = (Kind::of(&directory).unwrap_or(Kind::Run), directory.display());
+    if let Some((path, suite)) = reports::containing(&directory).filter(|_| directory != run) {
+        let (headline, path) = (suite.outcome.headline, quoted(&path.to_string_lossy()));
+        inform(format!(
+            "this run is part of a suite, in which {headline}. `splitbrain report {path}` shows it"
+        ));
+    }
     let exit = match kind {
-        Kind::Run => report_run(&directory, &criteria, arguments.cuts_per_year),
+        Kind::Run => report_run(&directory, &criteria, arguments),
         _ if has_options => refuse(format!(
             "{shown} is {}. `--expect`, `--assume`, `--diverges`, `--failover`, `--applications` and \
              `--cuts-per-year` require one of the runs in it",
-            if kind == Kind::Audit { "an audit" } else { "a hunt" }
+            match kind {
+                Kind::Audit => "an audit",
+                Kind::Suite => "a suite",
+                _ => "a hunt",
+            }
         )),
+        Kind::Suite => suite::reopen(&directory, arguments.json),
         Kind::Audit => match Scorecard::read(&directory) {
-            Ok(Some(card)) => audit::conclude(&card, &directory, false),
+            Ok(Some(card)) => audit::conclude(&card, &directory, arguments.json),
             Ok(None) => refuse(format!("{shown}: the audit has been removed")),
             Err(error) => refuse(format!("{shown}: cannot read the audit: {error}")),
         },
-        Kind::Hunt => hunt::reopen(&directory),
+        Kind::Hunt => hunt::reopen(&directory, arguments.json),
     };
     let page = directory.join(kind.page());
     if arguments.open
@@ -115,7 +130,7 @@ fn open(page: &Path) -> Result<(), String> {
     Ok(())
 }
 
-fn report_run(directory: &Path, criteria: &Criteria, cuts_per_year: Option<u32>) -> Exit {
+fn report_run(directory: &Path, criteria: &Criteria, arguments: &ReportArgs) -> Exit {
     let folder = match RunFolder::open(directory) {
         Ok(folder) => folder,
         Err(error) => return refuse(format!("{}: {error}", directory.display())),
@@ -148,8 +163,11 @@ fn report_run(directory: &Path, criteria: &Criteria, cuts_per_year: Option<u32>)
     };
     match concluded {
         Ok(conclusion) => {
-            print_conclusion(&conclusion, cuts_per_year);
-            conclusion.exit()
+            let settings = RunSettings::new(&arguments.results, arguments.json, 0);
+            run::say(
+                &RunSettings { cuts_per_year: arguments.cuts_per_year, ..settings },
+                &conclusion,
+            )
         }
         Err(error) => harness_error(format!("{}: {error:#}", folder.path().display())),
     }

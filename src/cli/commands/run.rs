@@ -14,13 +14,16 @@ use crate::backend::cluster::references::Expanded;
 pub use crate::cli::compat::commands::{played, run, run_with};
 use crate::cli::{RunArguments, RunOptions, TargetArgs};
 use crate::plan::outlook::{outlook, pod_advice, say_changes, target_warnings};
-use crate::report::conclude::{ABORTED, Conclusion, INTERRUPTED, NoVerdict, conclude_views};
+use crate::report::conclude::{
+    ABORTED, Conclusion, INTERRUPTED, conclude_views, conclude_without_verdict,
+};
 use crate::report::downtime::of_cuts_a_year;
+use crate::report::frame::Frame;
 use crate::report::terminal::terminal;
 use crate::run::console::Console;
 use crate::run::recording;
 use crate::sandbox::{self, DataDirectory, MemoryGroups, Running, Side};
-use crate::spec::RunSpec;
+use crate::spec::{Note, RunSpec};
 use crate::store::node_data::NodeData;
 use crate::store::{CLUSTER, Ending, PURPOSE, RunFolder, SQL_ERRORS};
 use crate::support::error::UNWRITTEN_HISTORY;
@@ -82,9 +85,7 @@ pub(crate) fn test(
     command::check(&planned.plan, &arguments.plan.workload, options)?;
     let mut planned = planned.with_mode(options)?;
     if !planned.plan.decisions.known_failure.is_empty() {
-        screen::say(
-            "splitbrain: note: `known-failure` applies only in a suite, or with `--times 1`",
-        );
+        screen::inform("`known-failure` applies only in a suite, or with `--times 1`");
     }
     // A campaign attributes a failure to its own faults, and its control runs must have none.
     let console = if arguments.progress_json { None } else { command::console(&mut planned.plan)? };
@@ -122,19 +123,19 @@ pub(super) fn play(
             {
                 screen::say(format!("splitbrain: cluster: {}", cluster.summary));
             }
-            advice.iter().for_each(|advice| screen::say(format!("splitbrain: note: {advice}")));
+            advice.iter().for_each(screen::inform);
             without_verdict(settings, &folder, exit, &why)
         })?;
     // The rows as recorded: the analysis merges them with overlapping faults.
     let rows = folder.partitions().unwrap_or_default();
     for difference in replay::differences(&cut_before, &rows) {
-        screen::say(format!("splitbrain: {difference}"));
+        screen::inform(difference);
     }
     Ok(conclusion)
 }
 
 /// Prints the changes to the workload and the notes. In a suite, they follow the workload's name.
-pub(super) fn say_notes(plan: &RunSpec, notes: Vec<String>, name: Option<&str>) {
+pub(super) fn say_notes(plan: &RunSpec, notes: Vec<Note>, name: Option<&str>) {
     let (changes, is_attached) = (plan.all_changes(), plan.target.is_attached());
     if !is_attached
         && (Detail::current() == Detail::Quiet || changes.is_empty() && notes.is_empty())
@@ -321,8 +322,8 @@ fn nothing_to_conclude(exit_code: i32, folder: &RunFolder) -> Option<(Exit, Stri
 
 /// Leaves the reason to the programs that wait for a verdict.
 fn without_verdict(settings: &RunSettings, folder: &RunFolder, exit: Exit, why: &str) -> Exit {
-    let none = NoVerdict::of(folder, why);
-    if let Err(error) = none.write(folder) {
+    let (none, written) = conclude_without_verdict(folder, why);
+    if let Err(error) = written {
         harness_error(format!("{}: {error:#}", folder.path().display()));
     }
     if settings.json {
@@ -336,7 +337,7 @@ fn without_verdict(settings: &RunSettings, folder: &RunFolder, exit: Exit, why: 
 
 pub(super) fn say(settings: &RunSettings, conclusion: &Conclusion) -> Exit {
     if settings.json {
-        match serde_json::to_string_pretty(&conclusion.summary_file()) {
+        match serde_json::to_string_pretty(&conclusion.file) {
             Ok(text) => println!("{text}"),
             Err(error) => return harness_error(error),
         }
@@ -356,10 +357,9 @@ pub fn print_summary(data: &RunData, cuts_per_year: Option<u32>) {
 }
 
 /// As [`print_summary`], for any number of workloads.
-pub(super) fn print_conclusion(conclusion: &Conclusion, cuts_per_year: Option<u32>) {
+fn print_conclusion(conclusion: &Conclusion, cuts_per_year: Option<u32>) {
     print_sentences(yearly_downtimes(conclusion.workloads.data(), cuts_per_year));
-    let screen = Screen::stdout();
-    print!("{}", conclusion.printout(Detail::current(), screen).render(screen));
+    print!("{}", conclusion.printout(Frame::stdout(&conclusion.result)));
 }
 
 fn print_sentences(sentences: Vec<String>) {

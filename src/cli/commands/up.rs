@@ -79,14 +79,14 @@ fn session(
     );
     let web = arguments.web.then(|| Web::bind(&plan, address)).transpose().map_err(refuse)?;
     if let Some(warning) = web.as_ref().and_then(Web::warning) {
-        screen::say(format!("splitbrain: warning: {warning}"));
+        screen::warn(warning);
     }
     let console = Console::open(&plan, arguments.port, web, planner, announce).map_err(refuse)?;
     let command = if plan.workload.clients == 0 { " -- COMMAND" } else { "" };
     let planned = Planned { plan, cut_before: Vec::new() };
     let conclusion = play(planned, &settings, Purpose::Test, Some(console))?;
     let exit = say(&settings, &conclusion);
-    let file = format!("{}/{WORKLOAD_FILE}", conclusion.summary.scope.folder);
+    let file = format!("{}/{WORKLOAD_FILE}", conclusion.file.summary.scope.folder);
     screen::say(format!("To replay the faults: splitbrain run {}{command}", quoted(&file)));
     Ok(exit)
 }

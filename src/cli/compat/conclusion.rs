@@ -21,10 +21,13 @@ pub struct RunData {
 
 impl Conclusion {
     pub(crate) fn of(
-        conclude::Conclusion { workloads, summary, .. }: conclude::Conclusion,
+        conclude::Conclusion { workloads, file, .. }: conclude::Conclusion,
     ) -> Conclusion {
         let data = workloads.into_worst();
-        Conclusion { data: RunData { plan: Plan::from(&data.plan), rest: data }, summary }
+        Conclusion {
+            data: RunData { plan: Plan::from(&data.plan), rest: data },
+            summary: file.summary,
+        }
     }
 }
 

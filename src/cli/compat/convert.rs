@@ -61,6 +61,7 @@ pub(super) fn report_args(arguments: &ReportArguments) -> ReportArgs {
         run,
         expect,
         cuts_per_year: *cuts_per_year,
+        json: false,
         open: false,
         results: "results".into(),
     }

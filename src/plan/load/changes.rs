@@ -1,7 +1,7 @@
 //! Lists the fields of a workload file that planning or a flag has changed, by comparing the file with the plan.
 
 use crate::plan::workload::{Draft, running_time};
-use crate::spec::{Adaptation, Change, ChangeKind, Check, RunSpec, WorkloadSpec};
+use crate::spec::{Adaptation, Check, Note, NoteKind, RunSpec, WorkloadSpec};
 use crate::support::duration::format as time;
 use crate::workload::AUTO_WRITES_PER_KEY;
 
@@ -65,7 +65,7 @@ impl Original {
     }
 
     /// Leaves the operations and the roles of faults to the plan's [`Adaptation`]s.
-    pub fn compare(&self, plan: &RunSpec) -> Vec<Change> {
+    pub fn compare(&self, plan: &RunSpec) -> Vec<Note> {
         if plan.decisions.adaptations.contains(&Adaptation::NoDriver) {
             return Vec::new();
         }
@@ -91,7 +91,7 @@ impl Original {
         fields
             .chain(checks)
             .chain(self.compare_phases(plan))
-            .map(|it| ChangeKind::Field.with(it))
+            .map(|it| NoteKind::Field.with(it))
             .collect()
     }
 

@@ -3,7 +3,7 @@
 use super::Purpose;
 use super::read::Inputs;
 use crate::plan::workload::command::FIELD;
-use crate::spec::ChangeKind;
+use crate::spec::NoteKind;
 use crate::spec::command::UserCommand;
 
 /// The command of the run. A `command` that does not apply is recorded as a change.
@@ -16,7 +16,7 @@ pub fn choose(purpose: &Purpose, inputs: &mut Inputs) -> Option<UserCommand> {
         }
     };
     if own.is_some() && own != chosen {
-        inputs.changes.push(ChangeKind::Field.with(format!("`command` is not applied: {why}")));
+        inputs.changes.push(NoteKind::Field.with(format!("`command` is not applied: {why}")));
     }
     if let (Purpose::Hunt(_), Some(file)) = (purpose, &inputs.workload)
         && chosen.as_ref().is_some_and(|it| !it.allow.is_empty())

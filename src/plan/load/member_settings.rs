@@ -7,7 +7,7 @@ use crate::faults::restart::Settings;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::members::Selected;
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Change, ChangeKind, Member, TargetSpec};
+use crate::spec::{Member, Note, NoteKind, TargetSpec};
 use crate::workload::shell::{Shell, mentions, setting_variable};
 
 /// Removes each `NAME.SETTING=VALUE` from `all`, and returns those for this workload without its name.
@@ -57,7 +57,7 @@ pub fn unused_by(
     context: &Context,
     recipe: (&Reader, &Recipe),
     settings: &Settings,
-) -> Vec<Change> {
+) -> Vec<Note> {
     let (chosen, defaults) = (resolved(context, recipe, settings), recipe.1.choose([]));
     let unused = |(name, value): (&String, &String)| {
         let variable = setting_variable(name);
@@ -67,7 +67,7 @@ pub fn unused_by(
         let mut usual = defaults.clone();
         usual.extend(settings.clone().into_iter().filter(|it| it.0 != *name));
         has_same_servers(chosen.as_ref()?, &resolved(context, recipe, &usual)?).then(|| {
-            ChangeKind::Setting.with(format!("`{name}={value}` does not change the servers, and no command mentions `${variable}`"))
+            NoteKind::Setting.with(format!("`{name}={value}` does not change the servers, and no command mentions `${variable}`"))
         })
     };
     // `node_count::overridden` reports a size.

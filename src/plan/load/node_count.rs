@@ -8,7 +8,7 @@ use crate::plan::rules::Cluster;
 use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::{Recipe, range};
 use crate::plan::workload::{Draft, own_target};
-use crate::spec::Change;
+use crate::spec::Note;
 
 /// `NAME=VALUE`, and its position.
 pub type Assignment = (String, Range<usize>);
@@ -61,7 +61,7 @@ pub fn choose(
 }
 
 /// The change if `nodes` overrides a size that is `requested`, or that the target has fixed.
-pub fn overridden(recipe: &Recipe, settings: &Settings, requested: &[String]) -> Option<Change> {
+pub fn overridden(recipe: &Recipe, settings: &Settings, requested: &[String]) -> Option<Note> {
     let is_chosen = |name: &str| {
         requested.iter().any(|set| own_target::name(set) == name)
             || recipe.settings.get(name).is_some_and(|it| range::is_fixed(it))

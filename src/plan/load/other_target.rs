@@ -8,7 +8,7 @@ use crate::document::source::Source;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::workload::own_target::{name, not_applied};
 use crate::plan::yaml::fields::Reader;
-use crate::spec::{Change, Member};
+use crate::spec::{Member, Note};
 
 /// The target that the command line names.
 pub struct NamedTarget<'a> {
@@ -24,7 +24,7 @@ pub struct NamedTarget<'a> {
 
 impl NamedTarget<'_> {
     /// Removes the settings that cannot be applied. Of two that conflict, the first stays.
-    pub fn filter(&self, settings: &mut Vec<Assignment>) -> Vec<Change> {
+    pub fn filter(&self, settings: &mut Vec<Assignment>) -> Vec<Note> {
         let mut changes = Vec::new();
         // Removing one setting can leave another without the value that it requires.
         while let Some((at, why)) = (0..settings.len())

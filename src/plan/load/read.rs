@@ -25,7 +25,7 @@ use crate::plan::workload::own_target::{self, Choice};
 use crate::plan::workload::{self, Draft};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::{
-    Change, NodeRole, Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in,
+    NodeRole, Note, Override, Overrides, RunRequest, TargetRef, TargetSpec, built_in,
 };
 
 /// The two files, as far as they could be read.
@@ -40,7 +40,7 @@ pub struct Inputs {
     /// `None` for a built-in workload, which the user did not write.
     pub original: Option<Original>,
     /// Of the target and its settings.
-    pub changes: Vec<Change>,
+    pub changes: Vec<Note>,
     /// Syntax errors. All other mistakes are with the readers.
     pub mistakes: Vec<Mistake>,
     /// The workload's own `set`.
@@ -58,7 +58,7 @@ pub struct MemberInput {
 
 impl MemberInput {
     /// The workload's own settings to which a qualified one gives another value.
-    fn overridden(&self) -> impl Iterator<Item = Change> {
+    fn overridden(&self) -> impl Iterator<Item = Note> {
         let why = |other: &str| format!("`{}.{other}` overrides it", self.selected.name);
         own_target::overridden(&self.selected.set, self.of_line.iter().chain(&self.of_file), why)
     }

@@ -8,7 +8,7 @@ use crate::document::source::Place;
 use crate::plan::arguments::Arguments;
 use crate::plan::workload::rounds::Schedule;
 use crate::plan::workload::{MOST_PHASES, running_time};
-use crate::spec::{Override, PhaseSpec, RunRequest, RunSpec, Soak};
+use crate::spec::{Note, Override, PhaseSpec, RunRequest, RunSpec, Soak};
 use crate::support::duration;
 
 /// The value of `--soak`, which the command line has validated.
@@ -60,7 +60,7 @@ fn why_no_rounds(plan: &RunSpec) -> Option<String> {
 }
 
 /// What limits a run with `--soak`, a line each.
-pub(crate) fn warnings(plan: &RunSpec) -> Vec<String> {
+pub(crate) fn warnings(plan: &RunSpec) -> Vec<Note> {
     let Some(length) = length(&plan.request) else { return Vec::new() };
     let mut all = Vec::new();
     let required = Schedule::new(plan).required_time();
@@ -92,5 +92,5 @@ pub(crate) fn warnings(plan: &RunSpec) -> Vec<String> {
     all.extend(why_no_rounds(plan).map(|why| {
         format!("`--soak` runs as a single round, because {why}. Memory and the time to the outcome grow with its length")
     }));
-    all.into_iter().map(|it| format!("warning: {it}")).collect()
+    all.into_iter().map(Note::warning).collect()
 }

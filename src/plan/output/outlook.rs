@@ -12,7 +12,7 @@ use crate::plan::rules::warnings::warnings as limit_warnings;
 use crate::plan::workload::adapt::partition_length;
 use crate::spec::expect::{self, LatencyWindow, Limit, Quantity};
 use crate::spec::{
-    Change, Check, FAILOVER_ADVICE, FAILOVER_WAIT, Member, Partition, PhaseSpec, RunSpec,
+    Check, FAILOVER_ADVICE, FAILOVER_WAIT, Note, PartKind, Partition, PhaseSpec, RunSpec,
     TargetSpec, cap_phases, fail_fast,
 };
 use crate::support::screen::say;
@@ -26,26 +26,20 @@ pub fn why_no_sides(target: &TargetSpec) -> String {
     }
 }
 
-pub fn say_changes<'a>(changes: impl IntoIterator<Item = &'a Change>) {
-    Change::condensed(changes.into_iter().cloned().collect())
+pub fn say_changes<'a>(changes: impl IntoIterator<Item = &'a Note>) {
+    Note::condensed(changes.into_iter().cloned().collect())
         .into_iter()
         .for_each(|it| say(format!("splitbrain: changed: {}", text::plain(&it.message))));
 }
 
 /// One line for each thing to know before the run: the risks for an existing cluster, and what prevents a verdict.
-pub fn outlook(plan: &RunSpec) -> Vec<String> {
-    let views = plan.views();
-    let mut each = Vec::from_iter(views.iter().map(of_workload));
-    let mut all = Member::take_common(&mut each);
-    all.extend(soak::warnings(plan));
-    for (view, lines) in views.iter().zip(&each) {
-        all.extend(lines.iter().map(|it| view.attributed(it)));
-    }
-    all
+pub fn outlook(plan: &RunSpec) -> Vec<Note> {
+    let each = plan.views().into_iter().map(|view| (view.part_name(), of_workload(&view)));
+    [PartKind::Workloads.merge(each), soak::warnings(plan)].concat()
 }
 
-fn of_workload(plan: &RunSpec) -> Vec<String> {
-    let mut lines = Vec::from_iter(fail_fast::note(plan).map(|note| format!("note: {note}")));
+fn of_workload(plan: &RunSpec) -> Vec<Note> {
+    let mut lines = Vec::from_iter(fail_fast::note(plan).map(Note::info));
     lines.extend(target_warnings(&plan.target));
     let phases = &plan.workload.phases;
     let partitions: Vec<&PhaseSpec> = phases.iter().filter(|it| it.has_partition()).collect();
@@ -53,41 +47,39 @@ fn of_workload(plan: &RunSpec) -> Vec<String> {
         && let Some(longest) = partitions.iter().map(|phase| phase.longest()).max()
     {
         let longest = duration::format(longest);
-        lines.push(format!("note: this cluster will be partitioned for up to {longest} at a time"));
+        lines.push(Note::info(format!(
+            "this cluster will be partitioned for up to {longest} at a time"
+        )));
     }
     if plan.target.is_attached()
         && let Some(file) = password::written_in(&plan.target.driver_config)
     {
-        lines.push(format!(
-            "warning: {file} contains a plain-text password. Use `password: {{ env: NAME }}` or \
+        lines.push(Note::warning(format!(
+            "{file} contains a plain-text password. Use `password: {{ env: NAME }}` or \
              `password: {{ file: PATH }}`"
-        ));
+        )));
     }
     if plan.target.driver_config["tls"]["verify"] == false {
-        lines.push(
-            "note: connections are encrypted, but the servers' certificates are not verified"
-                .into(),
-        );
+        lines.push(Note::info(
+            "connections are encrypted, but the servers' certificates are not verified",
+        ));
     }
     let is_asked = plan.asks_about_cap();
     let needs_availability = is_asked || plan.workload.limits(Quantity::Available);
-    lines.extend(
-        partition_length::warning(plan)
-            .filter(|_| needs_availability)
-            .map(|warning| format!("warning: {warning}")),
-    );
+    lines.extend(partition_length::warning(plan).filter(|_| needs_availability).map(Note::warning));
     lines.extend(limit_warnings(plan));
     lines.extend(failover_note(plan).filter(|_| is_asked));
     if !plan.for_hunt {
-        lines.extend(BTreeSet::from_iter(phases.iter().filter_map(early_heal_note)));
+        let early = BTreeSet::from_iter(phases.iter().filter_map(early_heal_note));
+        lines.extend(early.into_iter().map(Note::info));
     }
     if phases.iter().any(PhaseSpec::is_fault) {
         lines.extend(expect::limits(&plan.workload.expect).filter_map(window_note));
     }
     if plan.command.is_some() && !phases.iter().any(PhaseSpec::is_fault) {
         lines.push(match plan.tests_after_recovery() {
-            true => "warning: `command` cannot pass: the workload has no fault".into(),
-            false => "note: no fault is scheduled, so the command must `inject` one to pass".into(),
+            true => Note::warning("`command` cannot pass: the workload has no fault"),
+            false => Note::info("no fault is scheduled, so the command must `inject` one to pass"),
         });
     }
     let judged: Vec<&PhaseSpec> = cap_phases(phases).into_iter().map(|at| &phases[at]).collect();
@@ -97,15 +89,16 @@ fn of_workload(plan: &RunSpec) -> Vec<String> {
         && !plan.workload.checks.is_empty()
     {
         let reasons = why_no_verdict(plan, &judged).into_iter();
-        lines.extend(reasons.map(|why| format!("note: no CP or AP verdict is possible{why}")));
+        lines
+            .extend(reasons.map(|why| Note::info(format!("no CP or AP verdict is possible{why}"))));
         lines.extend(verdict_warning(plan, &judged));
         if judged.len() < partitions.len() {
-            lines.push(format!(
-                "note: the CAP verdict covers {} of {} phases with partitions: those with only \
+            lines.push(Note::info(format!(
+                "the CAP verdict covers {} of {} phases with partitions: those with only \
                  plain partitions, before any other kind of fault",
                 judged.len(),
                 partitions.len()
-            ));
+            )));
         }
     }
     lines
@@ -118,25 +111,25 @@ fn early_heal_note(phase: &PhaseSpec) -> Option<String> {
     let time = duration::format(timing.lasts);
     (has_only_end && !timing.lasts.is_zero()).then(|| {
         format!(
-            "note: `{fault}` starts with its phase and heals after {time}. To start it later instead, \
+            "`{fault}` starts with its phase and heals after {time}. To start it later instead, \
              use `from: {time}`"
         )
     })
 }
 
 /// For a latency limit that names no window.
-fn window_note(limit: &Limit) -> Option<String> {
+fn window_note(limit: &Limit) -> Option<Note> {
     (limit.figure.is_latency() && limit.named_window.is_none()).then(|| {
         let whole = limit.text_in(LatencyWindow::WholeRun);
-        format!(
-            "note: `{limit}` covers only the time {}. `{whole}` includes the faults",
+        Note::info(format!(
+            "`{limit}` covers only the time {}. `{whole}` includes the faults",
             limit.window()
-        )
+        ))
     })
 }
 
 /// For an expected verdict that none of the `judged` partitions can give.
-fn verdict_warning(plan: &RunSpec, judged: &[&PhaseSpec]) -> Option<String> {
+fn verdict_warning(plan: &RunSpec, judged: &[&PhaseSpec]) -> Option<Note> {
     let expected = Vec::from_iter(expect::verdicts(&plan.workload.expect));
     let kind = expected.first().filter(|_| !expected.contains(&Kind::Inconclusive))?;
     // A single node gets its verdict without sides.
@@ -144,32 +137,37 @@ fn verdict_warning(plan: &RunSpec, judged: &[&PhaseSpec]) -> Option<String> {
     (needs_sides && judged.iter().all(|phase| without_sides(plan, phase).is_some())).then(|| {
         let (why, fix) = match plan.target.topology().data_nodes().len() {
             1 => (why_no_sides(&plan.target), "Give more nodes that role"),
-            _ => ("no partition splits the cluster into separate sides".into(), "Use `partition: { isolate: one }`"),
+            _ => (
+                "no partition splits the cluster into separate sides".into(),
+                "Use `partition: { isolate: one }`",
+            ),
         };
-        format!("warning: the run cannot pass: it expects `{kind}`, but {why}. {fix}, or remove the verdict")
+        Note::warning(format!(
+            "the run cannot pass: it expects `{kind}`, but {why}. {fix}, or remove the verdict"
+        ))
     })
 }
 
 /// For a partition of the leader that may heal before a slow failover.
-fn failover_note(plan: &RunSpec) -> Option<String> {
+fn failover_note(plan: &RunSpec) -> Option<Note> {
     let phases = &plan.workload.phases;
     let of_leader = cap_phases(phases).into_iter().map(|number| &phases[number]);
     let of_leader = of_leader.filter(|it| it.shapes().contains(&Partition::IsolatePrimary));
     let longest = of_leader.map(PhaseSpec::longest).min().filter(|it| *it < FAILOVER_WAIT)?;
     (plan.workload.wants_cap_verdict() && plan.failover() == Failover::Within(FAILOVER_WAIT)).then(
         || {
-            format!(
-                "note: without a failover within {}, there is no CAP verdict{FAILOVER_ADVICE}",
+            Note::info(format!(
+                "without a failover within {}, there is no CAP verdict{FAILOVER_ADVICE}",
                 duration::format(longest)
-            )
+            ))
         },
     )
 }
 
 /// Likely mistakes in the target file, and where the run differs from its Compose file.
-pub fn target_warnings(target: &TargetSpec) -> Vec<String> {
+pub fn target_warnings(target: &TargetSpec) -> Vec<Note> {
     let warnings = target.stack.warnings.iter().map(String::as_str).chain(pod_advice(target));
-    warnings.map(|warning| format!("warning: {warning}")).collect()
+    warnings.map(Note::warning).collect()
 }
 
 /// For pods that were selected by their addresses.

@@ -41,6 +41,15 @@ use splitbrain_checkers::history::Function;
 use super::{Able, Mistakes, Registry, SectionMistake, WORKLOADS, load_spec};
 use crate::spec::{NodeSpec, RunRequest, RunSpec, ServerSpec, Site};
 
+/// The lines that `plan` prints about a run.
+fn outlook(plan: &RunSpec) -> Vec<String> {
+    super::outlook::outlook(plan).iter().map(ToString::to_string).collect()
+}
+
+fn limit_warnings(plan: &RunSpec) -> Vec<String> {
+    super::rules::warnings::warnings(plan).iter().map(ToString::to_string).collect()
+}
+
 /// A workload that fits [`TARGET`]; every test changes a part of it.
 const WORKLOAD: &str = "\
 type: register

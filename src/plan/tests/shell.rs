@@ -1,7 +1,8 @@
 //! `shell` and `retries`.
 
 use super::{TARGET, good, load_texts};
-use crate::plan::{limit_warnings, plan_file, workload_yaml};
+use crate::plan::tests::limit_warnings;
+use crate::plan::{plan_file, workload_yaml};
 use crate::spec::RunSpec;
 
 const PHASES: &str = "\nphases: [healthy: 3s, settle: 3s]";

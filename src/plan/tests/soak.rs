@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use super::registry;
+use crate::plan::load::soak::warnings as soak_warnings;
 use crate::plan::rounds::Schedule;
 use crate::plan::workload::running_time;
-use crate::plan::{Mistakes, load_spec, plan_file, soak_warnings};
+use crate::plan::{Mistakes, load_spec, plan_file};
 use crate::spec::{PhaseSpec, RunRequest, RunSpec, Soak, expect};
 
 const RANDOM: &str = "healthy: 4s, { random: { faults: [partition, kill], each: 2s..4s, rest: 1s..3s }, for: 20s }, healthy: 6s";
@@ -81,7 +82,7 @@ fn a_long_healthy_phase_is_divided_and_the_fault_after_it_is_not_skipped() {
         "1m",
     )
     .unwrap();
-    assert!(soak_warnings(&plan)[0].contains("outlasts"));
+    assert!(soak_warnings(&plan)[0].message.contains("outlasts"));
     let (mut schedule, mut rounds) = (Schedule::new(&plan), Vec::new());
     while !schedule.has_covered_faults() {
         rounds.push(schedule.next_round(60 * SECOND, Duration::ZERO));
@@ -111,6 +112,6 @@ fn a_verdict_is_expected_only_of_a_round_with_all_its_partitions() {
 fn a_type_that_cannot_switch_keys_repeats_in_one_round() {
     let plan = load("type: bank", LISTED, "100s").unwrap();
     assert_eq!((plan.decisions.soak, faults(&plan).len()), (None, 8));
-    assert!(soak_warnings(&plan)[0].contains("single round"));
+    assert!(soak_warnings(&plan)[0].message.contains("single round"));
     assert!(load("type: bank", LISTED, "20h").is_err());
 }

@@ -7,7 +7,7 @@ use crate::plan::arguments::{Arguments, Named};
 use crate::plan::target::config;
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::{Change, ChangeKind, TargetRef};
+use crate::spec::{Note, NoteKind, TargetRef};
 
 pub const CONTROL: Schema = Schema {
     what: "`control`",
@@ -39,7 +39,7 @@ pub struct Choice {
     /// Whether `--target` names another target.
     pub is_replaced: bool,
     /// What a flag or the control overrides.
-    pub overridden: Vec<Change>,
+    pub overridden: Vec<Note>,
 }
 
 impl OwnTargets {
@@ -111,9 +111,11 @@ impl OwnTargets {
                 if own.is_of_another_than(control) {
                     let why = "the control has another target";
                     overridden.extend(own.set.drain(..).map(|(set, _)| not_applied(&set, why)));
-                    overridden.extend(config.pop().map(|_| {
-                        ChangeKind::Config.with(format!("`config` is not applied: {why}"))
-                    }));
+                    overridden.extend(
+                        config.pop().map(|_| {
+                            NoteKind::Config.with(format!("`config` is not applied: {why}"))
+                        }),
+                    );
                 }
                 overridden.extend(own.yield_to(control, "the control"));
                 config.extend(self.control_config.clone());
@@ -147,13 +149,13 @@ impl Named {
     }
 
     /// Removes the settings that `winner` has too. Returns where the two differ.
-    fn yield_to(&mut self, winner: &Named, who: &str) -> Vec<Change> {
+    fn yield_to(&mut self, winner: &Named, who: &str) -> Vec<Note> {
         let mut changes = Vec::new();
         if let Some(((old, _), (new, _))) = self.target.as_ref().zip(winner.target.as_ref())
             && (&old.base, &old.versions) != (&new.base, &new.versions)
         {
             changes.push(
-                ChangeKind::Field.with(format!("`target: {old}` is replaced by that of {who}")),
+                NoteKind::Field.with(format!("`target: {old}` is replaced by that of {who}")),
             );
         }
         changes.extend(overridden(&self.set, winner.set.iter(), |it| format!("{who} has `{it}`")));
@@ -167,7 +169,7 @@ pub(crate) fn overridden<'a, Place>(
     settings: &'a [(String, Place)],
     winners: impl Iterator<Item = &'a (String, Place)> + Clone,
     why: impl Fn(&str) -> String,
-) -> impl Iterator<Item = Change> {
+) -> impl Iterator<Item = Note> {
     settings.iter().filter_map(move |(set, _)| {
         let (other, _) = winners.clone().find(|(other, _)| name(other) == name(set))?;
         (other != set).then(|| not_applied(set, &why(other)))
@@ -175,8 +177,8 @@ pub(crate) fn overridden<'a, Place>(
 }
 
 /// The change for this `NAME=VALUE`.
-pub(crate) fn not_applied(set: &str, why: &str) -> Change {
-    ChangeKind::Setting.with(format!("`{set}` is not applied: {why}"))
+pub(crate) fn not_applied(set: &str, why: &str) -> Note {
+    NoteKind::Setting.with(format!("`{set}` is not applied: {why}"))
 }
 
 /// The name in `NAME=VALUE`.

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use crate::plan::Plan;
 use crate::report::junit;
+use crate::report::result::TestResult;
 
 /// The JUnit file of a run that has no verdict.
 pub fn without_verdict(
@@ -11,5 +12,5 @@ pub fn without_verdict(
     folder: &Path,
     reason: &str,
 ) -> Result<String, quick_junit::SerializeError> {
-    junit::no_verdict(&plan.into(), folder, reason)
+    junit::document(&TestResult::without_verdict(&plan.into(), Some(folder), reason))
 }

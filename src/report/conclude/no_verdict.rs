@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use serde::Serialize;
 
 use crate::analysis::Outcome;
-use crate::report::{badge, junit};
-use crate::store::{BADGE, Ending, JUNIT, RunFolder, VERDICT};
+use crate::report::files::write_run;
+use crate::report::result::TestResult;
+use crate::store::{Ending, RunFolder, VERDICT};
 
 /// How the stored reason for no verdict begins if the user ended the run.
 pub const ABORTED: &str = "aborted";
@@ -41,17 +42,17 @@ impl NoVerdict {
             folder: folder.path().to_path_buf(),
         }
     }
+}
 
-    /// Writes `verdict.json`, `junit.xml` and `badge.svg` into the run's folder.
-    pub fn write(&self, folder: &RunFolder) -> anyhow::Result<()> {
-        folder.write_json(
-            VERDICT,
-            &serde_json::json!({ "outcome": self.outcome, "verdict": self }),
-        )?;
-        folder.write(BADGE, badge::badge(None).as_bytes())?;
-        let junit = junit::no_verdict(&folder.spec()?, folder.path(), &self.reason)?;
-        Ok(folder.write(JUNIT, junit.as_bytes())?)
-    }
+/// Returns why the run in `folder` has no verdict, and whether that could be written into it.
+pub fn conclude_without_verdict(folder: &RunFolder, why: &str) -> (NoVerdict, anyhow::Result<()>) {
+    let none = NoVerdict::of(folder, why);
+    let verdict = serde_json::json!({ "outcome": none.outcome, "verdict": none });
+    let written = folder.spec().map_err(Into::into).and_then(|plan| {
+        let result = TestResult::without_verdict(&plan, Some(folder.path()), &none.reason);
+        write_run(folder, &result, &[(VERDICT, format!("{verdict:#}\n"))], None)
+    });
+    (none, written)
 }
 
 #[cfg(test)]
@@ -81,7 +82,7 @@ mod tests {
         folder.write_record(&record).unwrap();
         let died = NoVerdict::of(&folder, "exit code 255");
         assert_eq!((&died.reason, &died.log), (&message, &log));
-        died.write(&folder).unwrap();
+        conclude_without_verdict(&folder, "exit code 255").1.unwrap();
         let file: serde_json::Value = folder.read_json("verdict.json").unwrap();
         assert_eq!(
             (&file["verdict"]["kind"], &file["verdict"]["reason"]),

@@ -15,6 +15,7 @@ use crate::analysis::Status::{self, Fail, Pass, Unknown};
 use crate::plan::plan_file;
 use crate::report::terminal::terminal;
 use crate::spec::expect;
+use crate::store::{JUNIT, SUMMARY};
 use crate::support::screen::{Detail, Screen};
 
 const SECOND: u64 = 1_000_000_000;
@@ -185,7 +186,8 @@ impl Recording {
         let word = status.as_str();
         assert_eq!(conclusion.exit(), status.into(), "{said}");
         for detail in [Detail::Quiet, Detail::Brief, Detail::Full] {
-            let summary = conclusion.printout(detail, Screen::PLAIN).render(Screen::PLAIN);
+            let frame = Frame { result: &conclusion.result, detail, screen: Screen::PLAIN };
+            let summary = conclusion.printout(frame).to_string();
             let last = summary.lines().rfind(|it| !it.starts_with(' ')).unwrap();
             assert!(last.starts_with(&word.to_uppercase()), "{summary}");
             assert_eq!(

@@ -8,9 +8,11 @@ use splitbrain_checkers::history::{History, Time};
 use super::{FaultCounts, Sections};
 use crate::analysis::nemesis::fault_windows;
 use crate::analysis::violations::{self, Model, Violated};
-use crate::report::html::{HtmlError, STYLE, state_style};
-use crate::report::labels::State;
+use crate::analysis::{Outcome, Status};
+use crate::report::html::HtmlError;
 use crate::report::recording::Recording;
+use crate::report::result::TestResult;
+use crate::spec::Note;
 use crate::support::text::{self, direction};
 
 /// A history that begins later than this has wall-clock times.
@@ -31,14 +33,9 @@ pub(crate) struct Checked<'a> {
 }
 
 #[derive(Template)]
-#[template(path = "page/check.html", config = "src/report/askama.toml")]
+#[template(path = "check.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    path: &'a str,
-    headline: &'a str,
-    notes: &'a [String],
-    status: &'static str,
-    status_style: &'static str,
-    style: &'static str,
+    result: &'a TestResult,
     /// The name, the start and the end of each fault window.
     faults: Vec<(String, String, String)>,
     counts: FaultCounts,
@@ -57,21 +54,21 @@ pub(crate) fn page(checked: Checked<'_>) -> Result<String, HtmlError> {
     let checks = finding.validity.is_invalid().then_some(Violated { finding: &finding, model });
     let violations = violations::of_history(&history, &windows, checks.as_slice());
     let recording = Recording::of_file((&history, clock), &windows, &finding, &violations);
-    let state = State::of(&finding);
+    let status = match finding.validity {
+        Validity::Valid => Status::Pass,
+        Validity::Unknown { .. } => Status::Unknown,
+        Validity::Invalid { .. } => Status::Fail,
+    };
     let faults = windows.iter().map(|it| {
         (text::plain(&it.name), clock.instant(it.began), clock.instant(it.heal_commanded))
     });
     let page = Page {
-        path,
-        headline,
-        notes: &notes,
-        status: match state {
-            State::Valid => "PASS",
-            State::Refuted => "FAIL",
-            _ => "UNKNOWN",
+        result: &TestResult {
+            subject: path.into(),
+            outcome: Outcome { status, headline: headline.into(), ..Outcome::default() },
+            own_notes: notes.iter().map(Note::info).collect(),
+            ..TestResult::default()
         },
-        status_style: state_style(state),
-        style: STYLE,
         faults: faults.collect(),
         counts: FaultCounts::of(&recording),
         sections: Sections::of(&recording)?,

@@ -17,7 +17,7 @@ use super::chart::{self, Facts};
 use super::html::HtmlError;
 use super::recording::Recording;
 use super::{command, counterexamples, labels, overview};
-use crate::analysis::{Outcome, PhaseSpan, RunData};
+use crate::analysis::{PhaseSpan, RunData};
 use crate::support::text::{self, direction};
 pub(crate) use assets::{STYLE, with_cluster};
 pub(super) use cards::FaultCounts;
@@ -93,12 +93,6 @@ impl Sections {
         ];
         all.into_iter().filter(|(html, _)| !html.trim().is_empty()).map(|(_, link)| link).collect()
     }
-}
-
-/// The lines below the headline of an unknown outcome, as HTML.
-pub(super) fn next_steps(outcome: &Outcome) -> String {
-    let line = |step| format!("<p class=\"cap fix\"><b>Fix</b> <span>{}</span></p>", message(step));
-    outcome.next_steps().into_iter().map(line).collect()
 }
 
 /// The cards and the main counterexample of a run, for another page. `address` is that of the run's own.

@@ -2,6 +2,7 @@
 
 mod overview;
 mod page;
+mod terminal;
 
 use std::fs;
 use std::path::Path;
@@ -15,13 +16,17 @@ use rand_chacha::ChaCha8Rng;
 use super::conclude::{Conclusion, conclude_views};
 use crate::analysis::soak::{RoundResult, Rounds};
 use crate::analysis::{Outcome, RunData, Status};
-use crate::spec::RunSpec;
+use crate::spec::{Note, RunSpec};
 use crate::store::node_data::NodeData;
 use crate::store::rounds::{OldKeyReads, RoundRecord};
 use crate::store::{Ending, LEDGER, OLD_KEYS, REQUESTS, ROUND, ROUND_RESULTS, RunFolder, SUMMARY};
 use crate::support::screen::say;
 use crate::workload::ledger;
-pub(crate) use overview::{Overview, Totals};
+use overview::Overview;
+pub(crate) use terminal::printout;
+
+const UNREAD_KEYS: &str =
+    "the analysis did not finish during the run, so no later round read its keys.";
 
 /// Applies the options of `report` to the views of a round.
 type Options<'a> = Option<&'a dyn Fn(&mut [RunSpec])>;
@@ -44,8 +49,8 @@ pub(crate) fn add_round(run: &RunFolder, number: usize) -> anyhow::Result<Outcom
     rounds.0.retain(|it| it.record.number < number);
     rounds.0.push(result);
     let decisive = run.round(rounds.decisive().map_or(number, |it| it.record.number));
-    Overview::new(run, &run.spec()?.views(), rounds, decisive.read_json(SUMMARY)?)
-        .write(run, true)?;
+    let decisive = (decisive.read_json(SUMMARY)?, decisive.read_json(SUMMARY)?);
+    Overview::new(run, &run.spec()?.views(), rounds, decisive).store(run, true)?;
     Ok(outcome)
 }
 
@@ -85,9 +90,9 @@ pub(crate) fn conclude(
     for number in 1..=last {
         let folder = run.round(number);
         let current = source(&folder).filter(|_| options.is_none());
-        if let Some(result) = stored
-            .iter()
-            .find(|it| it.record.number == number && it.source == current && current.is_some())
+        let is_current =
+            |it: &RoundResult| current.is_some() && it.source == current && it.notes.is_some();
+        if let Some(result) = stored.iter().find(|it| it.record.number == number && is_current(it))
         {
             rounds.0.push(result.clone());
             continue;
@@ -100,7 +105,8 @@ pub(crate) fn conclude(
                     it.why_no_old_keys().is_none() && !folder.view(it).file(LEDGER).exists()
                 };
                 if number < last && views.iter().any(lacks_ledger) {
-                    result.warnings.push("the analysis did not finish during the run, so no later round read its keys.".into());
+                    result.warnings.push(UNREAD_KEYS.into());
+                    result.notes.get_or_insert_default().push(Note::warning(UNREAD_KEYS));
                 }
                 rounds.0.push(RoundResult {
                     source: source(&folder).filter(|_| options.is_none()),
@@ -123,16 +129,17 @@ pub(crate) fn conclude(
     {
         say(format!("splitbrain: cannot keep the nodes' data: {error}"));
     }
-    let overview = Overview::new(run, views, rounds, conclusion.summary);
-    if let Err(error) = overview.write(run, false) {
+    let overview =
+        Overview::new(run, views, rounds, (conclusion.file.summary, conclusion.file.details));
+    if let Err(error) = overview.store(run, false) {
         say(format!(
             "splitbrain: cannot write the overview in {}: {error:#}",
             run.path().display()
         ));
         conclusion.unwritten = Some(error);
     }
-    conclusion.summary = overview.summary.clone();
-    Ok(Conclusion { soak: Some(overview), ..conclusion })
+    let Overview { result, file, rounds } = overview;
+    Ok(Conclusion { result, file, rounds: Some(rounds), ..conclusion })
 }
 
 fn judge(folder: &RunFolder, options: Options<'_>) -> anyhow::Result<(RoundResult, Conclusion)> {
@@ -144,7 +151,6 @@ fn judge(folder: &RunFolder, options: Options<'_>) -> anyhow::Result<(RoundResul
     let conclusion = conclude_views(folder, views, None)?;
     let mut result =
         RoundResult::of(folder.read_json(ROUND).context(ROUND)?, &conclusion.workloads);
-    result.warnings.clone_from(&conclusion.summary.warnings);
     for data in conclusion.workloads.data() {
         // `retained` reports an unreadable file.
         let OldKeyReads { counts, suspects } =

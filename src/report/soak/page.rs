@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use askama::Template;
 
-use super::Overview;
 use crate::analysis::Status;
-use crate::analysis::soak::RoundResult;
-use crate::report::html::{STYLE, status_style};
+use crate::analysis::soak::{RoundResult, Rounds, Trend};
+use crate::report::html::status_style;
+use crate::report::overview::CheckRow;
+use crate::report::result::TestResult;
 use crate::report::trend::{self, Series};
 use crate::report::{fault_stats, page};
 use crate::store::REPORT;
@@ -20,10 +21,11 @@ use crate::support::text::{self, direction, seconds};
 const SHOWN_PROBLEMS: usize = 10;
 
 #[derive(Template)]
-#[template(path = "soak/page.html", config = "src/report/askama.toml")]
+#[template(path = "soak.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    style: &'a str,
-    overview: &'a Overview,
+    result: &'a TestResult,
+    checks: Vec<CheckRow>,
+    comparison: Option<String>,
     is_live: bool,
     /// The first rounds that did not pass, and then all rounds.
     tables: [Vec<&'a RoundResult>; 2],
@@ -32,21 +34,20 @@ struct Page<'a> {
     trends: String,
 }
 
-pub(super) fn html(overview: &Overview, is_live: bool) -> askama::Result<String> {
-    let rounds = &overview.rounds.0;
+pub(super) fn html(all: &Rounds, result: &TestResult, is_live: bool) -> askama::Result<String> {
+    let rounds = &all.0;
     let owners =
         Vec::from_iter(rounds.iter().flat_map(|round| round.faults.iter().map(move |_| round)));
     let mut problems = Vec::from_iter(rounds.iter().filter(|it| it.outcome.status != Status::Pass));
     problems.sort_by_key(|it| it.outcome.status != Status::Fail);
     problems.truncate(SHOWN_PROBLEMS);
     let page = Page {
-        style: STYLE,
-        overview,
+        result,
+        checks: super::terminal::checks(all),
+        comparison: Trend::of(all).map(|it| it.to_string()),
         is_live,
         tables: [problems, rounds.iter().collect()],
-        faults: fault_stats::html(&overview.rounds.faults(), |position| {
-            Some(link(owners[position]))
-        })?,
+        faults: fault_stats::html(&all.faults(), |position| Some(link(owners[position])))?,
         trends: trends(rounds)?,
     };
     Ok(direction::visible(&page.render()?))

@@ -1,15 +1,16 @@
-//! Selects the parts of an [`Overview`] that fit one screen. A pass keeps its caveats, however long they are.
+//! Selects the parts of an [`Overview`] that fit one screen.
 
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Period, Row};
 use splitbrain_checkers::partition::Partition;
 
-use super::{LINES, Printout, STEP, checks, joined, paragraph, steps};
+use super::{STEP, paragraph, steps};
 use crate::analysis::messages::without_linearizability;
 use crate::analysis::story::EventKind;
 use crate::analysis::{Role, RunData, Source, Status};
 use crate::faults::fault_names::isolates;
+use crate::report::frame::{Content, Density, Frame, PASS_LINES};
 use crate::report::labels::State;
 use crate::report::overview::{self, CheckRow, FaultRow, Overview};
 use crate::report::{command, downtime, regions};
@@ -17,72 +18,32 @@ use crate::store::command::CommandStatus;
 use crate::support::screen::Screen;
 use crate::support::text;
 
-/// The height of a pass.
-const PASS_LINES: usize = 12;
 /// Of more faults, only the worst is shown.
 const FAULTS: usize = 3;
-/// The most lines that caveats take in a failure that does not fit otherwise.
-const CAVEATS: usize = 3;
-
-/// How much a summary is condensed to fit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::report) enum Density {
-    Loose,
-    Medium,
-    Dense,
-}
-
-impl Density {
-    fn select(self, lines: [usize; 3]) -> usize {
-        lines[self as usize]
-    }
-
-    /// The most lines of a check or a caveat. Only a failure truncates them.
-    pub fn lines(self, status: Status) -> usize {
-        if status == Status::Fail { self.select([4, 2, 1]) } else { usize::MAX }
-    }
-}
-
-/// The loosest summary that fits, or else the densest.
-pub(in crate::report) fn fitted(
-    screen: Screen,
-    printout: impl Fn(Density) -> Printout,
-) -> Printout {
-    let mut all = Vec::from([Density::Loose, Density::Medium, Density::Dense].map(printout));
-    let within = |height| all.iter().position(|it| it.height(screen) <= height);
-    // The shell's prompt takes the last row.
-    let best =
-        within(PASS_LINES).filter(|_| all[0].status == Status::Pass).or_else(|| within(LINES - 1));
-    all.swap_remove(best.unwrap_or(Density::Dense as usize))
-}
 
 pub(super) fn of_run(
     data: &RunData,
-    overview: &Overview,
+    Frame { result, screen, .. }: Frame<'_>,
     end: &[String],
-    screen: Screen,
-) -> Printout {
-    let status = overview.status;
-    let (warnings, facts) = (overview::caveats(data), overview::measurements(data));
-    let worst = downtime::worst_fault(data);
-    fitted(screen, |density| {
+) -> impl Fn(Density) -> Content {
+    let (overview, worst) = (Overview::of(data), downtime::worst_fault(data));
+    let (caveats, facts) = (result.caveats().join(" "), overview::measurements(data));
+    move |density| {
         // Merged checks no longer count the operations.
         let headline = data.short_headline(density != Density::Loose);
-        let headline = headline.as_ref().unwrap_or(&overview.headline);
-        let headline = with_length(&format!("{}: {headline}", overview.subject), data);
-        let stated = format!("{headline} {}", warnings.join(" "));
+        let headline = with_length(headline.as_ref().unwrap_or(&result.outcome.headline), data);
         let course = story(data, density, screen)
             .or_else(|| Some(regions::table(data, PASS_LINES, screen)).filter(|it| !it.is_empty()))
-            .unwrap_or_else(|| faults(data, overview, worst, density, screen));
-        let limit = density.lines(status);
-        let results = [
-            results(check_rows(data, overview, &stated, density), limit, screen),
-            remarks(if density == Density::Dense { &[] } else { &facts }, screen),
-            caveats(&warnings, status, density, screen),
-        ];
-        let body = joined([course, output(data, density, screen), results.concat(), end.to_vec()]);
-        Printout { body, status, headline }
-    })
+            .unwrap_or_else(|| faults(data, &overview, worst, density, screen));
+        Content {
+            above: vec![course, output(data, density, screen)],
+            checks: check_rows(data, &overview, &format!("{headline} {caveats}"), density),
+            remarks: if density == Density::Dense { Vec::new() } else { facts.clone() },
+            end: end.to_vec(),
+            headline: Some(headline),
+            ..Content::default()
+        }
+    }
 }
 
 /// A pass holds only for as long as the run lasted, so its headline ends with that time.
@@ -238,45 +199,4 @@ fn verdict(data: &RunData, overview: &Overview) -> Option<CheckRow> {
         name: name.to_string(),
         detail,
     })
-}
-
-/// The rows without a detail share the first line.
-pub(in crate::report) fn results(rows: Vec<CheckRow>, limit: usize, screen: Screen) -> Vec<String> {
-    let (bare, detailed): (Vec<_>, Vec<_>) = rows.into_iter().partition(|it| it.detail.is_empty());
-    let mut lines: Vec<String> = Vec::new();
-    for row in bare {
-        let note = if row.state == State::Excused { " (excused)" } else { "" };
-        let name = format!("  {} {}{note}", row.state.mark(), text::plain(&row.name));
-        let name = screen.state(row.state, &text::fit(&name, screen.columns));
-        let width = textwrap::core::display_width;
-        match lines.last_mut().filter(|it| width(it) + width(&name) <= screen.columns) {
-            Some(line) => *line += &name,
-            None => lines.push(name),
-        }
-    }
-    [lines, checks(&detailed, limit, screen)].concat()
-}
-
-pub(in crate::report) fn remarks(all: &[String], screen: Screen) -> Vec<String> {
-    all.iter().flat_map(|it| paragraph("  – ", it, usize::MAX, screen)).collect()
-}
-
-pub(in crate::report) fn caveats(
-    all: &[String],
-    status: Status,
-    density: Density,
-    screen: Screen,
-) -> Vec<String> {
-    let mut all = all.to_vec();
-    if (status, density) == (Status::Fail, Density::Dense) && all.len() > CAVEATS {
-        let omitted = all.split_off(CAVEATS - 1).len();
-        all.push(format!("{omitted} more caveats, which `splitbrain report -v` shows"));
-    }
-    let lines = |caveat: &String| {
-        let mut lines =
-            paragraph("  ! ", caveat.trim_end_matches('.'), density.lines(status), screen);
-        lines[0] = lines[0].replacen('!', &screen.status(Status::Unknown, "!"), 1);
-        lines
-    };
-    all.iter().flat_map(lines).collect()
 }

@@ -21,7 +21,8 @@ fn all() -> Vec<RunData> {
 }
 
 fn brief(data: &RunData, screen: Screen) -> String {
-    Printout::of_run(data, Vec::new(), Detail::Brief, screen).render(screen)
+    let frame = Frame { result: &TestResult::of_run(data), detail: Detail::Brief, screen };
+    printout(data, frame, Vec::new()).to_string()
 }
 
 #[test]
@@ -47,7 +48,7 @@ fn the_brief_summary_fits_one_screen_with_or_without_colours() {
 #[test]
 fn a_pass_keeps_every_caveat_even_if_it_then_does_not_fit() {
     let mut data = synthetic::consistent();
-    let change = |it| crate::spec::ChangeKind::Field.with(format!("{} <{it}>", "long ".repeat(90)));
+    let change = |it| crate::spec::NoteKind::Field.with(format!("{} <{it}>", "long ".repeat(90)));
     data.plan.decisions.changes = (0..9).map(change).collect();
     let summary = brief(&data, Screen::PLAIN);
     assert!((0..9).all(|it| summary.contains(&format!("<{it}>"))), "{summary}");
@@ -286,7 +287,7 @@ fn a_pass_states_its_headline_once_and_why_several_nodes_failed_requests() {
 fn an_unconfirmed_option_is_in_the_summary_and_on_the_page() {
     let mut data = synthetic::consistent();
     data.unconfirmed_options = vec!["syncLimt".into()];
-    assert!(crate::analysis::changes(&data).iter().any(|it| it.message.contains("syncLimt")));
+    assert!(crate::analysis::notes(&data).iter().any(|it| it.message.contains("syncLimt")));
     for text in [terminal(&data, Screen::PLAIN), crate::report::html::html(&data).unwrap()] {
         assert!(text.contains("syncLimt") && text.contains("may have had no effect"), "{text}");
     }

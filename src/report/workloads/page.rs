@@ -3,19 +3,17 @@
 use askama::Template;
 
 use super::table::{Section, sections};
-use crate::analysis::{KeyPrefix, Outcome, RunData, Scope, Summary, Workloads};
-use crate::report::html::{STYLE, state_style, status_style};
+use crate::analysis::{KeyPrefix, RunData, Summary, Workloads};
+use crate::report::html::{state_style, status_style};
 use crate::report::overview::Overview;
+use crate::report::result::TestResult;
 use crate::report::{page, sparkline};
 use crate::support::text::direction;
 
 #[derive(Template)]
-#[template(path = "workloads/page.html", config = "src/report/askama.toml")]
+#[template(path = "workloads.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    style: &'a str,
-    name: &'a str,
-    outcome: Outcome,
-    scope: &'a Scope,
+    result: &'a TestResult,
     sections: Vec<Section>,
     columns: Vec<Column<'a>>,
 }
@@ -48,12 +46,9 @@ impl Column<'_> {
     }
 }
 
-pub(crate) fn html(workloads: &Workloads) -> askama::Result<String> {
+pub(crate) fn html(workloads: &Workloads, result: &TestResult) -> askama::Result<String> {
     let page = Page {
-        style: STYLE,
-        name: &workloads.worst().plan.workload.name,
-        outcome: workloads.outcome(),
-        scope: &workloads.worst().scope,
+        result,
         sections: sections(workloads),
         columns: workloads.0.iter().map(Column::of).collect::<Result<_, _>>()?,
     };

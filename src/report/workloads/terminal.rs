@@ -4,11 +4,12 @@ use std::mem;
 
 use super::table::{Cell, Section, differences, sections};
 use crate::analysis::{RunData, Status, Workloads};
+use crate::report::frame::{Content, Density, Frame, Printout};
 use crate::report::labels::State;
-use crate::report::overview::{self, CheckRow, Overview};
-use crate::report::terminal::brief::{self, Density};
-use crate::report::terminal::{self as single, Printout, joined, paragraph};
-use crate::spec::{Change, Member};
+use crate::report::overview::{CheckRow, Overview};
+use crate::report::result::TestResult;
+use crate::report::terminal::{self as single, brief, joined, paragraph};
+use crate::spec::Member;
 use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
@@ -17,32 +18,28 @@ const FAULTS: usize = 4;
 const GAP: usize = 2;
 
 /// The summary of a run with any number of workloads.
-pub(crate) fn printout(workloads: &Workloads, detail: Detail, screen: Screen) -> Printout {
-    let (worst, outcome) = (workloads.worst(), workloads.outcome());
-    let end = single::end(worst, &outcome, detail, screen);
-    if !workloads.are_several() {
-        return Printout::of_run(worst, end, detail, screen);
+pub(crate) fn printout(workloads: &Workloads, frame: Frame<'_>) -> Printout {
+    let end = single::end(workloads.worst(), &frame.result.outcome, frame.detail, frame.screen);
+    match frame.detail {
+        _ if !workloads.are_several() => single::printout(workloads.worst(), frame, end),
+        Detail::Quiet => frame.print(Content::default()),
+        Detail::Brief => frame.fit(comparison(workloads, frame, end)),
+        Detail::Full => frame.print(Content { end, ..details(workloads, frame) }),
     }
-    let (name, target) = (&worst.plan.workload.name, worst.scope.target_and_version());
-    let headline = format!("{name} on {target}: {}", outcome.headline);
-    let body = match detail {
-        Detail::Quiet => Vec::new(),
-        Detail::Brief => return one_screen(workloads, &headline, &end, screen),
-        Detail::Full => joined([details(workloads, screen), end]),
-    };
-    Printout { body, status: outcome.status, headline }
 }
 
-/// The story of the worst workload, the rows that differ, and the caveats of all.
-fn one_screen(workloads: &Workloads, headline: &str, end: &[String], screen: Screen) -> Printout {
-    let worst = workloads.worst();
-    let status = worst.outcome.status;
+/// The story of the worst workload, and the rows that differ.
+fn comparison(
+    workloads: &Workloads,
+    Frame { result, screen, .. }: Frame<'_>,
+    end: Vec<String>,
+) -> impl Fn(Density) -> Content {
+    let (worst, status, headline) =
+        (workloads.worst(), result.outcome.status, &result.outcome.headline);
     let overviews = Vec::from_iter(workloads.data().map(Overview::of));
     let named = |data: &RunData, text: &str| format!("{}: {text}", data.workload_name());
-    let mut each = Vec::from_iter(workloads.data().map(overview::caveats));
-    let (mut caveats, mut checks) = (Member::take_common(&mut each), Vec::new());
-    for ((data, overview), own) in workloads.data().zip(&overviews).zip(each) {
-        caveats.extend(own.iter().map(|it| named(data, it)));
+    let mut checks = Vec::new();
+    for (data, overview) in workloads.data().zip(&overviews) {
         let mut rows = brief::check_rows(data, overview, headline, Density::Dense);
         let held = Vec::from_iter(
             rows.iter().filter(|it| it.state == State::Valid).map(|it| it.name.as_str()),
@@ -57,43 +54,47 @@ fn one_screen(workloads: &Workloads, headline: &str, end: &[String], screen: Scr
         checks.extend(rows.into_iter().map(|it| CheckRow { name: named(data, &it.name), ..it }));
     }
     let differences = differences(workloads);
-    brief::fitted(screen, |density| {
+    move |density| {
         let shown = differences.iter().filter(|it| density != Density::Dense || it.fault.is_none());
-        let limit = density.lines(status);
-        let parts = [
+        let above = vec![
             brief::story(worst, density, screen)
                 .unwrap_or_else(|| brief::fault_names(&overviews[0], screen)),
             brief::output(worst, density, screen),
             tables(workloads, &Vec::from_iter(shown), screen),
-            [
-                brief::results(checks.clone(), limit, screen),
-                brief::caveats(&caveats, status, density, screen),
-            ]
-            .concat(),
-            end.to_vec(),
         ];
-        let body = if density == Density::Dense { parts.concat() } else { joined(parts) };
-        Printout { body, status, headline: brief::with_length(headline, worst) }
-    })
+        Content {
+            above,
+            checks: checks.clone(),
+            end: end.clone(),
+            headline: Some(brief::with_length(headline, worst)),
+            is_compact: density == Density::Dense,
+            ..Content::default()
+        }
+    }
 }
 
 /// The sections of each workload, and then the whole table. Only the run's outcome is in capitals.
-fn details(workloads: &Workloads, screen: Screen) -> Vec<String> {
+fn details(workloads: &Workloads, frame: Frame<'_>) -> Content {
     let mut overviews = Vec::from_iter(workloads.data().map(Overview::of));
-    let mut notes = Vec::from_iter(overviews.iter_mut().map(|it| mem::take(&mut it.notes)));
-    let common = single::notes(&Member::take_common(&mut notes), screen);
-    let mut parts = vec![single::changes(&Change::condensed(workloads.changes()), screen)];
-    for ((data, overview), notes) in workloads.data().zip(overviews).zip(notes) {
-        let overview = Overview { notes, changes: Vec::new(), ..overview };
-        let title = paragraph("", &single::headline(&overview, screen), usize::MAX, screen);
-        let body = match overview.status {
-            Status::Pass => single::top(&overview, screen).concat(),
-            _ => single::details(data, &overview, Vec::new(), screen),
+    let mut each = Vec::from_iter(overviews.iter_mut().map(|it| mem::take(&mut it.remarks)));
+    let (remarks, screen) = (Member::take_common(&mut each), frame.screen);
+    // The notes of all workloads follow, merged.
+    let inner = Frame { result: &TestResult::default(), ..frame };
+    let mut above = Vec::new();
+    for (position, (data, overview)) in workloads.data().zip(overviews).enumerate() {
+        let overview = Overview { remarks: mem::take(&mut each[position]), ..overview };
+        let title = paragraph("", &frame.result.parts[position].1.title(), usize::MAX, screen);
+        let content = match overview.status {
+            Status::Pass => Content { is_compact: true, ..single::top(&overview, screen) },
+            _ => single::details(data, &overview, inner, Vec::new()),
         };
-        parts.push(title.iter().map(|it| screen.status(overview.status, it)).chain(body).collect());
+        let mut lines = Vec::from_iter(title.iter().map(|it| screen.status(overview.status, it)));
+        lines.extend(inner.print(content).body);
+        lines.pop_if(|it| it.is_empty());
+        above.push(lines);
     }
-    parts.extend([common, tables(workloads, &Vec::from_iter(&sections(workloads)), screen)]);
-    joined(parts)
+    let below = vec![tables(workloads, &Vec::from_iter(&sections(workloads)), screen)];
+    Content { above, remarks, below, ..Content::default() }
 }
 
 /// The columns that do not fit continue in another table.

@@ -1,10 +1,12 @@
 use quick_junit::Report;
 use splitbrain_checkers::verdict::Kind;
 
-use super::{html, printout};
+use super::printout;
 use crate::analysis::{RunData, Status, Workloads, synthetic};
 use crate::campaign::matrix::sample;
+use crate::report::frame::Frame;
 use crate::report::junit;
+use crate::report::result::TestResult;
 use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
@@ -19,7 +21,12 @@ fn workloads(runs: impl IntoIterator<Item = RunData>) -> Workloads {
 }
 
 fn terminal(workloads: &Workloads, detail: Detail) -> String {
-    printout(workloads, detail, Screen::PLAIN).render(Screen::PLAIN)
+    let result = &TestResult::of_workloads(workloads);
+    printout(workloads, Frame { result, detail, screen: Screen::PLAIN }).to_string()
+}
+
+fn html(workloads: &Workloads) -> askama::Result<String> {
+    super::html(workloads, &TestResult::of_workloads(workloads))
 }
 
 #[test]
@@ -71,7 +78,9 @@ fn every_output_has_every_workload() {
     let cells = shown.lines().filter_map(|line| line.strip_prefix("outcome "));
     let outcomes = Vec::from_iter(cells.flat_map(str::split_whitespace));
     assert_eq!(outcomes, Vec::from_iter(all.data().map(|it| it.outcome.status.as_str())));
-    let report = Report::deserialize_from_str(&junit::of_workloads(&all).unwrap()).unwrap();
+    let report =
+        Report::deserialize_from_str(&junit::document(&TestResult::of_workloads(&all)).unwrap())
+            .unwrap();
     assert_eq!(report.test_suites.len(), 5);
     for (data, suite) in all.data().zip(&report.test_suites) {
         assert_eq!(suite.failures > 0, data.outcome.status == Status::Fail);

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 
 pub(crate) use crate::backend::cluster::forward::Forward;
 use crate::spec::TargetSpec;
-use crate::support::screen::say;
+use crate::support::screen::warn;
 
 /// Binds the listeners, each with the position of its node, and replaces the nodes' client `addresses` with
 /// theirs. The ports are consecutive from `first_port`. Without it they are the published ones, or free ones.
@@ -28,10 +28,9 @@ pub(super) fn bind(
                     }
                     forwards.push((number, forward));
                 }
-                Err(error) => say(format!(
-                    "splitbrain: warning: 127.0.0.1:{port} does not lead to {}: {error}",
-                    node.name
-                )),
+                Err(error) => {
+                    warn(format!("127.0.0.1:{port} does not lead to {}: {error}", node.name))
+                }
             }
         }
         let Some(inside) = unforwarded else { continue };

@@ -8,7 +8,7 @@ use tokio::sync::{mpsc, watch};
 
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
-use crate::support::screen::say;
+use crate::support::screen::{say, warn};
 
 /// Judges a run's round with this number, and returns whether it failed.
 pub(in crate::run) type Analyse = fn(RunFolder, usize) -> BoxFuture<'static, bool>;
@@ -58,9 +58,7 @@ pub(in crate::run) fn in_child(run: RunFolder, round: usize) -> BoxFuture<'stati
     child.arg0("splitbrain").arg("judge-round").arg(run.path()).arg(round.to_string());
     child.stdin(Stdio::null()).process_group(0).kill_on_drop(true);
     Box::pin(async move {
-        let failed = |why: String| {
-            say(format!("splitbrain: warning: the analysis of round {round} failed: {why}"))
-        };
+        let failed = |why: String| warn(format!("the analysis of round {round} failed: {why}"));
         let Ok(output) = child.output().await.map_err(|error| failed(error.to_string())) else {
             return false;
         };

@@ -79,7 +79,7 @@ pub struct Recording {
 
 impl Recording {
     pub fn outcome(&self) -> Outcome {
-        conclude(&self.folder, self.folder.spec().unwrap()).unwrap().summary.outcome.unwrap()
+        conclude(&self.folder, self.folder.spec().unwrap()).unwrap().result.outcome
     }
 }
 

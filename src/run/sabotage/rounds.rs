@@ -116,7 +116,8 @@ async fn a_flawed_failover_fails_its_round() {
             Design { failover, has_fencing, has_stale_reads, flawed_fault, ..Design::default() };
         let run = in_rounds(35, play_with_leader(design, "linearizable, durable", phases, 1)).await;
         let reasons = run.unwrap().outcome().reasons;
-        let found = Vec::from_iter(reasons.iter().map(|it| (it.status, &it.message[..7])));
+        let mut found = Vec::from_iter(reasons.iter().map(|it| (it.status, &it.message[..7])));
+        found.dedup();
         assert_eq!(
             found,
             Vec::from_iter((!has_fencing || has_stale_reads).then_some((Status::Fail, "round 2"))),

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use super::{Monitor, Reaction};
 use crate::spec::{Deployment, Labels, NodeRole, NodeSpec};
 use crate::store::processes::{Event, ExitStatus, Observed, Policy};
-use crate::support::screen::say;
+use crate::support::screen::{inform, say};
 use crate::support::text;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -75,5 +75,5 @@ pub(super) fn advise(policy: Policy, exit: &Observed, reaction: Reaction) {
         }
         _ => return,
     };
-    say(format!("splitbrain: note: {} exited{note}", exit.node));
+    inform(format!("{} exited{note}", exit.node));
 }

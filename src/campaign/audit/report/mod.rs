@@ -1,39 +1,86 @@
 //! The outputs of an audit. They render the scorecard and decide nothing.
 
-mod junit;
 mod page;
 mod terminal;
 
 use std::path::Path;
+use std::time::Duration;
 
 use splitbrain_checkers::verdict::Kind;
 
+use super::outcome::VERDICT;
 use super::result::{Cause, EARLY_EXIT, Effort, Finding, ScheduleResult, Score};
 use super::scorecard::Scorecard;
 use crate::analysis::{Held, Reason, Role, Source, Status};
 use crate::report::downtime;
+use crate::report::files::write_campaign;
 use crate::report::labels::State;
-use crate::store::{AUDIT, write_atomically};
+use crate::report::result::{Case, TestResult};
+use crate::spec::{Note, PartKind};
+use crate::store::AUDIT;
 use crate::support::text;
-pub(super) use junit::junit;
 pub(super) use page::page;
 pub use terminal::terminal;
 
 /// The page of an audit, in its directory.
 pub const PAGE: &str = "audit.html";
 
-const UNKNOWN_LEADER: &str = "unknown, so the faults for the leader went through every node";
+const UNKNOWN_LEADER: &str = "the leader is unknown, so its faults went through every node";
+
+/// It has a JUnit case for each schedule, and one for the CAP verdict.
+pub(crate) fn result(card: &Scorecard) -> TestResult {
+    let reason = card.outcome.reason(Source::Verdict, VERDICT);
+    let mut cap = Case::new(VERDICT, reason, "not as expected", &verdict(card));
+    cap.skipped = (reason.is_none() && card.outcome.cap.is_none()).then(|| verdict(card));
+    TestResult {
+        subject: card.subject.name(),
+        outcome: card.outcome.clone(),
+        own_notes: Vec::from_iter(card.leader_unknown.then(|| Note::warning(UNKNOWN_LEADER))),
+        part_kind: PartKind::Schedules,
+        parts: card.schedules.iter().map(|it| (it.name.clone(), part(card, it))).collect(),
+        duration: Some(Duration::from_secs(card.seconds)),
+        command: card.subject.command.clone(),
+        name: Some(format!("audit of {}", card.subject.name())),
+        properties: vec![
+            ("tested".into(), effort(card)),
+            ("seed".into(), card.subject.seed.to_string()),
+        ],
+        cases: vec![cap],
+        ..TestResult::default()
+    }
+}
+
+/// Unsupported schedules and expected violations are skipped.
+fn part(card: &Scorecard, result: &ScheduleResult) -> TestResult {
+    let reason = card.outcome.reasons.iter().find(|reason| reason.name == result.name);
+    let (name, run) = (format!("{}/{}", result.class.as_str(), result.name), result.run.as_ref());
+    let output = run.map(|it| format!("report: {}", it.report)).unwrap_or_default();
+    let mut case =
+        Case { evidence: details(card, result), ..Case::new(&name, reason, "invalid", &output) };
+    if reason.is_none() && result.finding != Finding::Clean {
+        let excuse = card.outcome.excuse(&result.name).map(|why| format!("{why}: "));
+        case.skipped = Some(excuse.unwrap_or_default() + &in_words(result));
+    }
+    TestResult {
+        own_notes: run.map(|it| it.notes.clone()).unwrap_or_default(),
+        duration: run.and_then(|it| Duration::try_from_secs_f64(it.seconds).ok()),
+        command: run.map_or(&card.subject.command, |it| &it.command).clone(),
+        cases: vec![case],
+        ..TestResult::default()
+    }
+}
+
+/// The text of `audit.json`.
+pub fn json(card: &Scorecard) -> serde_json::Result<String> {
+    Ok(serde_json::to_string_pretty(&result(card).json(card))? + "\n")
+}
 
 /// Writes the JSON file, the page and the JUnit file into the directory of the audit.
 ///
 /// # Errors
 /// If a file cannot be written.
 pub fn write(card: &Scorecard, directory: &Path) -> anyhow::Result<()> {
-    let json = serde_json::to_string_pretty(card)? + "\n";
-    for (name, text) in [(AUDIT, json), (PAGE, page(card)?), ("junit.xml", junit(card)?)] {
-        write_atomically(directory, name, text.as_bytes())?;
-    }
-    Ok(())
+    Ok(write_campaign(directory, &result(card), &[(AUDIT, json(card)?), (PAGE, page(card)?)])?)
 }
 
 /// `no violations`, `lost writes and stale reads`, or `not tested: ` with the first line of the reason.

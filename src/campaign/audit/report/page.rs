@@ -2,25 +2,21 @@
 
 use askama::Template;
 
-use super::{UNKNOWN_LEADER, cells, columns, details, effort, state, verdict};
-use crate::analysis::Status;
+use super::{cells, columns, details, effort, result, state, verdict};
 use crate::campaign::audit::result::{ScheduleResult, Score};
 use crate::campaign::audit::scorecard::{ClassResult, Scorecard};
-use crate::report::html::{STYLE, state_style};
+use crate::report::html::state_style;
 use crate::report::labels::State;
+use crate::report::result::TestResult;
 use crate::support::text::{self, assignments};
 
 #[derive(Template)]
 #[template(path = "audit.html", config = "src/report/askama.toml")]
 struct Page<'c> {
-    style: &'static str,
+    result: TestResult,
     card: &'c Scorecard,
-    subject: String,
-    status: String,
-    status_style: &'static str,
     verdict: String,
     effort: String,
-    leader: Option<&'static str>,
     settings: String,
     columns: Vec<&'static str>,
     classes: Vec<ClassRows<'c>>,
@@ -58,18 +54,10 @@ pub fn page(card: &Scorecard) -> askama::Result<String> {
     };
     let counts = ["leader changes", "operations"].into_iter().filter(|_| card.has_clients());
     let page = Page {
-        style: STYLE,
+        result: result(card),
         card,
-        subject: card.subject.name(),
-        status: card.outcome.status.as_str().to_uppercase(),
-        status_style: state_style(match card.outcome.status {
-            Status::Pass => State::Valid,
-            Status::Unknown => State::Unknown,
-            Status::Fail => State::Refuted,
-        }),
         verdict: verdict(card),
         effort: effort(card),
-        leader: card.leader_unknown.then_some(UNKNOWN_LEADER),
         settings: assignments(&card.subject.settings),
         columns: columns(card).into_iter().chain(counts).collect(),
         classes: card.classes.iter().map(class).collect(),

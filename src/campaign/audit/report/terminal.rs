@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
-use super::{PAGE, UNKNOWN_LEADER, cells, columns, details, effort, state, verdict};
+use super::{PAGE, cells, columns, details, effort, result, state, verdict};
 use crate::campaign::audit::result::{Anomaly, ScheduleResult, Score};
 use crate::campaign::audit::scorecard::Scorecard;
+use crate::report::frame::{Content, Frame, field, fixes, reproduce, verbatim};
 use crate::report::replicas::DIVERGENCE_ADVICE;
-use crate::report::terminal::{Printout, paragraph, reproduce};
+use crate::report::terminal::paragraph;
 use crate::support::screen::{Detail, Screen};
 use crate::support::text;
 
@@ -19,27 +20,18 @@ const EXPLAINED: usize = 3;
 
 /// `directory` is that of the audit, as the user would type it.
 pub fn terminal(card: &Scorecard, directory: &Path, detail: Detail, screen: Screen) -> String {
-    let mut lines = table(card, screen);
-    lines.push(String::new());
-    let notes = notes(card, screen);
-    if !notes.is_empty() {
-        lines.extend(notes.into_iter().chain([String::new()]));
-    }
+    let mut end = Vec::new();
     if card.outcome.label == Anomaly::NotConvergent.as_str() {
-        lines.extend(paragraph("replicas   ", DIVERGENCE_ADVICE, SENTENCE, screen));
+        end.extend(field("replicas", DIVERGENCE_ADVICE, SENTENCE, screen));
     }
-    if card.leader_unknown {
-        lines.extend(paragraph("leader     ", UNKNOWN_LEADER, SENTENCE, screen));
-    }
-    lines.extend(paragraph("CAP        ", &verdict(card), SENTENCE, screen));
-    lines.extend(paragraph("tested     ", &effort(card), SENTENCE, screen));
-    lines.push(format!("report     {}", text::plain(&directory.join(PAGE).to_string_lossy())));
-    lines.extend(reproduce(&card.subject.command, screen));
-    if let Some(step) = card.outcome.next_step() {
-        lines.extend(paragraph("fix        ", step, SENTENCE, screen));
-    }
-    let headline = format!("{}: {}", card.subject.name(), card.outcome.headline);
-    Printout::new(lines, card.outcome.status, headline, detail).render(screen)
+    end.extend(field("CAP", &verdict(card), SENTENCE, screen));
+    end.extend(field("tested", &effort(card), SENTENCE, screen));
+    end.push(verbatim("report", &directory.join(PAGE).to_string_lossy()));
+    end.extend(reproduce(&card.subject.command, screen));
+    end.extend(fixes(&card.outcome, detail, screen));
+    let above = vec![table(card, screen), explanations(card, screen)];
+    let frame = Frame { result: &result(card), detail, screen };
+    frame.print(Content { above, end, ..Content::default() }).to_string()
 }
 
 /// A row for each class, and below it one for each of its schedules.
@@ -76,7 +68,7 @@ fn table(card: &Scorecard, screen: Screen) -> Vec<String> {
 }
 
 /// The first violations, then what was not tested. Schedules with the same note share it.
-fn notes(card: &Scorecard, screen: Screen) -> Vec<String> {
+fn explanations(card: &Scorecard, screen: Screen) -> Vec<String> {
     let is_violated = |result: &&ScheduleResult| !result.anomalies().is_empty();
     let mut violated: Vec<&ScheduleResult> = card.schedules.iter().filter(is_violated).collect();
     // What fails the audit comes before what was expected.

@@ -12,7 +12,7 @@ use super::{behaved, remark, summary, uncut_in_words};
 use crate::analysis::Course;
 use crate::analysis::{Choice, Scope, Summary};
 use crate::campaign::matrix::{Pacelc, Row, System};
-use crate::report::html::{HtmlError, STYLE};
+use crate::report::html::HtmlError;
 use crate::report::labels::State;
 use crate::report::sparkline;
 use crate::spec::Behaviour;
@@ -22,7 +22,6 @@ const MATRIX_STYLE: &str = concat!(include_str!("map/map.css"), include_str!("ma
 #[derive(Template)]
 #[template(path = "matrix.html", config = "src/report/askama.toml")]
 struct Page<'a> {
-    style: &'a str,
     matrix_style: &'a str,
     date: &'a str,
     summary: String,
@@ -84,7 +83,6 @@ pub fn page(systems: &[System], folder: &Path, date: &str) -> Result<String, Htm
     let mut positions = Positions::default();
     positions.update(systems, folder);
     let page = Page {
-        style: STYLE,
         matrix_style: MATRIX_STYLE,
         date,
         summary: summary(systems),

@@ -12,6 +12,7 @@ use splitbrain_checkers::format::ProblemKind;
 
 use super::{Answer, Refusal, Request, compact, runs};
 use crate::cli::commands::{harness_error, refuse};
+use crate::spec::Note;
 use crate::support::exit::Exit;
 use crate::support::progress;
 use crate::support::screen::wrap_beside;
@@ -74,13 +75,13 @@ pub(super) fn check(checker: &Checker, arguments: &Request<'_>) -> Exit {
             table.runs.iter().filter(|run| !told.contains_key(*run)).collect();
         unread.sort();
         for run in unread {
-            println!("note: no history of {} could be checked", table.name(run));
+            let note = format!("no history of {} could be checked", table.name(run));
+            println!("{}", Note::info(note));
         }
         println!("{}", counts.line());
         if runs::are_of_clients(&files) {
-            println!(
-                "note: these look like per-client files; --together merges them into one history"
-            );
+            let note = "these look like per-client files; --together merges them into one history";
+            println!("{}", Note::info(note));
         }
     }
     match counts.exit() {

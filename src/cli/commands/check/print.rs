@@ -13,6 +13,7 @@ use splitbrain_checkers::history::{Operation, Outcome};
 
 use super::{Answer, Completions, plume};
 use crate::analysis::with_circumstances;
+use crate::spec::Note;
 use crate::support::screen::{Screen, wrap};
 use crate::support::text::{columns, count, left, plain, right, seconds, thousands};
 
@@ -61,7 +62,7 @@ fn head(
     completions: &Completions,
     notes: &[String],
 ) -> Vec<String> {
-    let notes = notes.iter().map(|note| format!("note: {note}"));
+    let notes = notes.iter().map(|note| Note::info(note).to_string());
     [headline(finding, checker), totals(completions)].into_iter().chain(notes).collect()
 }
 

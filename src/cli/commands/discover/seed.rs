@@ -16,7 +16,7 @@ use crate::spec::url::{ConnectionUrl, Protocol, TlsMode, variable};
 use crate::spec::{TargetRef, TargetSource, TargetSpec};
 use crate::support::exit::Exit;
 use crate::support::netns;
-use crate::support::screen::{self, say};
+use crate::support::screen::{self, inform};
 
 /// The result of a discovery.
 pub struct Explored {
@@ -51,9 +51,7 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
                 return Ok(Explored { target, listed, members });
             }
             (Err(Obstacle::Unsupported), _) if !required => {
-                say(
-                    "splitbrain: note: this server does not report its members, so list every node",
-                );
+                inform("this server does not report its members, so list every node");
                 return Ok(Explored { target, listed, members: Vec::new() });
             }
             (Err(Obstacle::Refused { error, .. }), Some(url))
@@ -71,8 +69,8 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
                 if target.attaches() && !proxies.contains(&endpoint(server).to_string()) =>
             {
                 let proxy = listed.nodes.all()[index].address();
-                say(format!(
-                    "splitbrain: note: {proxy} is `{program}` in front of {}. The clients connect to the \
+                inform(format!(
+                    "{proxy} is `{program}` in front of {}. The clients connect to the \
                      servers directly, so the proxy is not tested",
                     endpoint(server)
                 ));
@@ -108,7 +106,7 @@ fn require_no_tls(
             )));
         }
     }
-    say("splitbrain: note: the servers offer no TLS, and the URL does not require it");
+    inform("the servers offer no TLS, and the URL does not require it");
     Ok(())
 }
 
@@ -177,7 +175,7 @@ fn local_hosts(url: &ConnectionUrl) -> Result<Vec<String>, String> {
             "{note}. To test other hosts, use a target file with `access: ssh` (docs/attach.md)"
         ));
     } else if !remote.is_empty() {
-        say(format!("splitbrain: note: {note}"));
+        inform(note);
     }
     Ok(local)
 }

@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 
 use crate::analysis::Status;
-use crate::campaign::hunt::ending::{print_collected, print_outcome};
+use crate::campaign::hunt::ending::without_findings;
+use crate::campaign::hunt::report::{self, Finding};
 use crate::campaign::hunt::{Collection, Together, collect};
 use crate::cli::commands::refuse;
 use crate::plan::command;
+use crate::report::frame::Frame;
 use crate::report::terminal::paragraph;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
@@ -60,7 +62,14 @@ fn print_parts(hunt: &Together) {
         say(format!("splitbrain: part {part} {what}. To run it: {again}"));
     }
     if !hunt.found.is_empty() {
-        return print_collected(asked, &hunt.distinct(), coverage);
+        let (distinct, result) =
+            (hunt.distinct(), report::of_search(asked, coverage, Status::Fail));
+        let findings =
+            Vec::from_iter(distinct.iter().map(|(it, file)| Finding::new(asked, it, file.clone())));
+        return print!(
+            "{}",
+            report::summary(asked, &findings, coverage, Vec::new(), Frame::stdout(&result))
+        );
     }
     let parts = count(asked.parts as usize, "part", "parts");
     let runs = count(*runs, "run", "runs");
@@ -72,5 +81,6 @@ fn print_parts(hunt: &Together) {
         }
     };
     let status = if open.is_empty() { Status::Pass } else { Status::Unknown };
-    print_outcome(status, asked, &heading, coverage, Vec::new());
+    let result = report::of_search(asked, coverage, status);
+    print!("{}", without_findings(coverage, Some(&heading), Vec::new(), Frame::stdout(&result)));
 }

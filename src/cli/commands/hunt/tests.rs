@@ -254,7 +254,7 @@ fn an_unused_stress_setting_gets_a_warning_although_the_store_compacts() {
     explorer.draw(0, &measured).unwrap();
     let seen = Observation { has_compacted: true, ..observation(1, true) };
     explorer.finish(0, &seen, &mut measured, &mut coverage);
-    assert!(coverage.table(200).contains("`snap` had no visible effect"));
+    assert!(coverage.notes().iter().any(|it| it.message.contains("`snap` had no visible effect")));
 }
 
 #[test]
@@ -271,7 +271,7 @@ fn a_stress_setting_that_caused_no_compaction_gets_a_warning() {
         let seen = Observation { has_compacted, ..observation(1, true) };
         explorer.finish(0, &seen, &mut measured, &mut coverage);
         assert_eq!(
-            coverage.table(200).matches("no visible effect").count(),
+            coverage.notes().iter().filter(|it| it.message.contains("no visible effect")).count(),
             usize::from(!has_compacted)
         );
     }

@@ -31,7 +31,7 @@ fn the_files_of_a_store_are_valid_and_linked_to_their_schemas() {
         init_in(&directory, template).unwrap();
         let plan = planned(&directory, &[]);
         assert_eq!(plan.target.driver.as_deref(), Some(driver));
-        assert_eq!(crate::plan::outlook::outlook(&plan), [""; 0]);
+        assert_eq!(crate::plan::outlook::outlook(&plan), []);
         for (file, kind) in [(TARGET, Kind::Target), (WORKLOAD, Kind::Workload)] {
             let text = fs::read_to_string(directory.join(file)).unwrap();
             let link =

@@ -6,6 +6,7 @@ use std::path::Path;
 use crate::campaign::index::{INDEX, Index, Row};
 use crate::campaign::recorded;
 use crate::cli::commands::{harness_error, refuse};
+use crate::store::write_atomically;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 use crate::support::text;
@@ -19,10 +20,9 @@ pub(super) fn list(results: &Path, json: bool) -> Exit {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => return refuse(format!("{}: {error}", results.display())),
     };
-    let lead =
-        "Runs, audits and hunts, the newest first. `splitbrain list runs` updates this page.";
-    let page = Index { title: "Results", lead, results, to_results: "", rows: &rows };
-    let index = (!rows.is_empty()).then(|| page.write(results));
+    let page = Index { suite: None, results, to_results: "", rows: &rows };
+    let index =
+        (!rows.is_empty()).then(|| write_atomically(results, INDEX, page.html()?.as_bytes()));
     if let Some(Err(error)) = &index {
         say(format!("splitbrain: cannot write {}: {error}", results.join(INDEX).display()));
     }

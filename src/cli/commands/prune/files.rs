@@ -62,6 +62,7 @@ impl Files {
                 files.add_run(directory)?;
                 files.directories.extend(directory.canonicalize()?.parent().map(PathBuf::from));
             }
+            Kind::Suite => {}
             Kind::Audit => files.add_campaign(directory, &[JUNIT, kind.page(), AUDIT])?,
             Kind::Hunt => {
                 let findings = Record::read(directory)?.map_or(0, |it| it.findings().len());
@@ -69,7 +70,7 @@ impl Files {
                 for family in subdirectories(&directory.with_file_name("."))? {
                     files.add_link(family.join(LATEST), directory);
                 }
-                files.add_campaign(directory, &[kind.page(), hunt::RECORD])?;
+                files.add_campaign(directory, &[JUNIT, kind.page(), hunt::RECORD])?;
             }
         }
         files.add_link(directory.with_file_name(LATEST), directory);

@@ -13,15 +13,18 @@ use super::{child_run, command, discover, harness_error, refuse, run, unwritable
 use crate::campaign::batch::{Batch, Job};
 use crate::campaign::child_runs::ChildRun;
 use crate::campaign::interrupt::Interrupt;
+use crate::campaign::load::load;
 use crate::campaign::pool::{AtOnce, Pool};
+use crate::campaign::recorded::Kind;
 use crate::campaign::suite::files::{Files, file_or_directory, is_suite_directory};
-use crate::campaign::suite::reports::Reports;
-use crate::campaign::suite::summary;
+use crate::campaign::suite::{reports, result, summary};
 use crate::cli::{RunArgs, TargetArgs};
+use crate::report::frame::Frame;
+use crate::report::result::TestResult;
 use crate::spec::RunSpec;
 use crate::spec::expect::{self, Limit, Quantity};
 use crate::support::exit::Exit;
-use crate::support::screen::{Detail, Screen, say};
+use crate::support::screen::{Detail, say};
 use crate::support::text;
 use planning::Test;
 pub(crate) use planning::plan;
@@ -72,16 +75,17 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &RunArgs) -> Option<Exit> 
 fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
     let RunArgs { run, more, options, repeat, .. } = arguments;
     let unwritten = |error: std::io::Error| refuse(unwritable(&run.results, &error));
-    Reports::remove(&run.results).map_err(unwritten)?;
+    let directory = run.results.join(reports::DIRECTORY);
+    reports::remove(&directory).map_err(unwritten)?;
     reject_flags_of_single_runs(arguments)?;
     discover::require_consent(target, run.yes)?;
     let files = more.find(&run.plan.workload, &run.results)?;
-    let tests = planning::tests(target, &run.plan, options, &files, repeat.times.unwrap_or(1))?;
+    let tests = planning::tests(target, &run.plan, options, &files, repeat.times)?;
     for test in &tests {
         AtOnce::new(repeat.at_once, &test.plans[0].target, false).map_err(refuse)?;
     }
     let jobs = approve(tests, arguments)?;
-    let reports = Reports::create(&run.results).map_err(unwritten)?;
+    std::fs::create_dir_all(&directory).map_err(unwritten)?;
 
     let interrupt = Interrupt::listen().map_err(harness_error)?;
     let at_once = repeat.at_once.map_or(AtOnce::Auto, |count| AtOnce::Exactly(count.into()));
@@ -102,17 +106,37 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
         }
     });
     batch.skipped = files.left_out();
-    let index =
-        reports.write(&jobs, &batch).map_err(|it| harness_error(unwritable(&run.results, &it)));
-    if run.json {
-        println!("{}", serde_json::to_string_pretty(&batch).map_err(harness_error)?);
-    } else {
-        let (index, screen) = (index.as_deref().ok(), Screen::stdout());
-        let printout =
-            summary::printout(&jobs, &batch, index, started.elapsed(), Detail::current(), screen);
-        print!("{}", printout.render(screen));
+    let suite = result::of_suite(&jobs, &batch, started.elapsed());
+    let json = reports::json(&batch, &suite).map_err(harness_error)?;
+    let page = reports::store(&directory, &json, &suite);
+    match run.json {
+        true => print!("{json}"),
+        false => print!("{}", summary::printout(Frame::stdout(&suite), page.as_deref().ok())),
     }
-    Ok(index.err().filter(|_| batch.failed == 0).unwrap_or(batch.exit()))
+    Ok(exit(&suite, &run.results, page.err()))
+}
+
+/// `splitbrain report` for the directory of a suite.
+pub(super) fn reopen(directory: &Path, json: bool) -> Exit {
+    let suite = match load(Kind::Suite, directory) {
+        Ok(suite) => suite,
+        Err(error) => {
+            return refuse(format!("{}: cannot read the suite: {error}", directory.display()));
+        }
+    };
+    let page = reports::render(directory, &suite);
+    match json.then(|| std::fs::read_to_string(directory.join(reports::SUITE))) {
+        Some(Ok(stored)) => print!("{stored}"),
+        Some(Err(error)) => return harness_error(error),
+        None => print!("{}", summary::printout(Frame::stdout(&suite), page.as_deref().ok())),
+    }
+    exit(&suite, directory, page.err())
+}
+
+/// Missing files are a harness error, unless a run failed.
+fn exit(suite: &TestResult, results: &Path, unwritten: Option<std::io::Error>) -> Exit {
+    let error = unwritten.map(|it| harness_error(unwritable(results, &it)));
+    error.filter(|_| suite.exit() != Exit::Invalid).unwrap_or(suite.exit())
 }
 
 fn reject_flags_of_single_runs(RunArgs { run, requests, .. }: &RunArgs) -> Result<(), Exit> {
@@ -161,10 +185,12 @@ fn approve(tests: Vec<Test>, arguments: &RunArgs) -> Result<Vec<Job>, Exit> {
         ));
     }
     let mut jobs = Vec::new();
-    for (Test { path, name, plans }, (first, console)) in tests.into_iter().zip(prepared) {
+    for (Test { path, name, plans, has_drawn_seed }, (first, console)) in
+        tests.into_iter().zip(prepared)
+    {
         let first =
             run::announce(first, console.as_ref(), &settings, is_several.then_some(&*name))?;
-        for mut plan in plans {
+        for (number, mut plan) in (1..).zip(plans) {
             // The user may have answered this at the confirmation.
             plan.request.overrides.cluster.failover = first.request.overrides.cluster.failover;
             plan.target.traits.failover = first.target.traits.failover;
@@ -175,6 +201,11 @@ fn approve(tests: Vec<Test>, arguments: &RunArgs) -> Result<Vec<Job>, Exit> {
             jobs.push(Job {
                 workload: path.clone(),
                 name: name.clone(),
+                stable_name: if has_drawn_seed {
+                    format!("{name}, run {number}")
+                } else {
+                    label.clone()
+                },
                 is_exclusive: repeat.at_once.is_none() && is_exclusive(&plan),
                 run: ChildRun { name: label, plan, results: settings.results.into() },
             });

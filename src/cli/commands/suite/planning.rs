@@ -22,6 +22,8 @@ pub(super) struct Test {
     pub name: String,
     /// One for each seed. The first is the plan of the same command line without `--times`.
     pub plans: Vec<RunSpec>,
+    /// Whether `--times` counts from a random seed.
+    pub has_drawn_seed: bool,
 }
 
 /// `splitbrain plan` for a suite. `print` prints the whole plan of one workload.
@@ -31,7 +33,7 @@ pub(crate) fn plan(
     print: impl Fn(&PlanArguments) -> Exit,
 ) -> Result<(), Exit> {
     let files = arguments.more.find(&arguments.plan.workload, "results".as_ref())?;
-    let mut tests = tests(target, &arguments.plan, &arguments.options, &files, 1)?;
+    let mut tests = tests(target, &arguments.plan, &arguments.options, &files, None)?;
     let is_full = arguments.rules || arguments.commands || Detail::current() == Detail::Full;
     if is_full {
         all_valid(tests.iter().map(|test| {
@@ -42,7 +44,7 @@ pub(crate) fn plan(
             (test.path.as_str(), if exit == Exit::Valid { Ok(()) } else { Err(exit) })
         }))?;
     } else {
-        all_valid(tests.iter_mut().map(|Test { path, name, plans }| {
+        all_valid(tests.iter_mut().map(|Test { path, name, plans, .. }| {
             let notes = review(&mut plans[0], &arguments.options);
             (path.as_str(), notes.map(|notes| run::say_notes(&plans[0], notes, Some(name))))
         }))?;
@@ -64,7 +66,7 @@ pub(super) fn tests(
     arguments: &PlanArguments,
     options: &RunOptions,
     files: &Files,
-    times: u16,
+    times: Option<u16>,
 ) -> Result<Vec<Test>, Exit> {
     let (shared, mut mistakes) = (request(target, arguments)?, Vec::new());
     let is_common = |it: &&Path| files.workloads.iter().all(|file| Path::new(file).starts_with(it));
@@ -74,7 +76,15 @@ pub(super) fn tests(
         let name = text::plain(name.unwrap_or(path));
         let request = RunRequest { workload: path.clone(), ..shared.clone() };
         let plans = plans(&request, options, times, &mut mistakes);
-        (path.as_str(), plans.map(|plans| Test { path: path.clone(), name, plans }))
+        (
+            path.as_str(),
+            plans.map(|(plans, has_drawn_seed)| Test {
+                path: path.clone(),
+                name,
+                plans,
+                has_drawn_seed,
+            }),
+        )
     }));
     // Workloads that share a target have its errors in common.
     if !mistakes.is_empty() {
@@ -106,9 +116,9 @@ fn say_how_to_exclude(file: &Path) {
 fn plans(
     request: &RunRequest,
     options: &RunOptions,
-    times: u16,
+    times: Option<u16>,
     mistakes: &mut Vec<Mistake>,
-) -> Result<Vec<RunSpec>, Exit> {
+) -> Result<(Vec<RunSpec>, bool), Exit> {
     let planner = Planner::new(registry(), command::given(options));
     let mut plan = |request: &RunRequest| -> Result<RunSpec, Exit> {
         let collect = |found: &Mistakes| mistakes.extend(found.iter().cloned());
@@ -117,14 +127,16 @@ fn plans(
     let mut plans = vec![plan(request)?];
     command::allowed_faults(&mut plans[0].clone())?;
     let is_recorded = stored_plan(&request.workload).is_some();
-    for number in 1..times {
+    for number in 1..times.unwrap_or(1) {
         let seed = plans[0].seed.wrapping_add(number.into());
         plans.push(match is_recorded {
             true => RunSpec { seed, ..plans[0].clone() },
             false => plan(&RunRequest { seed: Some(seed), ..request.clone() })?,
         });
     }
-    Ok(plans)
+    // A flag, the file or a recorded run may fix the seed. Only a drawn one differs in a second plan.
+    let has_drawn_seed = times.is_some() && plan(request)?.seed != plans[0].seed;
+    Ok((plans, has_drawn_seed))
 }
 
 /// Takes the result of every workload. If some have printed errors, it names them.

@@ -2,7 +2,7 @@
 
 use super::Case;
 use crate::spec::expect::{self, Amount, Quantity};
-use crate::spec::{Check, RunSpec};
+use crate::spec::{Check, Note, RunSpec};
 use crate::support::text;
 
 /// The models that a lagging replica violates, although they do not require one copy.
@@ -91,7 +91,7 @@ impl Case<'_> {
 }
 
 /// For a workload that asks how far replicas lag.
-pub(super) fn reads_no_replica(plan: &RunSpec) -> Option<String> {
+pub(super) fn reads_no_replica(plan: &RunSpec) -> Option<Note> {
     let (workload, setting) = (&plan.workload, plan.target.leader_reads()?);
     let mut checks = workload.checks.iter().map(|check| check.as_str());
     let limits = expect::limits(&workload.expect).find(|limit| {
@@ -102,8 +102,8 @@ pub(super) fn reads_no_replica(plan: &RunSpec) -> Option<String> {
     });
     let subject =
         limits.map(|it| it.text.as_str()).or(checks.find(|it| OF_SESSIONS.contains(it)))?;
-    Some(format!(
-        "warning: `{subject}` tests no replica: with `{setting}`, every read goes to the leader. Use \
+    Some(Note::warning(format!(
+        "`{subject}` tests no replica: with `{setting}`, every read goes to the leader. Use \
          `--set read=replica`"
-    ))
+    )))
 }

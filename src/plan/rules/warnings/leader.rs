@@ -6,8 +6,8 @@ use splitbrain_checkers::history::Name;
 use super::Case;
 use super::hits::Hit;
 use crate::faults::NodeState;
-use crate::spec::WorkloadSpec;
 use crate::spec::expect::{self, Amount, Quantity};
+use crate::spec::{Note, WorkloadSpec};
 use crate::support::{duration, text};
 
 impl Case<'_> {
@@ -74,17 +74,17 @@ impl Case<'_> {
 }
 
 /// `recovery<15s` is easily mistaken for the time of a failover.
-pub(super) fn counts_from_the_heal(workload: &WorkloadSpec, hits: &[Hit]) -> Option<String> {
+pub(super) fn counts_from_the_heal(workload: &WorkloadSpec, hits: &[Hit]) -> Option<Note> {
     let hit =
         hits.iter().find(|it| it.stops() && it.hits_the_leader() && !it.shortest.is_zero())?;
     let mut limits = expect::limits(&workload.expect);
     let limit = limits
         .find(|it| matches!(it.figure.quantity, Quantity::ReadsBack | Quantity::WritesBack))?;
     (!workload.limits(Quantity::Failover)).then(|| {
-        format!(
-            "note: `{limit}` counts from the end of `{}`, when the node runs again. `{}` counts from its start",
+        Note::info(format!(
+            "`{limit}` counts from the end of `{}`, when the node runs again. `{}` counts from its start",
             hit.name,
             limit.text_for("failover", None)
-        )
+        ))
     })
 }

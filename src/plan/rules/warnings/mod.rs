@@ -9,57 +9,57 @@ mod samples;
 
 use std::time::Duration;
 
-use crate::spec::RunSpec;
 use crate::spec::expect::{self, Limit, Quantity};
+use crate::spec::{Note, RunSpec};
 use crate::workload::SIZE_LIMIT;
 use hits::{Hit, hits};
 
 const LONG_FAULT: Duration = Duration::from_secs(300);
 const MANY_OPERATIONS_PER_KEY: u64 = 10 * SIZE_LIMIT as u64;
 
-/// One line for each, which starts with `warning:` or `note:`.
-pub fn warnings(plan: &RunSpec) -> Vec<String> {
+pub fn warnings(plan: &RunSpec) -> Vec<Note> {
     let hits = hits(plan);
     let mut lines = Vec::new();
     for limit in expect::limits(&plan.workload.expect) {
         let case = Case { plan, limit, hits: &hits };
-        let warning = case.warning().map(|it| format!("warning: `{limit}` {it}"));
-        lines.extend(warning.or_else(|| Some(format!("note: `{limit}` {}", case.note()?))));
+        let warning = case.warning().map(|it| Note::warning(format!("`{limit}` {it}")));
+        lines.extend(warning.or_else(|| Some(Note::info(format!("`{limit}` {}", case.note()?)))));
     }
     lines.extend(leader::counts_from_the_heal(&plan.workload, &hits));
     lines.extend(consistency::reads_no_replica(plan).filter(|_| plan.workload.shell.is_none()));
-    lines.extend(requests::warnings(plan).map(|it| format!("warning: {it}")));
-    lines.extend(plan.isolation_warning().map(|it| format!("warning: {it}")));
+    lines.extend(requests::warnings(plan).map(Note::warning));
+    lines.extend(plan.isolation_warning().map(Note::warning));
     lines.extend(stretched_faults(plan));
     lines.extend(growing_objects(plan));
     lines
 }
 
 /// Requests carry a set or an emulated object as a whole, so their cost rises with its size.
-fn growing_objects(plan: &RunSpec) -> Option<String> {
+fn growing_objects(plan: &RunSpec) -> Option<Note> {
     let workload = &plan.workload;
     let is_sent_whole = plan.is_emulated() || workload.data_type.copies.is_some();
     let operations = || workload.as_written().most_operations(plan.target.nodes.serving().len());
     let is_large = || operations() > MANY_OPERATIONS_PER_KEY * workload.keys as u64;
     let needs_settle = workload.keeps_full_keys() && !plan.may_have_one_object();
     (needs_settle && is_sent_whole && is_large()).then(|| {
-        "warning: without a `settle` phase, full keys are not replaced, so requests slow down as the \
-         objects grow. Add `settle: 10s` as the last phase"
-            .into()
+        Note::warning(
+            "without a `settle` phase, full keys are not replaced, so requests slow down as the \
+             objects grow. Add `settle: 10s` as the last phase",
+        )
     })
 }
 
 /// `--time` makes the faults longer, whereas a long run usually needs more of them.
-fn stretched_faults(plan: &RunSpec) -> Option<String> {
+fn stretched_faults(plan: &RunSpec) -> Option<Note> {
     let time = plan.request.time.as_ref()?;
     let longest =
         plan.workload.phases.iter().filter(|it| it.is_fault()).map(|it| it.length()).max()?;
     (longest > LONG_FAULT).then(|| {
-        format!(
-            "note: `--time {time}` stretches the faults to up to {} minutes each. For many short ones, repeat the \
+        Note::info(format!(
+            "`--time {time}` stretches the faults to up to {} minutes each. For many short ones, repeat the \
              schedule with `--soak {time}`, or write a phase such as `{{ random: [partition, kill], for: {time} }}`",
             longest.as_secs() / 60
-        )
+        ))
     })
 }
 

@@ -4,16 +4,16 @@ use super::Service;
 use super::describe::Options;
 use crate::config::{key, value};
 use crate::plan::target::recipe::Recipe;
-use crate::spec::{Change, ChangeKind, TargetSpec};
+use crate::spec::{Note, NoteKind, TargetSpec};
 
 impl Recipe {
     /// `target` is this recipe, resolved. The messages have no value of the user, which may be a secret.
-    pub(crate) fn config_changes(&self, target: &TargetSpec) -> Vec<Change> {
+    pub(crate) fn config_changes(&self, target: &TargetSpec) -> Vec<Note> {
         let overridden = self.config.overridden.iter();
         let options =
             overridden.map(|it| format!("{it} is replaced by a later `config` or `--config`"));
         let settings = target.settings.iter().filter_map(|it| self.overridden_setting(it, target));
-        options.chain(settings).map(|it| ChangeKind::Config.with(it)).collect()
+        options.chain(settings).map(|it| NoteKind::Config.with(it)).collect()
     }
 
     /// A setting's options are those that the recipe lacks with its default value.

@@ -7,12 +7,12 @@ use super::examples::{Field, TARGET, in_files, put};
 use super::{plan, plan_with};
 use crate::cli::commands::plan::partitions;
 use crate::plan::load::kinds::Kind;
-use crate::plan::outlook::outlook;
 use crate::plan::output::schema::schema;
 use crate::plan::summary::printed;
+use crate::plan::tests::outlook;
 use crate::plan::workload::{LABELS, members};
 use crate::spec::built_in::TARGETS;
-use crate::spec::{ChangeKind, RunRequest, RunSpec};
+use crate::spec::{NoteKind, RunRequest, RunSpec};
 use crate::tier;
 
 /// Words for which the schema has no list of values.
@@ -181,7 +181,7 @@ fn every_field_of_a_phase_is_applied_rejected_or_listed() {
 
 const CALM: &str = "type: register\nphases: [healthy: 3s]\n";
 
-fn listed(plan: &RunSpec, kind: ChangeKind) -> Vec<String> {
+fn listed(plan: &RunSpec, kind: NoteKind) -> Vec<String> {
     plan.all_changes().into_iter().filter(|it| it.kind == kind).map(|it| it.message).collect()
 }
 
@@ -194,7 +194,7 @@ fn an_emulated_type_lists_the_key_replacement_that_it_cannot_apply() {
         ("counter", "auto", Some("`writes-per-key` has no effect in this run")),
     ] {
         let workload = format!("{}writes-per-key: {writes}", CALM.replace("register", data_type));
-        let changes = listed(&plan(&workload, "reference", &[]).unwrap(), ChangeKind::Field);
+        let changes = listed(&plan(&workload, "reference", &[]).unwrap(), NoteKind::Field);
         assert_eq!(changes, change.as_slice(), "{workload}");
     }
 }
@@ -214,7 +214,7 @@ fn a_size_that_the_target_overrides_is_listed() {
         ("reference", "n: 4, mode: single", 1),
     ] {
         let plan = plan(&format!("{CALM}set: {{ {set} }}"), target, &[]).unwrap();
-        assert_eq!(listed(&plan, ChangeKind::Setting).len(), count, "{target}: {set}");
+        assert_eq!(listed(&plan, NoteKind::Setting).len(), count, "{target}: {set}");
     }
 }
 
@@ -231,7 +231,7 @@ fn a_requested_size_is_applied_listed_or_rejected_whatever_the_target_extends() 
                 let [original, copied] = [*name, copy.to_str().unwrap()].map(|parent| {
                     let target = format!("extends: {parent}\n{change}");
                     let plan = plan(&format!("{CALM}set: {{ n: {n} }}"), &target, &[]).ok()?;
-                    let is_listed = !listed(&plan, ChangeKind::Setting).is_empty();
+                    let is_listed = !listed(&plan, NoteKind::Setting).is_empty();
                     assert_eq!(is_listed, plan.target.nodes.all().len() != n, "{target}: {n}");
                     Some(is_listed)
                 });
@@ -248,7 +248,7 @@ fn another_target_gets_a_setting_if_it_has_the_nodes_for_it() {
     let workload = format!("target: reference\n{CALM}set: {{ mode: quorum, w: 4 }}");
     for (nodes, is_applied) in [(5, true), (3, false)] {
         let plan = plan(&workload, &format!("extends: reference\nnodes: {nodes}"), &[]).unwrap();
-        assert_eq!(listed(&plan, ChangeKind::Setting).is_empty(), is_applied, "{nodes}");
+        assert_eq!(listed(&plan, NoteKind::Setting).is_empty(), is_applied, "{nodes}");
         assert_eq!(plan.target.settings["mode"], "quorum");
     }
 }
@@ -262,7 +262,7 @@ fn another_target_gets_a_setting_whose_requirement_the_file_meets() {
         let shared = (workload == several).then_some(("set: { n: 5 }", 0));
         for (size, unapplied) in [("nodes: 5", 0), ("nodes: 3", 1)].into_iter().chain(shared) {
             let plan = plan(&format!("target: etcd\n{workload}{size}"), guarded, &[]).unwrap();
-            assert_eq!(listed(&plan, ChangeKind::Setting).len(), unapplied, "{workload}{size}");
+            assert_eq!(listed(&plan, NoteKind::Setting).len(), unapplied, "{workload}{size}");
         }
     }
 }
@@ -301,7 +301,7 @@ fn another_target_gets_the_settings_that_it_has() {
             let plan = plan(&format!("target: etcd\n{workload}"), target, &[]).unwrap();
             assert_eq!(plan.target.nodes.database().len(), 5);
             assert!(plan.views().iter().all(|it| it.target.settings["read"] == read), "{target}");
-            assert_eq!(listed(&plan, ChangeKind::Setting).len(), unapplied, "{target}");
+            assert_eq!(listed(&plan, NoteKind::Setting).len(), unapplied, "{target}");
         }
     }
     assert!(plan(&single, "redis-sentinel", &[]).is_err(), "they were written for this target");
@@ -325,7 +325,7 @@ fn a_control_adds_to_the_workloads_config() {
 fn regions_by_name_are_no_change() {
     let network = "network: { regions: { a: [n1, n2], b: [n3] }, distances: { a: { b: 8ms } } }";
     let plan = plan(&format!("{CALM}\n{network}"), "etcd", &[]).unwrap();
-    assert_eq!(listed(&plan, ChangeKind::Field), [""; 0]);
+    assert_eq!(listed(&plan, NoteKind::Field), [""; 0]);
 }
 
 #[test]
@@ -334,7 +334,7 @@ fn an_emulated_type_is_listed() {
         [("etcd", 1), ("redis", 0), ("redis-sentinel", 0), ("redis-replication", 0)]
     {
         let plan = plan(&CALM.replace("register", "queue"), target, &[]).unwrap();
-        assert_eq!(listed(&plan, ChangeKind::Emulation).len(), count, "{target}");
+        assert_eq!(listed(&plan, NoteKind::Emulation).len(), count, "{target}");
     }
 }
 
@@ -370,12 +370,11 @@ fn an_option_or_a_setting_that_another_overrides_is_listed() {
         let plan =
             plan(&format!("{CALM}{lines}"), "extends: postgres\nconfig: { work_mem: 2MB }", &[])
                 .unwrap();
-        assert_eq!(listed(&plan, ChangeKind::Config).len(), count, "{lines}");
+        assert_eq!(listed(&plan, NoteKind::Config).len(), count, "{lines}");
     }
     let several = "phases: [healthy: 3s]\nworkloads: { a: { type: set, set: { read: serializable } }, b: { type: set } }";
     assert_eq!(
-        listed(&plan(several, "etcd", &["a.read=linearizable"]).unwrap(), ChangeKind::Setting)
-            .len(),
+        listed(&plan(several, "etcd", &["a.read=linearizable"]).unwrap(), NoteKind::Setting).len(),
         1
     );
 }

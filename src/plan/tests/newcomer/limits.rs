@@ -6,11 +6,9 @@ use splitbrain_targets::{TARGETS, is_left_out};
 
 use super::{only, plan};
 use crate::cli::commands::with_registry;
-use crate::plan::outlook::outlook;
 use crate::plan::summary::{brief, printed};
-use crate::plan::{
-    Kind, add_expectations, limit_warnings, load_spec, load_target_spec, schema, violations,
-};
+use crate::plan::tests::{limit_warnings, outlook};
+use crate::plan::{Kind, add_expectations, load_spec, load_target_spec, schema, violations};
 use crate::spec::expect::{ALIASES, FIGURES, Quantity};
 use crate::spec::{REPLICA_READS, RunRequest, RunSpec};
 

@@ -2,7 +2,7 @@
 
 use super::super::built_in;
 use super::plan;
-use crate::plan::outlook::outlook;
+use crate::plan::tests::outlook;
 use crate::plan::{Kind, schema, violations};
 use crate::spec::{TargetRef, WorkloadSpec};
 
