@@ -130,6 +130,7 @@ mod tests {
             (json!({ "tls": { "ca": "/no/such/ca.pem" } }), "/no/such/ca.pem"),
             (json!({ "tls": { "cert": "/no/such/cert.pem" } }), "key"),
             (json!({ "tls": "yes" }), "tls"),
+            (json!({ "tls": { "verify-name": false } }), "requires `ca`"),
             (json!({ "tls": { "verify": "no" } }), "verify"),
             (json!({ "tls": { "verify": false, "ca": "ca.pem" } }), "`ca` has no effect"),
             (json!({ "tls": { "verify": false, "name": "db" } }), "`name` has no effect"),

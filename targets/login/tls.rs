@@ -1,4 +1,4 @@
-//! The field `tls` of every driver: `true`, or `{ ca, cert, key, name, verify }`.
+//! The field `tls` of every driver: `true`, or `{ ca, cert, key, name, verify, verify-name }`.
 
 use std::io;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use super::verifier::{Trust, Verifier};
 use crate::section::{Mistake, Section};
 
 const ACCEPTED: &str = "true (the system's trusted CAs), or { ca: FILE, cert: FILE, \
-                        key: FILE, name: TEXT, verify: false }, all optional";
+                        key: FILE, name: TEXT, verify: false, verify-name: false }, all optional";
 
 /// How connections are protected, and whom they trust.
 #[derive(Debug, Clone)]
@@ -37,6 +37,8 @@ pub struct Files {
     pub name: Option<String>,
     /// From `verify: false`: every server certificate is accepted.
     pub(crate) skips_verification: bool,
+    /// From `verify-name: false`: every certificate that `ca` has issued is accepted.
+    skips_name: bool,
 }
 
 impl Tls {
@@ -98,11 +100,21 @@ impl Files {
         let mut file = |field| inside.take_text(field, "the path of a PEM file", mistakes);
         let (ca, cert, key) = (file("ca"), file("cert"), file("key"));
         let name = inside.take_text("name", "db.example.org", mistakes).map(str::to_string);
-        let verify = inside.take("verify");
-        if let Some(other) = verify.filter(|it| !it.is_boolean()) {
-            mistakes.push(inside.not_accepted("verify", other, "true or false"));
+        let [skips_verification, skips_name] = ["verify", "verify-name"].map(|field| {
+            let value = inside.take(field);
+            if let Some(other) = value.filter(|it| !it.is_boolean()) {
+                mistakes.push(inside.not_accepted(field, other, "true or false"));
+            }
+            value == Some(&Json::Bool(false))
+        });
+        // Anyone can get a certificate from one of the system's CAs.
+        if skips_name && (ca.is_none() || name.is_some()) {
+            mistakes.push(Mistake {
+                path: inside.path("verify-name"),
+                message: "`verify-name: false` requires `ca`, and excludes `name`".to_string(),
+                accepted: "{ ca: FILE, verify-name: false }".to_string(),
+            });
         }
-        let skips_verification = verify == Some(&Json::Bool(false));
         for field in
             ["ca", "name"].into_iter().filter(|it| skips_verification && json.get(it).is_some())
         {
@@ -126,6 +138,7 @@ impl Files {
             identity,
             name,
             skips_verification,
+            skips_name,
         })
     }
 
@@ -166,7 +179,7 @@ impl Files {
                 }
             }
         }
-        Ok(Trust { roots, pinned, name })
+        Ok(Trust { roots, pinned, name, skips_name: self.skips_name })
     }
 }
 

@@ -26,6 +26,8 @@ pub struct Trust {
     pub pinned: Vec<CertificateDer<'static>>,
     /// Replaces the address that was connected to.
     pub name: Option<ServerName<'static>>,
+    /// The chain alone identifies a server.
+    pub skips_name: bool,
 }
 
 impl Verifier {
@@ -66,7 +68,7 @@ impl ServerCertVerifier for Verifier {
         _ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let Some(Trust { roots, pinned, name }) = &self.trust else {
+        let Some(Trust { roots, pinned, name, skips_name }) = &self.trust else {
             return Ok(ServerCertVerified::assertion());
         };
         let certificate = parse(der)?;
@@ -84,7 +86,9 @@ impl ServerCertVerifier for Verifier {
                 true => CertificateError::UnknownIssuer.into(),
                 false => error,
             })?;
-            verify_name(der, &certificate, name.as_ref().unwrap_or(address))?;
+            if !skips_name {
+                verify_name(der, &certificate, name.as_ref().unwrap_or(address))?;
+            }
         }
         Ok(ServerCertVerified::assertion())
     }

@@ -12,22 +12,26 @@ pub struct Account {
     /// The database in which the user is defined. `None` means `admin`.
     pub auth_source: Option<String>,
     pub database: String,
+    /// Whether writes wait for the on-disk journal. `None` leaves that to the server.
+    pub journal: Option<bool>,
 }
 
 impl Account {
     pub fn read(config: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> Account {
         let (mut login, mut auth_source, mut database) = (Login::default(), None, None);
+        let mut journal = None;
         if !config.is_null()
             && let Some(mut section) = Section::new(config, Vec::new(), mistakes)
         {
             login = Login::take(&mut section, mistakes);
             database = section.take_text("database", "the database's name", mistakes);
             auth_source = section.take_text("auth-source", "the user's database", mistakes);
+            journal = config.get("journal").and(Some(section.take_switch("journal", mistakes)));
             section.finish(mistakes);
         }
         login.require_password("mongodb", mistakes);
         let database = database.unwrap_or(OWN_DATABASE).into();
-        Account { login, auth_source: auth_source.map(Into::into), database }
+        Account { login, auth_source: auth_source.map(Into::into), database, journal }
     }
 
     pub fn owns_database(&self) -> bool {

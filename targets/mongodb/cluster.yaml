@@ -7,7 +7,7 @@ operations: [read, write, cas]
 failover-allowance: 25s              # election timeout 10 s; majority writes can take 21 s
 max-value-size: 8MB  # a command has at most 16 MiB, and a cas has two values
 settings:
-  write-concern: [majority, "1"]
+  write-concern: [majority, "1", 2 to 7]
   read-concern: [local, majority, linearizable]
   read-preference: [primary, nearest]      # nearest: read from the client's node
   cas: [command, transaction]              # transaction: read, compare and write in one transaction

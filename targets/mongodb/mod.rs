@@ -60,7 +60,7 @@ type Place = (tokio::runtime::Id, Option<Name>);
 impl MongodbDriver {
     /// A target without one of the settings leaves that to the server, or reads at the primary.
     ///
-    /// `config` has the login, `database` and `auth-source`, or is null.
+    /// `config` has the login, `database`, `auth-source` and `journal`, or is null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -73,7 +73,7 @@ impl MongodbDriver {
         let mut choose = |name: &str, accepted: &[&str]| {
             crate::choose_if_set(settings, name, accepted, &mut mistakes)
         };
-        let write = choose("write-concern", &["majority", "1"]);
+        let write = choose("write-concern", &["majority", "1", "2", "3", "4", "5", "6", "7"]);
         let read = choose("read-concern", &["local", "majority", "linearizable"]);
         let preference = choose("read-preference", &["primary", "nearest"]);
         let cas = choose("cas", &["command", "transaction"]);
@@ -82,8 +82,15 @@ impl MongodbDriver {
         if !mistakes.is_empty() {
             return Err(mistakes);
         }
+        let mut write = write.map(|nodes| match nodes {
+            0 => WriteConcern::majority(),
+            nodes => WriteConcern::nodes(nodes as u32),
+        });
+        if account.journal.is_some() {
+            write.get_or_insert_default().journal = account.journal;
+        }
         let concerns = Concerns {
-            write: write.map(|at| [WriteConcern::majority(), WriteConcern::nodes(1)][at].clone()),
+            write,
             read: read.map(|at| {
                 let levels =
                     [ReadConcern::local(), ReadConcern::majority(), ReadConcern::linearizable()];

@@ -69,6 +69,8 @@ pub struct PostgresDriver {
     /// Whether the last client does.
     last_waits: AtomicBool,
     account: Account,
+    /// For discovery, which may begin at a pooler. Those reject the startup parameter `options`.
+    without_options: Account,
     max_connections: usize,
     /// Whether the table is there.
     table: OnceCell<()>,
@@ -110,7 +112,11 @@ impl PostgresDriver {
     ) -> Result<PostgresDriver, Vec<Mistake>> {
         const ISOLATIONS: [&str; 3] = ["read-committed", "repeatable-read", "serializable"];
         let mut mistakes = Vec::new();
-        let (account, max_connections) = read_section(config, &mut mistakes);
+        let (without_options, max_connections) = read_section(config, &mut mistakes);
+        let mut account = without_options.clone();
+        if let Some(options) = config["options"].as_str() {
+            account.config.options(options);
+        }
         let mut choose = |name: &str, accepted: &[&str]| {
             crate::choose_if_set(settings, name, accepted, &mut mistakes)
         };
@@ -128,6 +134,7 @@ impl PostgresDriver {
             half_waits,
             last_waits: AtomicBool::new(false),
             account,
+            without_options,
             max_connections,
             table: OnceCell::new(),
             queues: OnceCell::new(),
@@ -137,7 +144,8 @@ impl PostgresDriver {
 
     /// The account with the isolation of every transaction, and whether it waits for standbys.
     fn account(&self, isolation: Option<&str>, waits: bool) -> Account {
-        let mut options = Vec::new();
+        // Of two values for a parameter, the server takes the later one.
+        let mut options = Vec::from_iter(self.account.config.get_options().map(str::to_string));
         if let Some(isolation) = isolation {
             let level = isolation.replace('-', "\\ ");
             options.push(format!("-c default_transaction_isolation={level}"));
@@ -204,6 +212,7 @@ fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Ac
         if let Some(database) = section.take_text("database", "postgres", mistakes) {
             config.dbname(database);
         }
+        section.take_text("options", "-c synchronous_commit=off", mistakes);
         max_connections = section.take_count("max-connections", mistakes);
         writes_to_replicas = section.take_switch("write-to-replicas", mistakes);
         section.finish(mistakes);
@@ -309,7 +318,7 @@ impl Driver for PostgresDriver {
         _cluster: &Cluster,
         node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
-        members::ask(&self.account, node).await.transpose()
+        members::ask(&self.without_options, node).await.transpose()
     }
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {

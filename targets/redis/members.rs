@@ -29,7 +29,10 @@ pub async fn ask(
     let connecting = connect_to(login.clone(), address.to_string());
     let connection = &mut TimeToConnect::new(CONNECT_LIMIT).connect(address, connecting).await?;
     let members = async {
-        let info: String = query(connection, &["INFO"]).await?;
+        let info = match query::<String>(connection, &["INFO"]).await {
+            Err(_) if is_sentinel(connection).await => "redis_mode:sentinel".into(),
+            info => info?,
+        };
         let (mut members, variant) = match field(&info, "redis_mode")
             .or(field(&info, "server_mode"))
         {
@@ -74,6 +77,12 @@ pub async fn ask(
         Ok(members)
     };
     members.await.map_err(|error: String| format!("{address}: {error}"))
+}
+
+/// Applications need no `INFO` at a sentinel, so their ACL may lack it. `HELLO` needs no permission.
+async fn is_sentinel(connection: &mut MultiplexedConnection) -> bool {
+    let hello = query::<HashMap<String, redis::Value>>(connection, &["HELLO", "2"]).await;
+    hello.is_ok_and(|it| it.get("mode") == Some(&redis::Value::BulkString(b"sentinel".into())))
 }
 
 fn status(info: &str, variant: &'static str) -> Status {

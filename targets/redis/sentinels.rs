@@ -151,7 +151,7 @@ fn choose(cluster: &Cluster, groups: &[HashMap<String, String>]) -> Result<Strin
         _ if all.is_empty() => Err("it monitors no group".into()),
         _ => Err(format!(
             "it monitors the groups {}. Give the address of a server of one group, or choose it with \
-             `redis-sentinel: {{ group: NAME }}` in a target file",
+             `?master_name=NAME` in the URL or `redis-sentinel: {{ group: NAME }}` in a target file",
             all.join(", ")
         )),
     }

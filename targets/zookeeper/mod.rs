@@ -1,4 +1,4 @@
-//! ZooKeeper, with one znode per key below the root.
+//! ZooKeeper, with one znode per key below the root or a chroot.
 //!
 //! The clients of a node share three sessions with that node's server: for local reads, for synced reads, and
 //! for operations that need a quorum. A session is FIFO, so with only one a blocked write would delay all
@@ -26,8 +26,8 @@ use self::session::Session;
 use crate::connecting::TimeToConnect;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, Surroundings};
 use crate::login::Login;
-use crate::members::Member;
-use crate::section::Mistake;
+use crate::members::{CONNECT_LIMIT, Member};
+use crate::section::{Mistake, Section};
 use crate::tables::Footprint;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
 
@@ -39,6 +39,8 @@ const ROUNDS_MAX: usize = 10;
 /// ZooKeeper.
 pub struct ZooKeeperDriver {
     login: Login,
+    /// Empty for the root.
+    chroot: String,
     reads: Reads,
     sessions: Mutex<HashMap<(tokio::runtime::Id, Name), Arc<Sessions>>>,
 }
@@ -62,7 +64,7 @@ struct Sessions {
 }
 
 impl ZooKeeperDriver {
-    /// `config` is the login, or null.
+    /// `config` has the login and `chroot`, or is null.
     ///
     /// # Errors
     /// The section or a setting is invalid.
@@ -71,12 +73,25 @@ impl ZooKeeperDriver {
         settings: &BTreeMap<String, String>,
     ) -> Result<ZooKeeperDriver, Vec<Mistake>> {
         let mut mistakes = Vec::new();
-        let login = Login::alone("zookeeper", config, &mut mistakes);
+        let (mut login, mut chroot) = (Login::default(), String::new());
+        if !config.is_null()
+            && let Some(mut section) = Section::new(config, Vec::new(), &mut mistakes)
+        {
+            login = Login::take(&mut section, &mut mistakes);
+            let path = section.take_text("chroot", "a path such as /shop", &mut mistakes);
+            let names = path.unwrap_or_default().split('/').filter(|name| !name.is_empty());
+            chroot.extend(names.flat_map(|name| ["/", name]));
+            section.finish(&mut mistakes);
+        }
         login.require_password("zookeeper", &mut mistakes);
         let accepted = [("read", ["local", "sync", "confirmed"].as_slice())];
         let [read] = crate::choices(settings, accepted, mistakes)?;
         let reads = [Reads::Local, Reads::Synced, Reads::Confirmed][read];
-        Ok(ZooKeeperDriver { login, reads, sessions: Mutex::default() })
+        Ok(ZooKeeperDriver { login, chroot, reads, sessions: Mutex::default() })
+    }
+
+    fn session(&self, node: &Node) -> Session {
+        Session::new(self.login.clone(), node.endpoint(PORT)).below(&self.chroot)
     }
 }
 
@@ -95,7 +110,7 @@ impl Driver for ZooKeeperDriver {
         let place = (tokio::runtime::Handle::current().id(), node.name.clone());
         let mut all = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
         let sessions = all.entry(place).or_insert_with(|| {
-            let session = || Session::new(self.login.clone(), node.endpoint(PORT));
+            let session = || self.session(node);
             Arc::new(Sessions { local: session(), synced: session(), agreed: session() })
         });
         Ok(Box::new(ZooKeeperClient {
@@ -116,12 +131,30 @@ impl Driver for ZooKeeperDriver {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
-        let session = Session::new(self.login.clone(), node.endpoint(PORT));
-        Ok(Box::new(LockClient::new(session, cluster.surroundings.clone())))
+        Ok(Box::new(LockClient::new(self.session(node), cluster.surroundings.clone())))
     }
 
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
         leader::find(&self.login, cluster).await
+    }
+
+    /// A write below a missing chroot would only fail with "no node".
+    async fn check(&self, cluster: &Cluster) -> Result<(), String> {
+        let Some(node) = cluster.nodes.first().filter(|_| !self.chroot.is_empty()) else {
+            return Ok(());
+        };
+        let session = self.session(node);
+        // The preflight reports a server that does not respond.
+        let Ok(client) = session.open(TimeToConnect::new(CONNECT_LIMIT)).await else {
+            return Ok(());
+        };
+        match client.check_stat("/").await {
+            Ok(None) => Err(format!(
+                "the chroot `{}` does not exist. Create it, or correct the path",
+                self.chroot
+            )),
+            _ => Ok(()),
+        }
     }
 
     async fn members(

@@ -23,12 +23,18 @@ pub struct Session {
     login: Login,
     /// The one server that it talks to.
     address: SocketAddr,
+    /// The znode below which all paths are. Empty for the root.
+    chroot: String,
     open: Shared<(Client, Arc<Way>)>,
 }
 
 impl Session {
     pub fn new(login: Login, address: SocketAddr) -> Session {
-        Session { login, address, open: Shared::default() }
+        Session { login, address, chroot: String::new(), open: Shared::default() }
+    }
+
+    pub fn below(self, chroot: &str) -> Session {
+        Session { chroot: chroot.into(), ..self }
     }
 
     /// The open session. Opening one is agreed on by a majority.
@@ -36,14 +42,14 @@ impl Session {
     /// # Errors
     /// Why there is none in time; nothing was sent then.
     pub async fn open(&self, time: TimeToConnect) -> Result<Client, String> {
-        let (login, address) = (self.login.clone(), self.address);
+        let (login, address, chroot) = (self.login.clone(), self.address, self.chroot.clone());
         let connecting = async move {
             let connector = Client::connector()
                 .with_session_timeout(SESSION_TIMEOUT)
                 .with_connection_timeout(PING_LIMIT)
                 .with_fail_eagerly();
             let way = login.way_to(address).await.map_err(|error| error.to_string())?;
-            let client = connector.connect(&way.endpoint().to_string()).await;
+            let client = connector.connect(&format!("{}{chroot}", way.endpoint())).await;
             let client = client.map_err(|error| error.to_string())?;
             if let (Some(user), Some(password)) = (&login.user, &login.password) {
                 // Not with the request for a session: a server with TLS may then answer neither.

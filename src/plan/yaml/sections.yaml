@@ -50,6 +50,10 @@ tls:
           description: "The name in the servers' certificates. Default: each node's address."
           examples: [db.example.com]
         verify: { type: boolean, description: "False encrypts without verifying the servers' certificates.", examples: [false] }
+        verify-name:
+          type: boolean
+          description: "False accepts every certificate that `ca` has issued, whatever its name. An external driver always verifies the name."
+          examples: [false]
 
 attached-node:
   anyOf:
@@ -64,14 +68,18 @@ attached-node:
 
 postgres:
   examples: [{ database: app }]
-  properties: &sql
+  properties:
     <<: *login
-    database: { type: string, description: "The database in which the driver creates its tables.", examples: [app] }
-    max-connections:
+    database: &database { type: string, description: "The database in which the driver creates its tables.", examples: [app] }
+    max-connections: &max-connections
       type: integer
       description: "Limit on the driver's connections to a server. Default: 64."
       examples: [32]
-    write-to-replicas:
+    options:
+      type: string
+      description: "Server options of each session, as in libpq's `options`."
+      examples: ["-c synchronous_commit=off"]
+    write-to-replicas: &write-to-replicas
       type: boolean
       description: "Also write to a server that replicates from another, if it accepts writes. That can stop its replication. Default: false."
       examples: [true]
@@ -79,7 +87,10 @@ postgres:
 mysql:
   examples: [{ database: app }]
   properties:
-    <<: *sql
+    <<: *login
+    database: *database
+    max-connections: *max-connections
+    write-to-replicas: *write-to-replicas
     table:
       type: string
       description: "The table of the registers. Default: `splitbrain_registers`, or `registers` in the database `splitbrain`."
@@ -107,6 +118,13 @@ mongodb:
       description: "The database of the collection `splitbrain_registers`. Default: the collection `registers` in the database `splitbrain`."
       examples: [app]
     auth-source: { type: string, description: "The database in which the user is defined. Default: `admin`.", examples: [app] }
+    journal: { type: boolean, description: "Whether writes wait for the on-disk journal. Default: the server's.", examples: [true] }
+
+zookeeper:
+  examples: [{ chroot: /shop }]
+  properties:
+    <<: *login
+    chroot: { type: string, description: "The existing znode below which the driver works. Default: the root.", examples: [/shop] }
 
 redis:
   examples: [{ port: 7480 }]

@@ -85,6 +85,10 @@ async fn the_common_name_counts_only_without_alternative_names() {
     };
     serve(&mut scene, "subjectAltName=DNS:other.example.org");
     refused(&scene.ask("redis", named.clone(), REDIS).await, "not valid for name");
+    let issued_by = |file| json!({ "tls": { "ca": scene.file(file), "verify-name": false } });
+    assert_eq!(scene.ask("redis", issued_by("ca.pem"), REDIS).await, Reply::Ok(Value::Nil));
+    run(&scene, &format!("{NEW} -x509 -keyout other.key -out other.pem"));
+    refused(&scene.ask("redis", issued_by("other.pem"), REDIS).await, "UnknownIssuer");
     serve(&mut scene, "basicConstraints=CA:FALSE");
     assert_eq!(scene.ask("redis", named, REDIS).await, Reply::Ok(Value::Nil));
     refused(&scene.ask("redis", json!({ "tls": { "ca": ca } }), REDIS).await, "not valid for name");
