@@ -124,6 +124,11 @@ pub fn is_of_login(error: &str) -> bool {
     matches!(fix(error, &Json::Null), Some(REQUIRES_LOGIN | WRONG_LOGIN))
 }
 
+/// Whether the login works, but a SQL server demands a privilege to list the members.
+pub fn names_a_grant(error: &str) -> bool {
+    error.contains("`GRANT ")
+}
+
 /// Whether a SQL server has declined to negotiate TLS.
 pub fn declines_tls(error: &str) -> bool {
     error.contains("does not support TLS")

@@ -37,7 +37,12 @@ pub async fn ask(account: &Account, node: &Node) -> Result<Option<Vec<Member>>, 
         Ok(members) => Ok(Some(members)),
         Err(error) if is_unsupported(&error) => Ok(None),
         Err(error) if is_denied(&error) => {
-            Err(format!("{address}: the account needs `GRANT {privileges}` to list the members"))
+            let needs_hosts = group.is_empty() && !state.is_mariadb();
+            let more =
+                if needs_hosts { ", and `PROCESS` unless replicas set `report_host`" } else { "" };
+            Err(format!(
+                "{address}: to list the members, the account needs `GRANT {privileges}`{more}"
+            ))
         }
         Err(error) => Err(format!("{address}: {error}")),
     }

@@ -1,6 +1,8 @@
 //! `--discover`: finds the members of a cluster from some of its addresses. Only servers on this host, and
 //! those that the user listed, are contacted.
 
+mod unprivileged;
+
 use std::collections::{BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddrV4};
 
@@ -78,20 +80,25 @@ struct Explorer<'a> {
     /// The reports that were handled.
     seen: Vec<Reported>,
     queue: VecDeque<Reported>,
+    /// The first server at which the login may not list the members.
+    denial: Option<Obstacle>,
 }
 
 /// The listed database nodes in their order, followed by all other members.
 pub(crate) async fn discover(target: &TargetSpec) -> Result<Vec<Discovered>, Obstacle> {
-    let (found, servers, seen, queue) = Default::default();
+    let (found, servers, seen, queue, denial) = Default::default();
     let inquiry = Inquiry::new(target).await;
-    let mut explorer = Explorer { inquiry, found, servers, seen, queue };
+    let mut explorer = Explorer { inquiry, found, servers, seen, queue, denial };
     for (index, node) in target.nodes.all().iter().enumerate() {
         explorer.add_listed(index, node).await?;
     }
     while let Some(reported) = explorer.queue.pop_front() {
         explorer.follow(reported).await;
     }
-    explorer.require_one_cluster()?;
+    match explorer.denial.take() {
+        Some(denial) => explorer.complete_without_privileges(denial).await?,
+        None => explorer.require_one_cluster()?,
+    }
     let mut found = explorer.found;
     // Stable, so the listed database nodes keep their order.
     found.sort_by_key(|it| match &it.place {
@@ -119,7 +126,7 @@ impl Explorer<'_> {
         }
         let address = SocketAddrV4::new(node.ip, node.port.unwrap_or_default());
         let members = self.ask(node).await.ok_or(Obstacle::Unsupported)?;
-        let members = members.map_err(|error| Obstacle::Refused { address, error })?;
+        let members = members.or_else(|error| self.tolerate_denial(address, error))?;
         if let Some(proxy) = self.proxy(node, &members) {
             let server = proxy.server().await;
             return Err(Obstacle::Proxy { index, program: proxy.program, server });

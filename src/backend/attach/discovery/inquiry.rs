@@ -53,11 +53,12 @@ impl<'a> Inquiry<'a> {
     }
 }
 
-/// Whether the target's first node reports its members.
+/// Whether the target's first node accepts the login.
 pub(crate) async fn responds(target: &TargetSpec) -> bool {
     let cluster = drivers::cluster(target);
     let Some(node) = cluster.nodes.first() else { return false };
-    matches!(ask_with(drivers::driver(target), &cluster, node).await, Some(Ok(_)))
+    let response = ask_with(drivers::driver(target), &cluster, node).await;
+    response.is_some_and(|it| it.err().is_none_or(|error| drivers::hints::names_a_grant(&error)))
 }
 
 /// As [`Inquiry::ask`], with this driver.
