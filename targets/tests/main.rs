@@ -25,4 +25,5 @@ mod postgres;
 mod redis;
 mod redis_sentinel;
 mod support;
+mod urls;
 mod zookeeper;

@@ -14,8 +14,18 @@ fn discovery_stays_in_the_group_of_the_address() {
     let file = cluster.shell.succeed("splitbrain doctor --attach 127.0.0.1:6390 --discover");
     assert!(file.contains("driver: redis-sentinel") && file.contains(":26379"), "{file}");
     assert!(!file.contains(":6379"), "{file}");
+    // Applications need no INFO at a sentinel.
+    cluster.shell.succeed("redis-cli -p 26379 acl setuser default -info");
+    for url in ["redis+sentinel://localhost/staging/0", "'redis-sentinel://localhost/0#staging'"] {
+        let file = cluster.shell.succeed(&format!("splitbrain doctor --attach {url} --discover"));
+        assert!(
+            file.contains("group: staging") && file.contains(":6390") && !file.contains(":6379"),
+            "{file}"
+        );
+    }
     for (arguments, error) in [
         ("doctor --attach redis://localhost:26379", "it monitors the groups"),
+        ("doctor --attach redis+sentinel://localhost/other/0", "correct the group's name"),
         ("doctor --attach redis://localhost:6379,localhost:6390", "separate clusters"),
         ("doctor --attach postgres://localhost:6379 -t etcd", "does not match the URL"),
         ("doctor -t etcd --attach localhost:6379 --discover", "`redis-server` listens there"),
@@ -113,6 +123,59 @@ fn a_delayed_standby_is_named_and_logical_replication_is_left_alone() {
     cluster
         .shell
         .rejects("run w.yaml --yes --attach postgres://localhost", "the subscription `feed`");
+}
+
+#[cfg(feature = "postgres")]
+#[test]
+fn a_login_without_privileges_finds_the_standbys_and_its_options_apply() {
+    need("/usr/lib/postgresql", "postgresql");
+    let shell = &QuickStart::new("postgres").shell;
+    // The table can only be created through the `search_path` of the URL.
+    shell.succeed(
+        "psql -h 127.0.0.1 -U postgres -c 'CREATE USER app' -c 'CREATE SCHEMA shop AUTHORIZATION app' \
+         -c 'REVOKE ALL ON SCHEMA public FROM public'",
+    );
+    let url = "jdbc:postgresql://localhost:5432,localhost:5433/postgres?user=app&targetServerType=primary\
+               &options=-c%20search_path%3Dshop&tcpKeepAlive=true";
+    let run = shell.run(&light(&PARTITION), &format!("--yes --attach '{url}'"));
+    assert!(run.exit == 0 && run.stderr.contains(":5434"), "{}", run.story());
+    assert!(run.verdict["warnings"].to_string().contains("pg_read_all_stats"), "{}", run.story());
+    assert!(run.verdict["changes"].to_string().contains("`tcpKeepAlive`"), "{}", run.story());
+    let keywords = "host=localhost port=5434 user=app dbname=postgres options=-csearch_path=shop";
+    shell.succeed(&format!("splitbrain doctor --attach '{keywords}'"));
+
+    // With two primaries, the login cannot tell whether they belong together.
+    shell.succeed("psql -h 127.0.0.1 -p 5433 -U postgres -c 'SELECT pg_promote()'");
+    shell.rejects(&format!("doctor --attach '{url}'"), "GRANT pg_read_all_stats");
+}
+
+#[test]
+fn the_endpoints_of_etcd_are_a_url() {
+    need("etcd", "etcd-server");
+    need("etcdctl", "etcd-client");
+    let shell = &QuickStart::new("etcd").shell;
+    let run = shell
+        .run(&light(&PARTITION), "--yes --attach http://127.0.0.1:2379,http://127.0.0.1:22379");
+    assert!(run.exit == 0 && run.stderr.contains(":32379"), "{}", run.story());
+    let file = shell
+        .succeed("ETCDCTL_ENDPOINTS=localhost:2379 splitbrain doctor --attach etcd:// --discover");
+    assert!(file.contains("driver: etcd") && !file.contains("http:"), "{file}");
+    shell.rejects("doctor --attach http://127.0.0.1:2379 -t couchdb", "use `127.0.0.1:2379`");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn zookeeper_stays_below_its_chroot() {
+    need("/usr/share/java/zookeeper.jar", "libzookeeper-java");
+    need("/usr/share/java/commons-cli.jar", "libcommons-cli-java");
+    let shell = &QuickStart::new("zookeeper").shell;
+    let client = "java -cp /usr/share/java/zookeeper.jar:/usr/share/java/commons-cli.jar \
+                  org.apache.zookeeper.ZooKeeperMain";
+    shell.succeed(&format!("{client} setAcl / world:anyone:r"));
+    let workload = "{ type: register, phases: [healthy: 2s], check: [durable] }";
+    let run = shell.run(workload, "--yes --attach localhost:2181,localhost:2182/k1");
+    assert_eq!(run.exit, 0, "{}", run.story());
+    shell.rejects("run w.yaml --yes --attach localhost:2181/k2", "the chroot `/k2` does not exist");
 }
 
 #[cfg(feature = "nats")]

@@ -293,6 +293,7 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
         ));
     }
     inputs.changes.extend(node_count::overridden(recipe, &settings, &context.request.set));
+    inputs.changes.extend(recipe.url_changes(&settings));
     let unasked = Some((recipe.clone(), settings.clone()));
     recipe.ask_driver(reader, registry, &settings);
     recipe.validate_nodes(reader, &settings);

@@ -33,6 +33,7 @@ use crate::document::{Entry, Node};
 use crate::plan::registry::Registry;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
+use crate::spec::url::ConnectionUrl;
 use crate::spec::{NativeTypes, Need};
 pub use driver::{does_without_settings, inherited};
 pub use lists::{List, Omitted};
@@ -140,6 +141,8 @@ pub struct Recipe {
     pub hunt: hunt::HuntSection,
     /// The nodes of a cluster that runs already; of such a one nothing is started.
     pub attached: Option<Attached>,
+    /// The value of `--attach`, if that is a URL.
+    pub(crate) url: Option<ConnectionUrl>,
     /// What `--discover` finds of pods, instead of their nodes.
     pub(crate) proposal: Option<attached::kube::Proposal>,
     /// Settings of the target that count only when a cluster is started.

@@ -31,6 +31,7 @@ mod stored;
 mod sweep;
 mod timing;
 mod together;
+mod urls;
 mod versions;
 mod watch;
 

@@ -1,20 +1,39 @@
 //! A connection URL in `--attach`, as applications have it.
 //!
-//! These are not URLs by RFC 3986: they have several hosts, and people paste passwords without percent-encoding.
-//! Any part of an invalid one may belong to its password, so errors quote no value.
+//! These are not URLs by RFC 3986: they have several hosts, some are lists of keywords, and people paste passwords
+//! without percent-encoding. Any part of an invalid one may belong to its password, so errors quote no value.
+//!
+//! `syntax` and `keywords` split the text, and `options` interprets the parts. The module uses nothing else of
+//! this crate, so that `targets/tests/urls.rs` can compare it with the parsers of the client libraries.
 
+mod choices;
+mod hosts;
+mod keywords;
 mod options;
 mod protocol;
+mod scheme;
+mod stored_password;
+mod syntax;
+mod tls;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use regex_lite::Regex;
 
-pub(crate) use options::{Tls, TlsMode};
-pub(crate) use protocol::Protocol;
+pub(crate) use self::choices::Choice;
+pub(crate) use self::protocol::Protocol;
+use self::scheme::{Scheme, Unusable};
+pub(crate) use self::tls::{Tls, TlsMode};
 
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
-const RESERVED_IN_VALUE: &AsciiSet = &RESERVED.remove(b'/');
+const RESERVED_IN_PATH: &AsciiSet = &RESERVED.remove(b'/');
+const RESERVED_IN_VALUE: &AsciiSet = &RESERVED_IN_PATH.remove(b',');
+
+const UNKNOWN: &str = "it names no database that has connection URLs. Write `SCHEME://USER:PASSWORD@HOST:PORT/DATABASE` \
+    with postgres, mysql, redis, mongodb, nats, etcd, zookeeper or memcached. For another database, give `--target` and \
+    HOST:PORT, and the login in a target file";
 
 /// It has no password, and displays in a form that parses to the same value.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,18 +42,27 @@ pub(crate) struct ConnectionUrl {
     pub user: Option<String>,
     /// Each as `HOST:PORT`.
     pub hosts: Vec<String>,
+    /// For ZooKeeper, the chroot without its first slash.
     pub database: Option<String>,
     /// MongoDB's `authSource`.
     pub auth_source: Option<String>,
+    /// MongoDB's `journal`.
+    pub journal: Option<bool>,
+    /// The name under which Redis sentinels monitor the servers.
+    pub group: Option<String>,
+    /// PostgreSQL's `options`.
+    pub server_options: Option<String>,
     pub tls: Tls,
+    /// At most one for each setting.
+    pub choices: Vec<Choice>,
+    /// The names of the other options. Their values are dropped, because they may be secret.
+    pub unapplied: BTreeSet<String>,
 }
 
 /// Everything that the text of a URL has.
 pub(crate) struct ParsedUrl {
     pub url: ConnectionUrl,
     pub password: Option<String>,
-    /// The names of the options that do not apply.
-    pub ignored: Vec<String>,
 }
 
 /// Looks up an environment variable.
@@ -47,33 +75,44 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 
 /// Whether a value of `--attach` is more than a list of addresses, and may thus have a password.
 pub(crate) fn is_url(value: &str) -> bool {
-    // An HTTP endpoint without a login is a mistyped address, and its error has the correction.
-    let is_http = value.contains("http://") || value.contains("https://");
-    value.contains("://") && !is_http || value.contains(['@', '='])
+    let first = value.split(',').next().unwrap_or_default();
+    first.contains("//") || first.starts_with("jdbc:") || value.contains(['@', '=', '('])
+}
+
+/// Whether a text begins with the scheme of a database.
+pub(crate) fn has_database_scheme(text: &str) -> bool {
+    let scheme = syntax::split_scheme(text).map(|(scheme, _)| scheme);
+    scheme.is_some_and(|it| !it.starts_with("http") && Scheme::parse(it).is_ok())
+}
+
+/// Whether a text is a connection string of any kind, and seems to have a password.
+pub(crate) fn has_password(text: &str) -> bool {
+    let text = syntax::unwrapped(text);
+    let has_scheme = syntax::split_scheme(text).is_some();
+    let is_list = || keywords::parse(text).or_else(|| keywords::stack_exchange(text)).is_some();
+    (has_scheme && text.contains('@') || text.contains("@tcp("))
+        || options::has_password_option(text)
+            && (has_scheme || text.contains([' ', ';', ',']) && is_list())
+}
+
+fn regex(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("the pattern is valid")
 }
 
 impl ConnectionUrl {
-    /// The environment supplies what libpq would take from it.
+    /// The environment supplies what libpq and etcdctl would take from it.
     ///
     /// # Errors
     /// What is invalid or unsupported, and what to write instead.
     pub fn parse(text: &str, environment: Environment) -> Result<ParsedUrl, String> {
-        let (scheme, rest) = text.trim().split_once("://").unwrap_or_default();
-        let (protocol, is_secure) = Protocol::of_scheme(scheme)?;
-        // NATS lists one URL for each server.
-        let separator = format!(",{scheme}://");
-        let mut each =
-            rest.split(&separator).map(|it| parse_one(protocol, is_secure, it, environment));
-        let mut first = each.next().expect("a split has a first part")?;
+        let text = syntax::unwrapped(text);
+        if syntax::split_scheme(text).is_none() {
+            return parse_without_scheme(text, environment);
+        }
+        let mut each = syntax::split_list(text).into_iter().map(|it| parse_url(it, environment));
+        let mut first = each.next().expect("a list has a first part")?;
         for other in each {
-            let ParsedUrl { mut url, password, .. } = other?;
-            first.url.hosts.append(&mut url.hosts);
-            url.hosts.clone_from(&first.url.hosts);
-            if url != first.url || password != first.password {
-                return Err(
-                    "its parts differ in more than their hosts. Use the same login in each".into(),
-                );
-            }
+            first.add_hosts(other?)?;
         }
         Ok(first)
     }
@@ -92,106 +131,116 @@ impl ConnectionUrl {
         let named = self.hosts.iter().find(|it| it.parse::<std::net::SocketAddr>().is_err())?;
         Some(named.rsplit_once(':')?.0)
     }
+
+    /// The driver or target with which discovery begins.
+    pub fn driver(&self) -> &'static str {
+        if self.group.is_some() { "redis-sentinel" } else { self.protocol.driver() }
+    }
 }
 
-fn parse_one(
-    protocol: Protocol,
-    is_secure: bool,
-    text: &str,
-    environment: Environment,
-) -> Result<ParsedUrl, String> {
-    let (text, query) = split_query(text);
-    let (login, location) = text.rsplit_once('@').unwrap_or(("", text));
-    let (hosts, database) = location.split_once('/').unwrap_or((location, ""));
-    let has_password =
-        environment(protocol.password_variable(true)).is_some_and(|it| Some(it) != decode(login));
-    let (user, password) = match login.split_once(':') {
-        Some(both) => both,
-        None if protocol.allows_lone_password() && !has_password => ("", login),
-        None => (login, ""),
-    };
-    let mut options = options::Options::default();
-    (options.user, options.password) = (decode(user), decode(password));
-    (options.hosts, options.database) =
-        (decode(hosts), decode(database.trim_end_matches(['/', '?'])));
-    options.read(query, is_secure)?;
-    if protocol == Protocol::Postgres {
-        options.add_libpq_defaults(environment)?;
-    }
-    let tls = options.tls(protocol)?;
-    let options::Options { user, password, hosts, port, database, auth_source, ignored, .. } =
-        options;
-    let port = port.unwrap_or_else(|| protocol.port().to_string());
-    let hosts = hosts.as_deref().unwrap_or_default().split(',').map(|it| with_port(it, &port));
-    let hosts = hosts.collect::<Result<_, _>>()?;
-    match (protocol, &database) {
-        (Protocol::Redis, Some(it)) if it.parse::<u32>().is_err() => {
-            return Err("its path must be the number of a database".into());
+impl ParsedUrl {
+    /// Adds the hosts of a later URL of a list, which may leave out the login.
+    fn add_hosts(&mut self, mut other: ParsedUrl) -> Result<(), String> {
+        if other.url.user.is_none() && other.password.is_none() {
+            (other.url.user, other.password) = (self.url.user.clone(), self.password.clone());
         }
-        (Protocol::Nats, Some(_)) => return Err("NATS has no databases. Remove the path".into()),
-        _ => {}
-    }
-    let url = ConnectionUrl { protocol, user, hosts, database, auth_source, tls };
-    Ok(ParsedUrl { url, password, ignored })
-}
-
-/// A password may contain `?`, and an option's value `@`. So the query begins at the first `?NAME=` that
-/// follows valid hosts.
-fn split_query(text: &str) -> (&str, &str) {
-    let is_query = |(before, query): &(&str, &str)| {
-        let is_name = |it: &str| it.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
-        let hosts = before.rsplit('@').next().and_then(|it| it.split('/').next());
-        query.split_once('=').is_some_and(|(name, _)| is_name(name))
-            && hosts.unwrap_or_default().split(',').all(|it| with_port(it, "1").is_ok())
-    };
-    let mut splits = text.match_indices('?').map(|(at, _)| (&text[..at], &text[at + 1..]));
-    splits.find(is_query).unwrap_or((text, ""))
-}
-
-fn with_port(host: &str, default_port: &str) -> Result<String, String> {
-    if host.starts_with('/') {
-        return Err(options::NO_SOCKETS.into());
-    }
-    let split = host.rsplit_once(':').filter(|_| !host.ends_with(']'));
-    let (name, port) = split.unwrap_or((host, default_port));
-    let is_valid = match name.strip_prefix('[').and_then(|it| it.strip_suffix(']')) {
-        Some(ip) => ip.parse::<std::net::Ipv6Addr>().is_ok(),
-        None => name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c)),
-    };
-    match port.parse::<u16>() {
-        Ok(port) if is_valid => {
-            Ok(format!("{}:{port}", if name.is_empty() { "localhost" } else { name }))
+        self.url.hosts.append(&mut other.url.hosts);
+        other.url.hosts.clone_from(&self.url.hosts);
+        if other.url != self.url || other.password != self.password {
+            return Err("its parts differ in more than their hosts. Use the same scheme, login, path and options in each".into());
         }
-        _ => Err("a host is not of the form HOST:PORT. If the password has special characters, \
-                  percent-encode them"
-            .into()),
+        Ok(())
     }
 }
 
-/// `None` if it is empty.
-fn decode(text: &str) -> Option<String> {
-    (!text.is_empty()).then(|| percent_decode_str(text).decode_utf8_lossy().into())
+fn parse_url(text: &str, environment: Environment) -> Result<ParsedUrl, String> {
+    let (scheme, rest) = syntax::split_scheme(text).ok_or(UNKNOWN)?;
+    let scheme = Scheme::parse(scheme).map_err(|why| instead_of(why, rest))?;
+    let parts =
+        syntax::url(scheme.protocol, rest).map_err(|why| with_template(&why, scheme.protocol))?;
+    options::interpret(scheme, parts, environment)
+}
+
+fn parse_without_scheme(text: &str, environment: Environment) -> Result<ParsedUrl, String> {
+    let read = keywords::parse(text)
+        .or_else(|| syntax::go_dsn(text))
+        .or_else(|| keywords::stack_exchange(text));
+    let Some(read) = read else {
+        // As in `jdbc:postgresql:shop`.
+        let start = text.split(|c: char| !c.is_ascii_alphanumeric() && !"+:-".contains(c)).next();
+        return Err(match Scheme::parse(start.unwrap_or_default()) {
+            Ok(scheme) => with_template("it has no `://`", scheme.protocol),
+            Err(_) => UNKNOWN.into(),
+        });
+    };
+    let (scheme, parts) = read?;
+    options::interpret(scheme, parts, environment)
+}
+
+fn with_template(error: &str, protocol: Protocol) -> String {
+    format!("{error}\nhelp: write `{}`", protocol.template())
+}
+
+/// What to write instead of a URL with this scheme. `rest` follows its `://`.
+fn instead_of(scheme: Unusable, rest: &str) -> String {
+    match scheme {
+        Unusable::Unsupported(advice) => advice.into(),
+        Unusable::Unknown => UNKNOWN.into(),
+        Unusable::AnySql => {
+            let [postgres, mysql] = [Protocol::Postgres, Protocol::Mysql].map(|protocol| {
+                let parsed = parse_url(&format!("{}://{rest}", protocol.scheme()), &|_| None);
+                parsed.map_or(protocol.template().into(), |it| it.url.to_string())
+            });
+            format!(
+                "its scheme does not name the database\nhelp: write `{postgres}` or `{mysql}`, with the password"
+            )
+        }
+        Unusable::OtherTarget { name, port } => {
+            let hosts =
+                syntax::url(Protocol::Postgres, rest).map(|it| it.hosts).unwrap_or_default();
+            let hosts = Vec::from_iter(hosts.iter().map(|host| host.address(port))).join(",");
+            let hosts = if hosts.is_empty() { "HOST:PORT" } else { &hosts };
+            format!(
+                "the target `{name}` takes addresses instead\nhelp: write `--target {name} --attach {hosts}`. For a \
+                 login or TLS, pass a target file with `driver: {name}` (docs/attach.md)"
+            )
+        }
+    }
 }
 
 impl fmt::Display for ConnectionUrl {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ConnectionUrl { protocol, user: _, hosts, database, auth_source, tls } = self;
-        write!(f, "{}://", protocol.scheme())?;
+        let ConnectionUrl { protocol, hosts, database, tls, .. } = self;
+        let (scheme, mode) = match (protocol, tls.mode) {
+            (Protocol::Etcd, Some(TlsMode::Off)) => ("http", None),
+            (Protocol::Etcd, Some(TlsMode::Verify)) => ("https", None),
+            _ => (protocol.scheme(), tls.mode),
+        };
+        write!(f, "{scheme}://")?;
         if let Some(user) = self.encoded_user() {
-            let colon = if protocol.allows_lone_password() { ":" } else { "" };
+            // Without the colon, it could be taken for a password, or for a login with a wrong separator.
+            let colon =
+                if protocol.allows_lone_password() || user.contains("%3A") { ":" } else { "" };
             write!(f, "{user}{colon}@")?;
         }
         f.write_str(&hosts.join(","))?;
-        database.iter().try_for_each(|it| write!(f, "/{}", utf8_percent_encode(it, RESERVED)))?;
+        let reserved = if *protocol == Protocol::Zookeeper { RESERVED_IN_PATH } else { RESERVED };
+        database.iter().try_for_each(|it| write!(f, "/{}", utf8_percent_encode(it, reserved)))?;
+        let unapplied = Vec::from_iter(self.unapplied.iter().map(String::as_str)).join(",");
         let options = [
-            ("authSource", auth_source.as_deref()),
-            ("sslmode", tls.mode.map(TlsMode::name)),
+            ("authSource", self.auth_source.as_deref()),
+            ("journal", self.journal.map(|it| if it { "true" } else { "false" })),
+            ("master_name", self.group.as_deref()),
+            ("options", self.server_options.as_deref()),
+            ("sslmode", mode.map(TlsMode::name)),
             ("sslrootcert", tls.ca.as_deref()),
             ("sslcert", tls.cert.as_deref()),
             ("sslkey", tls.key.as_deref()),
+            ("unapplied", Some(&*unapplied).filter(|it| !it.is_empty())),
         ];
+        let chosen = self.choices.iter().map(|it| (&*it.option.0, &*it.option.1));
         let given = options.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        given.enumerate().try_for_each(|(index, (name, value))| {
+        chosen.chain(given).enumerate().try_for_each(|(index, (name, value))| {
             let separator = if index == 0 { '?' } else { '&' };
             write!(f, "{separator}{name}={}", utf8_percent_encode(value, RESERVED_IN_VALUE))
         })

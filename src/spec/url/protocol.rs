@@ -7,31 +7,28 @@ pub(crate) enum Protocol {
     Redis,
     Mongodb,
     Nats,
+    Etcd,
+    Zookeeper,
+    Memcached,
 }
 
 impl Protocol {
-    /// With whether the scheme demands TLS.
-    pub fn of_scheme(scheme: &str) -> Result<(Protocol, bool), String> {
-        let scheme = scheme.to_ascii_lowercase();
-        let scheme = scheme.strip_prefix("jdbc:").unwrap_or(&scheme);
-        // SQLAlchemy appends its client library, as in `postgresql+psycopg`.
-        let (name, suffix) = scheme.split_once('+').unwrap_or((scheme, ""));
-        let is_secure = suffix.contains("ssl") || suffix.contains("tls");
-        Ok(match (name, suffix) {
-            (_, "srv") => {
-                return Err("SRV records are not looked up. List the hosts instead".into());
-            }
-            ("postgres" | "postgresql", _) => (Protocol::Postgres, is_secure),
-            ("mysql" | "mysql2" | "mariadb", _) => (Protocol::Mysql, is_secure),
-            ("redis" | "valkey", "") => (Protocol::Redis, false),
-            ("rediss" | "valkeys", "") => (Protocol::Redis, true),
-            ("mongodb", "") => (Protocol::Mongodb, false),
-            ("nats", "") => (Protocol::Nats, false),
-            ("tls", "") | ("nats", "tls") => (Protocol::Nats, true),
-            _ => {
-                return Err("it must begin with postgres://, mysql://, redis://, mongodb:// or nats://. For \
-                            another database, give HOST:PORT, and the login in a target file".into());
-            }
+    /// The protocol that a word of a scheme names, such as `postgis` or `mysql2`.
+    pub(super) fn of_word(word: &str) -> Option<Protocol> {
+        let begins = |names: &[&str]| names.iter().any(|name| word.starts_with(name));
+        Some(match word {
+            "pg" | "psql" => Protocol::Postgres,
+            _ if begins(&["postg", "pgsql", "pgx"]) => Protocol::Postgres,
+            // The X Protocol has another port.
+            "mysqlx" => return None,
+            _ if begins(&["mysql", "maria", "trilogy"]) => Protocol::Mysql,
+            _ if begins(&["redis", "valkey", "sentinel"]) => Protocol::Redis,
+            _ if begins(&["mongo"]) => Protocol::Mongodb,
+            "nats" => Protocol::Nats,
+            _ if begins(&["etcd"]) => Protocol::Etcd,
+            "zookeeper" | "zk" => Protocol::Zookeeper,
+            _ if word.contains("memcache") => Protocol::Memcached,
+            _ => return None,
         })
     }
 
@@ -42,15 +39,18 @@ impl Protocol {
             Protocol::Redis => "redis",
             Protocol::Mongodb => "mongodb",
             Protocol::Nats => "nats",
+            Protocol::Etcd => "etcd",
+            Protocol::Zookeeper => "zookeeper",
+            Protocol::Memcached => "memcached",
         }
     }
 
-    /// The protocol of a driver.
+    /// The protocol of a driver, or of a built-in target that is named after its database.
     pub fn of_driver(driver: &str) -> Option<Protocol> {
-        Some(Protocol::of_scheme(driver.split('-').next()?).ok()?.0)
+        Protocol::of_word(driver.split('-').next()?)
     }
 
-    /// A driver that can ask every variant which one it is.
+    /// A driver or target that can ask every variant which one it is.
     pub fn driver(self) -> &'static str {
         if self == Protocol::Redis { "redis-replication" } else { self.scheme() }
     }
@@ -62,10 +62,27 @@ impl Protocol {
             Protocol::Redis => 6379,
             Protocol::Mongodb => 27017,
             Protocol::Nats => 4222,
+            Protocol::Etcd => 2379,
+            Protocol::Zookeeper => 2181,
+            Protocol::Memcached => 11211,
         }
     }
 
-    /// That of the vendor's command-line client. mongosh has none.
+    /// The form of its URLs, for errors.
+    pub(super) fn template(self) -> &'static str {
+        match self {
+            Protocol::Postgres => "postgres://USER:PASSWORD@HOST:PORT,.../DATABASE?NAME=VALUE&...",
+            Protocol::Mysql => "mysql://USER:PASSWORD@HOST:PORT,.../DATABASE?NAME=VALUE&...",
+            Protocol::Redis => "redis://USER:PASSWORD@HOST:PORT,.../NUMBER?NAME=VALUE&...",
+            Protocol::Mongodb => "mongodb://USER:PASSWORD@HOST:PORT,.../DATABASE?NAME=VALUE&...",
+            Protocol::Nats => "nats://USER:PASSWORD@HOST:PORT,...",
+            Protocol::Etcd => "http://USER:PASSWORD@HOST:PORT,...",
+            Protocol::Zookeeper => "zookeeper://USER:PASSWORD@HOST:PORT,.../CHROOT",
+            Protocol::Memcached => "memcached://HOST:PORT,...",
+        }
+    }
+
+    /// That of the vendor's command-line client, if it has one.
     pub fn password_variable(self, has_user: bool) -> &'static str {
         match self {
             Protocol::Postgres => "PGPASSWORD",
@@ -74,6 +91,9 @@ impl Protocol {
             Protocol::Mongodb => "MONGODB_PASSWORD",
             Protocol::Nats if has_user => "NATS_PASSWORD",
             Protocol::Nats => "NATS_TOKEN",
+            Protocol::Etcd => "ETCDCTL_PASSWORD",
+            Protocol::Zookeeper => "ZOOKEEPER_PASSWORD",
+            Protocol::Memcached => "MEMCACHED_PASSWORD",
         }
     }
 

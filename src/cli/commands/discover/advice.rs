@@ -54,6 +54,17 @@ fn next_step(
     listed: &TargetSpec,
 ) -> String {
     let (url, protocol) = (target.source.url(), Protocol::of_driver(listed.driver_name()));
+    let listener = || runtime().ok().and_then(|it| it.block_on(discovery::listener(address)).ok());
+    if url.as_ref().is_some_and(|it| it.protocol == Protocol::Etcd)
+        && let Some(other) = listener().filter(|it| it.target.is_none())
+    {
+        return format!(
+            "an HTTP URL stands for etcd, but `{}` listens there. For another store, give `--target NAME --attach \
+             {}`, and a login in a target file",
+            other.program,
+            endpoint(address)
+        );
+    }
     if hints::is_of_login(error) {
         return url
             .map_or_else(|| login_in_file(address, listed, protocol), |it| login_in_url(&it));
@@ -61,13 +72,15 @@ fn next_step(
     if hints::is_refused(error) {
         return "start the server, or correct the address".into();
     }
-    if error.contains("`GRANT ") || error.contains("requires the") {
+    if hints::names_a_grant(error) || error.contains("requires the") {
         return "grant that, or use a login that has it".into();
     }
-    let listener = runtime().ok().and_then(|it| it.block_on(discovery::listener(address)).ok());
+    let listener = listener();
+    // etcd shares its driver with other stores.
+    let of_driver = |name| Protocol::of_driver(name).filter(|it| *it != Protocol::Etcd);
     if let Some(listener) = &listener
         && let Some(proposed) = listener.target
-        && (Protocol::of_driver(proposed) != protocol
+        && (of_driver(proposed) != protocol
             || protocol.is_none() && listed.folder.is_none() && !listed.name.starts_with(proposed))
     {
         return format!(
@@ -77,6 +90,16 @@ fn next_step(
         );
     }
     let mut help = String::from(match hints::fix(error, &listed.driver_config) {
+        Some(fix)
+            if fix.contains("`tls")
+                && url.as_ref().is_some_and(|it| it.protocol == Protocol::Etcd) =>
+        {
+            "check the scheme (http or https), the host name, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY. sudo \
+             passes variables on with `--preserve-env`"
+        }
+        Some(fix) if url.is_some() && fix.contains("`group`") => {
+            "correct the group's name in the URL. `SENTINEL MASTERS` lists the groups"
+        }
         Some(fix) if url.is_some() && fix.contains("`tls") => {
             "the URL's TLS options may not fit the server. Check its host name, `sslmode` (disable, require or \
              verify-full), `sslrootcert`, `sslcert` and `sslkey`"

@@ -115,9 +115,11 @@ fn require_no_tls(
 pub fn with_driver(given: &TargetRef) -> Result<TargetRef, Exit> {
     let mut target = given.clone();
     let TargetSource::Attach { addresses, .. } = &mut target.source else { return Ok(target) };
-    if given.base.is_empty() && given.source.url().is_none() {
-        let first = addresses.split(',').next().unwrap_or_default().trim();
-        let proposed = proposed_target(first)?;
+    // ZooKeeper's connection string is a list of addresses with a path.
+    let has_path = addresses.contains('/') && !addresses.contains("://");
+    if given.source.url().is_none() && (given.base.is_empty() || has_path) {
+        let first = addresses.split([',', '/']).next().unwrap_or_default().trim();
+        let proposed = if given.base.is_empty() { proposed_target(first)? } else { &given.base };
         match Protocol::of_driver(proposed) {
             Some(protocol) => {
                 let url = format!("{}://{}", protocol.scheme(), addresses.replace(' ', ""));
@@ -130,7 +132,7 @@ pub fn with_driver(given: &TargetRef) -> Result<TargetRef, Exit> {
     let hosts = local_hosts(&url).map_err(refuse)?;
     change_url(&mut target, |url| url.hosts = hosts);
     if target.base.is_empty() {
-        target.base = url.protocol.driver().into();
+        target.base = url.driver().into();
     }
     // These drivers reject a user without a password, unless a target file has it.
     let needs_password =
@@ -181,8 +183,9 @@ fn local_hosts(url: &ConnectionUrl) -> Result<Vec<String>, String> {
 }
 
 fn may_prompt(url: &ConnectionUrl) -> bool {
-    let has_account =
-        url.user.is_some() || !matches!(url.protocol, Protocol::Mysql | Protocol::Mongodb);
+    let has_account = url.user.is_some()
+        || url.protocol == Protocol::Postgres
+        || url.protocol.allows_lone_password();
     has_account
         && variable(url.password_variable()).is_none()
         && io::stdin().is_terminal()

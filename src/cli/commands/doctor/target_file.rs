@@ -10,6 +10,7 @@ use splitbrain_targets::{login, loopback};
 use crate::backend::attach::discovery::{Discovered, Place};
 use crate::cli::commands::discover::omission;
 use crate::drivers::password;
+use crate::spec::url::{Choice, Protocol};
 use crate::spec::{
     NodeRole, NodeSpec, ROLE_NAMES, Site, TargetRef, TargetSource, TargetSpec, role_names,
 };
@@ -22,13 +23,26 @@ const LAST: [&str; 3] = ["nodes", "supporting", "roles"];
 /// The fields of the user's own file, with the `members` as its nodes. Comments name those that it lacks.
 pub fn target_file(named: &TargetRef, listed: &TargetSpec, members: &[Discovered]) -> String {
     let (mut file, mut notes) = own_fields(named, listed);
-    if named.source.url().is_some() {
+    if let Some(url) = named.source.url() {
         let mut section = listed.driver_config.as_object().cloned().unwrap_or_default();
+        // The requests of the driver `http` come with `driver: etcd`.
+        let is_own = |name: &str| file.get("http").is_some_and(|it| it.get(name).is_some());
+        section.retain(|name, _| {
+            url.protocol != Protocol::Etcd || login::FIELDS.contains(&&**name) || is_own(name)
+        });
+        notes.extend(url.choices.iter().map(|Choice { option, setting, value, .. }| {
+            format!("For the URL's `{}={}`, pass `--set {setting}={value}`.", option.0, option.1)
+        }));
         if password::written_in(&listed.driver_config).is_some() {
             section.insert("password".into(), json!({ "env": "DB_PASSWORD" }));
         }
         file.retain(|name, _| !login::FIELDS.contains(&name.as_str()));
-        file.insert(listed.driver_name().into(), section.into());
+        // An empty section leaves the settings to the server, which these drivers do not support.
+        let needs_none =
+            matches!(url.protocol, Protocol::Etcd | Protocol::Zookeeper | Protocol::Memcached);
+        if !(section.is_empty() && needs_none) {
+            file.insert(listed.driver_name().into(), section.into());
+        }
     }
     let site = &listed.nodes.all()[0].site;
     let access = match site {

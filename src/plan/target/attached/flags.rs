@@ -15,7 +15,7 @@ use crate::plan::target::layer::NodeCount;
 use crate::plan::target::recipe::Recipe;
 use crate::plan::target::storage::{self, Candidate};
 use crate::plan::yaml::fields::{Reader, Schema};
-use crate::spec::url::is_url;
+use crate::spec::url::{Protocol, is_url};
 use crate::spec::{Clients, NodeSpec, PodSelection, TargetRef};
 use crate::support::netns;
 
@@ -36,7 +36,12 @@ pub struct Flag<'a> {
 /// the isolation level to the server.
 pub(crate) fn driver_only(target: &TargetRef, bytes: &Range<usize>) -> Node {
     let name = &*target.base;
-    let has_section = target.source.url().is_some_and(|url| url.protocol.driver() == name);
+    // These two have no setting that a server could decide, and `etcd` is no driver.
+    let url = target
+        .source
+        .url()
+        .filter(|it| ![Protocol::Etcd, Protocol::Memcached].contains(&it.protocol));
+    let has_section = url.is_some_and(|url| url.protocol.driver() == name);
     let section = has_section.then(|| entry(name, map(Vec::new(), bytes)));
     map([entry("driver", text(name, bytes))].into_iter().chain(section).collect(), bytes)
 }

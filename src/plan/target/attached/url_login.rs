@@ -1,9 +1,15 @@
-//! Puts the login, the database and the TLS options of a connection URL into the driver's section.
+//! Applies a connection URL to a recipe. Its login, database and TLS options go into the driver's section, and the
+//! options that decide a verdict become settings.
+
+use splitbrain_targets::login;
 
 use super::flags::{Flag, entry, map, text};
 use crate::document::{Entry, Kind, Node};
-use crate::plan::target::recipe::Recipe;
-use crate::spec::url::{ConnectionUrl, ParsedUrl, Protocol, TlsMode, variable};
+use crate::faults::restart::Settings;
+use crate::plan::target::recipe::{Recipe, range};
+use crate::spec::url::{Choice, ConnectionUrl, ParsedUrl, Protocol, Tls, TlsMode, variable};
+use crate::spec::{Note, NoteKind};
+use crate::support::text::list;
 
 impl Flag<'_> {
     /// Returns the URL's hosts. Its values take precedence over those of the target file, except for `tls`.
@@ -12,7 +18,7 @@ impl Flag<'_> {
             self.line.refuse(&self.bytes, message, advice);
             None
         };
-        let ParsedUrl { url, password, ignored } = match ConnectionUrl::parse(written, &variable) {
+        let ParsedUrl { mut url, password } = match ConnectionUrl::parse(written, &variable) {
             Ok(parsed) => parsed,
             Err(error) => {
                 return reject(&format!("invalid URL: {error}"), "see docs/urls.md".into());
@@ -22,9 +28,19 @@ impl Flag<'_> {
             let advice = format!("remove it, and set {}", url.password_variable());
             return reject("the password of this URL would be stored with the results", advice);
         }
-        if Protocol::of_driver(&recipe.driver) != Some(url.protocol) {
+        if self.protocol_of(recipe) != Some(url.protocol) {
             let message = format!("the driver `{}` does not match the URL", recipe.driver);
-            return reject(&message, "remove `--target`: the URL selects the driver".into());
+            let advice = match url.protocol {
+                Protocol::Etcd => format!(
+                    "an HTTP URL stands for etcd. For this target, use `{}`, and give a login or TLS in a target file",
+                    url.hosts.join(",")
+                ),
+                _ => "remove `--target`: the URL selects the driver".into(),
+            };
+            return reject(&message, advice);
+        }
+        if recipe.driver != "redis-sentinel" && url.group.take().is_some() {
+            url.unapplied.insert("master_name".into());
         }
         let is_own = |name: &str| {
             let section = self.file.entry(&recipe.driver).and_then(|it| it.value.entry(name));
@@ -35,6 +51,10 @@ impl Flag<'_> {
             let advice = format!("use the environment variable {}", url.password_variable());
             return reject("the URL's user has no password", advice);
         }
+        // etcd's endpoints always have a scheme, so `https` alone is no second configuration.
+        if is_own("tls") && url.protocol == Protocol::Etcd && url.tls.mode != Some(TlsMode::Off) {
+            url.tls = Tls::default();
+        }
         if is_own("tls") && url.tls.mode.is_some() {
             return reject("both the URL and the target file configure TLS", "remove one".into());
         }
@@ -42,15 +62,69 @@ impl Flag<'_> {
         let mut fields = fields(&url, is_own);
         fields.iter_mut().for_each(|field| field.place_at(bytes));
         let earlier = recipe.section.iter().flat_map(|it| it.value.as_map().unwrap_or_default());
-        // The login of a built-in recipe is that of its sandbox.
-        let kept =
-            earlier.filter(|it| is_own(&it.key) && fields.iter().all(|new| new.key != it.key));
+        // The section of a built-in recipe has the login of its sandbox, or else the requests of the driver `http`.
+        let is_request =
+            |name: &str| url.protocol == Protocol::Etcd && !login::FIELDS.contains(&name);
+        let kept = earlier.filter(|it| {
+            (is_own(&it.key) || is_request(&it.key)) && fields.iter().all(|new| new.key != it.key)
+        });
         let all = kept.chain(&fields).cloned().collect();
         recipe.section = Some(entry(&recipe.driver, map(all, bytes)));
-        recipe
-            .warnings
-            .extend(ignored.iter().map(|it| format!("`{it}` in the URL is not applied")));
-        Some(url.hosts.iter().map(|host| text(host, &self.bytes)).collect())
+        let hosts = url.hosts.iter().map(|host| text(host, &self.bytes)).collect();
+        recipe.url = Some(url);
+        Some(hosts)
+    }
+
+    /// etcd shares its driver with other stores, so the target that the file names decides.
+    fn protocol_of(&self, recipe: &Recipe) -> Option<Protocol> {
+        let named =
+            ["driver", "extends"].into_iter().find_map(|it| self.file.entry(it)?.value.as_text());
+        Protocol::of_driver(&recipe.driver).or_else(|| Protocol::of_driver(named?))
+    }
+}
+
+impl Recipe {
+    /// The settings that the URL chooses, as far as the target has them.
+    pub(crate) fn settings_of_url(&self) -> impl Iterator<Item = (String, String)> {
+        let choices = self.url.iter().flat_map(|url| &url.choices);
+        choices.filter(|it| self.offers(it)).map(|it| (it.setting.into(), it.value.clone()))
+    }
+
+    fn offers(&self, choice: &Choice) -> bool {
+        self.offered_settings()
+            .get(choice.setting)
+            .is_some_and(|it| range::allows(it, &choice.value))
+    }
+
+    /// The options of the URL that a run with these settings does not apply as written.
+    pub(crate) fn url_changes(&self, settings: &Settings) -> Vec<Note> {
+        let Some(url) = &self.url else { return Vec::new() };
+        let describe = |choice: &Choice| {
+            let Choice { option: (name, written), setting, value, difference } = choice;
+            let result = match (settings.get(*setting), self.offered_settings().get(*setting)) {
+                (Some(used), _) if used == value => {
+                    format!("is applied as `{setting}={value}`: {}", (*difference)?)
+                }
+                (Some(used), _) if self.offers(choice) => {
+                    format!("is not applied: `{setting}={used}` overrides it")
+                }
+                (_, Some(values)) => {
+                    format!("is not applied: `--set {setting}` accepts only {}", list(values))
+                }
+                (_, None) => format!("is not applied: the target has no setting `{setting}`"),
+            };
+            Some(format!("the URL's `{name}={written}` {result}"))
+        };
+        let names = Vec::from_iter(url.unapplied.iter().map(|name| format!("`{name}`")));
+        let verb = if names.len() == 1 { "is" } else { "are" };
+        let others =
+            (!names.is_empty()).then(|| format!("the URL's {} {verb} not applied", list(&names)));
+        url.choices
+            .iter()
+            .filter_map(describe)
+            .chain(others)
+            .map(|it| NoteKind::Setting.with(it))
+            .collect()
     }
 }
 
@@ -61,7 +135,9 @@ fn fields(url: &ConnectionUrl, is_own: impl Fn(&str) -> bool) -> Vec<Entry> {
     let default = |name: &str, value| field(name, value).filter(|_| !is_own(name));
     let (user, database) = (url.user.as_deref(), url.database.as_deref());
     let mut fields = Vec::from_iter(field("user", user));
-    if variable(url.password_variable()).is_some() {
+    // etcdctl ignores a password without a user.
+    let is_anonymous = url.protocol == Protocol::Etcd && user.is_none() && !is_own("user");
+    if variable(url.password_variable()).is_some() && !is_anonymous {
         let reference = Vec::from_iter(field("env", Some(url.password_variable())));
         fields.push(entry("password", node(Kind::Map(reference))));
     }
@@ -74,8 +150,13 @@ fn fields(url: &ConnectionUrl, is_own: impl Fn(&str) -> bool) -> Vec<Entry> {
         }
         // As a path, `admin` only says where the user is defined.
         Protocol::Mongodb => field("database", database.filter(|it| *it != "admin")),
-        Protocol::Mysql | Protocol::Nats => field("database", database),
+        Protocol::Mysql => field("database", database),
+        Protocol::Zookeeper => field("chroot", database.map(|it| format!("/{it}")).as_deref()),
+        Protocol::Nats | Protocol::Etcd | Protocol::Memcached => None,
     });
+    fields.extend(field("group", url.group.as_deref()));
+    fields.extend(field("options", url.server_options.as_deref()));
+    fields.extend(url.journal.map(|it| entry("journal", node(Kind::Bool(it)))));
     let implied = database.filter(|_| url.protocol == Protocol::Mongodb && user.is_some());
     fields.extend(
         field("auth-source", url.auth_source.as_deref()).or(default("auth-source", implied)),
@@ -89,6 +170,7 @@ fn fields(url: &ConnectionUrl, is_own: impl Fn(&str) -> bool) -> Vec<Entry> {
         Some(TlsMode::Prefer | TlsMode::Encrypt) => {
             tls.push(entry("verify", node(Kind::Bool(false))))
         }
+        Some(TlsMode::VerifyCa) => tls.push(entry("verify-name", node(Kind::Bool(false)))),
         Some(TlsMode::Verify) => tls.extend(field("name", url.host_name())),
     }
     fields.push(entry("tls", node(Kind::Map(tls))));

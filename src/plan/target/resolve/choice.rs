@@ -14,7 +14,7 @@ use crate::support::names::{canonical, instead_of};
 pub type Chosen = [(String, Range<usize>)];
 
 impl Recipe {
-    /// Every setting with its chosen value, else its default. What is chosen comes with the reader of the
+    /// Every setting with its chosen value, else the URL's, else its default. What is chosen comes with the reader of the
     /// command line or the workload where it stands. Nothing is chosen from a recipe that could not be
     /// read.
     pub fn choose<'a>(
@@ -22,7 +22,7 @@ impl Recipe {
         chosen: impl IntoIterator<Item = (&'a Reader, &'a Chosen)>,
     ) -> BTreeMap<String, String> {
         let assigned = self.assigned(chosen);
-        let mut values = assigned.clone();
+        let mut values = BTreeMap::from_iter(self.settings_of_url().chain(assigned.clone()));
         for (name, known) in &self.settings {
             if let Some(default) = known.first() {
                 values.entry(name.clone()).or_insert_with(|| default.clone());
@@ -100,7 +100,7 @@ impl Recipe {
         values
     }
 
-    pub(super) fn offered_settings(&self) -> Condition {
+    pub(crate) fn offered_settings(&self) -> Condition {
         self.optional_settings.clone().into_iter().chain(self.settings.clone()).collect()
     }
 
