@@ -5,11 +5,11 @@ set: { write-concern: "1" }
 control: { set: { write-concern: majority } }
 promise: no unit of the stock is sold twice
 setup: |
-  mongosh --quiet "mongodb://${HOSTS// /,}" --eval 'db.items.replaceOne({_id: 1}, {stock: 10000}, {upsert: true})'
+  mongosh --quiet "mongodb://${ADDRESSES// /,}" --eval 'db.items.replaceOne({_id: 1}, {stock: 10000}, {upsert: true})'
   touch "$SHARED/sold"
 shell:
   buy: |
-    mongosh --quiet "mongodb://${HOSTS// /,}/?w=$SETTING_WRITE_CONCERN" --eval '
+    mongosh --quiet "mongodb://${ADDRESSES// /,}/?w=$SETTING_WRITE_CONCERN" --eval '
       for (let i = 0; i < 40; i++) {
         const item = db.items.findOneAndUpdate({stock: {$gt: 0}}, {$inc: {stock: -1}})
         fs.appendFileSync(process.env.SHARED + "/sold", `unit ${item.stock}\n`)

@@ -17,6 +17,7 @@ use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
 use crate::spec::{Clients, RunSpec};
 use crate::support::netns;
+use crate::workload::shell::check_ports;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -27,6 +28,18 @@ const RETRY_PAUSE: Duration = Duration::from_millis(200);
 /// The failures of the first step that has any, each with its fix.
 pub(crate) fn preflight(plan: &RunSpec) -> Result<(), String> {
     plan.views().iter().try_for_each(for_workload)
+}
+
+/// Checks, without a write, that the writes of one workload would go only where they are safe.
+///
+/// # Errors
+/// A command would miss its node, or the driver does not support the cluster's configuration.
+pub(crate) fn check_safety(RunSpec { workload, target, .. }: &RunSpec) -> Result<(), String> {
+    if let Some(shell) = &workload.shell {
+        let (cluster, usual) = (drivers::cluster(target), drivers::driver(target)?.client_port());
+        check_ports(shell, &drivers::serving(target, &cluster), usual)?;
+    }
+    drivers::check(target)
 }
 
 fn for_workload(plan: &RunSpec) -> Result<(), String> {
@@ -42,7 +55,7 @@ fn for_workload(plan: &RunSpec) -> Result<(), String> {
     if plan.target.has_pods() {
         // The driver can reach pods only now that the user has agreed to their agents.
         runtime.block_on(pods::connect(&plan.target)).map_err(|error| error.to_string())?;
-        drivers::check(&plan.target)?;
+        check_safety(plan)?;
     }
     let (driver, cluster) = (drivers::driver(&plan.target)?, drivers::cluster(&plan.target));
     let result = runtime.block_on(Preflight { plan, driver: &*driver, cluster: &cluster }.run());

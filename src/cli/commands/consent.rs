@@ -192,8 +192,8 @@ pub(super) fn check(plan: &RunSpec, runtime: &Runtime) -> Result<Vec<String>, St
         return drivers::driver(&plan.target).map(|_| Vec::new());
     }
     let signalled = runtime.block_on(attach::check_supervision(plan))?;
-    for RunSpec { workload, target, .. } in &plan.views() {
-        drivers::check(target)?;
+    for view @ RunSpec { workload, target, .. } in &plan.views() {
+        attach::check_safety(view)?;
         // With clients in the nodes' namespaces, only the sweeper may be able to inspect the tables.
         if workload.table_type().is_some() && target.clients == Clients::Outside {
             runtime.block_on(drivers::driver_for_existing(target))?;

@@ -34,7 +34,7 @@
     - { words: distribution key-distribution zipf zipfian hot-key, advice: remove it. Fewer `keys` cause more contention }
     - words: commands cmd script lua eval exec request query bash
       means: shell
-      advice: "use `shell`, which runs your own command for each operation: `shell: { add: redis-cli -e -h $HOST incr $KEY }`"
+      advice: "use `shell`, which runs your own command for each operation: `shell: { add: redis-cli -e -h $HOST -p $PORT incr $KEY }`"
     - { words: retry max-retries attempt idempotency, means: retries }
     - { words: cwd directory working-directory, means: workdir }
     - { words: fail expected-failure expect-failure known-bug, aliases: xfail known-failures, means: known-failure }

@@ -43,7 +43,7 @@ workload:
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
   invariants: "For `type: sql`: queries by name, which must never return a row. With `shell`: commands that must print nothing."
   shell: >-
-    A Bash command for each operation of the `type`, which gets `$HOST`, `$KEY` and `$VALUE`. Without a `type`, the
+    A Bash command for each operation of the `type`, which gets `$HOST`, `$PORT`, `$KEY` and `$VALUE`. Without a `type`, the
     commands have any names, and `invariants` checks their effect.
   command: Your own test, which runs while the faults are injected, as with `-- COMMAND`. Its exit status is a check.
   workdir: The directory in which `command` and the `shell` commands run. The default is that of this file.
