@@ -82,9 +82,18 @@ pub struct Status {
     /// Of a router such as mongos: the addresses of each shard, separated by commas. Empty without the privilege.
     pub shards: Option<Vec<String>>,
     pub replication: Option<Replication>,
+    /// How much it has applied of a log that it shares with its primary.
     pub position: Option<Position>,
+    /// The end of a log that it writes even if it is no primary, such as its binlog.
+    pub own_log: Option<Position>,
+    /// How much it has applied of the [own log](Self::own_log) of each server that it replicates from.
+    pub streams: Vec<Position>,
     /// How long it is configured to wait before it applies a change.
     pub delay: Duration,
+    /// Its replication filters exclude the driver's data.
+    pub is_filtered: bool,
+    /// Its replication slots that no member uses: those of logical subscribers and of disconnected standbys.
+    pub other_slots: Vec<String>,
     /// It discards its log although a disconnected replica may need it. The text is the fix.
     pub discards_log: Option<&'static str>,
 }

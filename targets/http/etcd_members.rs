@@ -102,7 +102,9 @@ fn status(response: &Json) -> Status {
         leader if leader == id(&response["header"]["member_id"]) => Replication::Primary,
         Some(_) => Replication::Running,
     };
-    let index = response["raftIndex"].as_str().and_then(|it| it.parse().ok());
+    // Before 3.4, only the committed index is reported.
+    let index = response["raftAppliedIndex"].as_str().or(response["raftIndex"].as_str());
+    let index = index.and_then(|it| it.parse().ok());
     Status {
         cluster_id: id(&response["header"]["cluster_id"]),
         replication: Some(replication),

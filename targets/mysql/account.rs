@@ -71,6 +71,11 @@ impl Account {
         Account { selects_database: self.database != OWN_DATABASE, ..self.clone() }
     }
 
+    /// For queries about the server as a whole.
+    pub fn without_database(&self) -> Account {
+        Account { selects_database: false, ..self.clone() }
+    }
+
     /// One connection, without a limit on how long an answer may take: that is the caller's.
     pub async fn open(&self, node: &Node, time: TimeToConnect) -> Result<Conn, String> {
         let address = node.endpoint(PORT);

@@ -15,9 +15,10 @@ const ACCESS_DENIED: [u16; 2] = [1142, 1227];
 const STATE: [&str; 2] = [
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_incoming_addresses', 'wsrep_local_index', \
      'wsrep_cluster_size', 'wsrep_cluster_state_uuid', 'wsrep_cluster_status', \
-     'wsrep_local_state_comment', 'Slaves_connected', 'Slaves_running')",
+     'wsrep_local_state_comment', 'wsrep_last_committed', 'Slaves_connected', 'Slaves_running', \
+     'Binlog_snapshot_file', 'Binlog_snapshot_position')",
     "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('server_id', 'server_uuid', 'version', 'port', \
-     'read_only', 'wsrep_on', 'group_replication_group_name', 'gtid_current_pos')",
+     'read_only', 'wsrep_on', 'group_replication_group_name')",
 ];
 const CHANNELS: [&str; 3] = ["SHOW ALL SLAVES STATUS", "SHOW REPLICA STATUS", "SHOW SLAVE STATUS"];
 
@@ -63,6 +64,14 @@ impl Fields {
     /// Of a server's [`state`].
     pub fn is_mariadb(&self) -> bool {
         self.get("version").contains("MariaDB")
+    }
+
+    /// The ID of the Galera cluster or replication group of the server with this [`state`].
+    pub fn group(&self) -> Option<&str> {
+        if self.get("wsrep_on") == "ON" || self.number("wsrep_cluster_size") > 0 {
+            return Some(self.get("wsrep_cluster_state_uuid"));
+        }
+        Some(self.get("group_replication_group_name")).filter(|it| !it.is_empty())
     }
 
     /// The privileges with which an account sees the sources and replicas of the server with this [`state`].

@@ -8,6 +8,7 @@ use mysql_async::{Conn, Error};
 
 use super::account::{Account, PORT};
 use super::fields::{self, Fields, is_denied, is_off, is_unsupported, rows};
+use super::{filters, positions};
 use crate::connecting::TimeToConnect;
 use crate::driver::Node;
 use crate::members::{
@@ -19,18 +20,29 @@ const GROUP: &str = "SELECT member_id, member_host, member_port, member_state \
 /// MariaDB and MySQL before 8.0.22 know only the second spelling, and MySQL 8.4 only the first.
 const REPLICAS: [&str; 2] = ["SHOW REPLICAS", "SHOW SLAVE HOSTS"];
 
-/// `None` for a compatible server without these statements, such as TiDB.
-pub async fn ask(account: &Account, node: &Node) -> Result<Option<Vec<Member>>, String> {
+/// `None` for a compatible server without these statements, such as TiDB. `table` is that of the registers.
+pub async fn ask(
+    account: &Account,
+    table: &str,
+    node: &Node,
+) -> Result<Option<Vec<Member>>, String> {
     let address = node.endpoint(PORT);
-    let connection = &mut account.open(node, TimeToConnect::new(CONNECT_LIMIT)).await?;
+    // A filtered replica may lack the database.
+    let time = TimeToConnect::new(CONNECT_LIMIT);
+    let connection = &mut account.without_database().open(node, time).await?;
     let state = fields::state(connection).await.map_err(|error| format!("{address}: {error}"))?;
     if !state.get("wsrep_incoming_addresses").is_empty() {
         return of_galera(&state, address).map(Some);
     }
-    let (members, privileges) = if state.get("group_replication_group_name").is_empty() {
-        (ask_replication(connection, &state, address).await, state.replication_privileges())
+    let group = state.get("group_replication_group_name");
+    let (members, privileges) = if group.is_empty() {
+        let is_filtered = |channel: &Fields| filters::excludes(channel, &account.database, table);
+        let members = ask_replication(connection, &state, address, is_filtered).await;
+        (members, state.replication_privileges())
     } else {
-        let members = rows(connection, &[GROUP]).await.map(|rows| of_group(&state, &rows, address));
+        let position = positions::in_group(connection, group).await;
+        let members = rows(connection, &[GROUP]).await;
+        let members = members.map(|rows| of_group(&state, &rows, position, address));
         (members, "SELECT ON performance_schema.replication_group_members")
     };
     match members {
@@ -59,22 +71,38 @@ fn galera_status(state: &Fields) -> Status {
     let is_running = component == "Primary" && ["Synced", "Donor/Desynced"].contains(&own);
     let replication =
         Replication::running_if(is_running, format!("{component}, {own}; see its log"));
-    let cluster_id = Some(state.get("wsrep_cluster_state_uuid").into());
-    Status { cluster_id, ..status(state, "galera", replication) }
+    let id = state.get("wsrep_cluster_state_uuid");
+    let applied = state.get("wsrep_last_committed").parse().ok().map(|it| Position::new(id, it));
+    of_a_group(status(state, "galera", replication), id, applied)
 }
 
-fn group_status(state: &Fields, rows: &[Fields]) -> Status {
+/// Every member of a group may write its one log.
+fn of_a_group(status: Status, id: &str, position: Option<Position>) -> Status {
+    Status { cluster_id: Some(id.into()), own_log: position.clone(), position, ..status }
+}
+
+fn group_status(state: &Fields, rows: &[Fields], position: Option<Position>) -> Status {
     let own = rows.iter().find(|row| row.get("member_id") == state.get("server_uuid"));
     let replication = match own.map_or("OFFLINE", |row| row.get("member_state")) {
         "ONLINE" if is_off(state.get("read_only")) => Replication::Primary,
         "ONLINE" => Replication::Running,
         other => Replication::Stopped(format!("the member is {other}; restart group replication")),
     };
-    let cluster_id = Some(state.get("group_replication_group_name").into());
-    Status { cluster_id, ..status(state, "mysql-group", replication) }
+    let id = state.get("group_replication_group_name");
+    of_a_group(status(state, "mysql-group", replication), id, position)
 }
 
-fn replication_status(state: &Fields, channels: &[Fields], has_replicas: bool) -> Status {
+/// Whether a server that reports a source may yet be the writer of a ring, without hiding a broken channel.
+pub fn may_lead_ring(status: &Status) -> bool {
+    let is_in_group = status.cluster_id.is_some();
+    match status.replication {
+        Some(Replication::Running) => !is_in_group,
+        Some(Replication::Stopped(_)) => !is_in_group && status.streams.is_empty(),
+        _ => false,
+    }
+}
+
+fn replication_status(state: &Fields, channels: &[Fields], replicas: &[Fields]) -> Status {
     let stopped = channels.iter().find_map(|it| {
         let [io, sql] = ["replica_io_running", "replica_sql_running"].map(|name| it.get(name));
         // Only the number, because the message can quote the application's data.
@@ -86,18 +114,20 @@ fn replication_status(state: &Fields, channels: &[Fields], has_replicas: bool) -
             format!("IO thread: {io}, SQL thread: {sql}{error}; see `SHOW REPLICA STATUS`")
         })
     });
-    let is_promoted =
-        has_replicas && channels.iter().all(|it| it.get("replica_io_running") == "No");
+    // In a ring, only the other servers tell a promotion from a channel that has merely stopped.
+    let is_left_over = |channel: &Fields| {
+        channel.get("replica_io_running") == "No"
+            && replicas.iter().all(|it| it.get("server_id") != channel.get("source_server_id"))
+    };
+    let is_promoted = !replicas.is_empty() && channels.iter().all(is_left_over);
     let replication = match channels.is_empty() || is_promoted {
         true => Replication::Primary,
         false => stopped.map_or(Replication::Running, Replication::Stopped),
     };
-    // MariaDB's `DOMAIN-SERVER-SEQUENCE,...`
-    let gtids = state.get("gtid_current_pos").split(',');
-    let applied = gtids.map(|it| it.rsplit('-').next()?.parse::<u64>().ok()).sum::<Option<u64>>();
+    let connected = channels.iter().filter(|it| it.get("replica_io_running") != "No");
     let delay = channels.iter().map(|it| it.number("sql_delay")).max().unwrap_or(0);
     Status {
-        position: applied.map(|offset| Position::new("", offset)),
+        streams: connected.map(positions::of_channel).collect(),
         delay: Duration::from_secs(delay),
         ..status(state, if state.is_mariadb() { "mariadb" } else { "mysql" }, replication)
     }
@@ -133,14 +163,19 @@ fn of_galera(status: &Fields, asked: SocketAddr) -> Result<Vec<Member>, String> 
 }
 
 /// A server that has not joined its group lists only itself, or a row without an ID.
-fn of_group(variables: &Fields, rows: &[Fields], asked: SocketAddr) -> Vec<Member> {
+fn of_group(
+    variables: &Fields,
+    rows: &[Fields],
+    position: Option<Position>,
+    asked: SocketAddr,
+) -> Vec<Member> {
     let own = variables.get("server_uuid");
     let others = rows.iter().filter(|row| !["", own].contains(&row.get("member_id")));
     let others = others.map(|row| Member {
         id: Some(row.get("member_id").into()),
         ..Member::new("member", Roles::ALL, row.get("member_host"), row.port("member_port"))
     });
-    let status = group_status(variables, rows);
+    let status = group_status(variables, rows, position);
     let own = Member { id: Some(own.into()), status, ..Member::asked("member", Roles::ALL, asked) };
     [own].into_iter().chain(others).collect()
 }
@@ -149,6 +184,7 @@ async fn ask_replication(
     connection: &mut Conn,
     state: &Fields,
     asked: SocketAddr,
+    is_filtered: impl Fn(&Fields) -> bool,
 ) -> Result<Vec<Member>, Error> {
     // MariaDB's counters spare a standalone server the privileges.
     let (mut replicas, mut processes) = (Vec::new(), Vec::new());
@@ -162,7 +198,12 @@ async fn ask_replication(
     if replicas.iter().any(|replica| replica.get("host").is_empty()) {
         processes = rows(connection, &["SHOW PROCESSLIST"]).await?;
     }
-    Ok(of_replication(state, &sources, &replicas, only_replica_host(&processes), asked))
+    let mut members =
+        of_replication(state, &sources, &replicas, only_replica_host(&processes), asked);
+    let own = &mut members[0].status;
+    own.own_log = positions::of_binlog(connection, state).await;
+    own.is_filtered = !own.streams.is_empty() && sources.iter().all(is_filtered);
+    Ok(members)
 }
 
 /// MySQL knows a replica's host only from `report_host`. Its connection shows the host, but not which replica it
@@ -174,6 +215,7 @@ fn only_replica_host(processes: &[Fields]) -> Option<&str> {
     hosts.first().copied().filter(|_| hosts.len() == 1)
 }
 
+/// The asked server comes first.
 fn of_replication(
     variables: &Fields,
     sources: &[Fields],
@@ -181,7 +223,7 @@ fn of_replication(
     unreported_host: Option<&str>,
     asked: SocketAddr,
 ) -> Vec<Member> {
-    let status = replication_status(variables, sources, !replicas.is_empty());
+    let status = replication_status(variables, sources, replicas);
     // A source that was never reached has the ID 0.
     let id = |server_id: &str| (server_id != "0").then(|| format!("server_id {server_id}"));
     let server = |kind, server_id, host, port| Member {
@@ -257,7 +299,7 @@ mod tests {
             fields("member_id= member_host= member_port="),
         ];
         let expected = ["self member vdc 10.0.0.1:3306 id=a", "member vdc db-2:3307 id=b"];
-        assert_eq!(lines(&of_group(&fields("server_uuid=a"), &rows, asked())), expected);
+        assert_eq!(lines(&of_group(&fields("server_uuid=a"), &rows, None, asked())), expected);
     }
 
     #[test]
@@ -280,6 +322,16 @@ mod tests {
             "replica -dc db-3:3307 id=server_id 3",
         ];
         assert_eq!(lines(&members), expected);
+    }
+
+    #[test]
+    fn a_stopped_channel_of_a_pair_is_no_promotion() {
+        let channels = [fields("Slave_IO_Running=No Master_Server_Id=1")];
+        let is_primary = |replica: &str| {
+            let status = replication_status(&Fields::default(), &channels, &[fields(replica)]);
+            status.replication == Some(Replication::Primary)
+        };
+        assert!(!is_primary("Server_id=1") && is_primary("Server_id=3"));
     }
 
     #[test]

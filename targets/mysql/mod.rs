@@ -5,8 +5,10 @@
 
 mod account;
 mod fields;
+mod filters;
 mod members;
 mod outcome;
+mod positions;
 mod queue;
 mod registers;
 mod routes;
@@ -34,7 +36,7 @@ use self::schema::Schema;
 use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
-use crate::members::Member;
+use crate::members::{Member, Replication};
 use crate::section::Mistake;
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -228,15 +230,20 @@ impl Driver for MysqlDriver {
     }
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {
-        self.routes.check(cluster).await
+        self.routes.check(cluster, self.registers.table).await
     }
 
-    async fn members(
-        &self,
-        _cluster: &Cluster,
-        node: &Node,
-    ) -> Option<Result<Vec<Member>, String>> {
-        members::ask(&self.schema_routes.account, node).await.transpose()
+    async fn members(&self, cluster: &Cluster, node: &Node) -> Option<Result<Vec<Member>, String>> {
+        let account = &self.routes.account;
+        let mut members = members::ask(account, self.registers.table, node).await.transpose()?;
+        if let Ok([own, ..]) = members.as_deref_mut()
+            && own.is_self
+            && members::may_lead_ring(&own.status)
+            && routes::leads_ring(account, cluster, node).await
+        {
+            own.status.replication = Some(Replication::Primary);
+        }
+        Some(members)
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

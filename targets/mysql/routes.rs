@@ -5,10 +5,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use mysql_async::Conn;
+use mysql_async::prelude::Queryable;
 use splitbrain_checkers::history::Name;
 use tokio::task::JoinSet;
 
 use super::account::Account;
+use super::fields::{self, Fields};
+use super::filters;
+use super::outcome::is_missing;
+use super::schema::quoted;
 use super::topology::{Server, Topology};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
@@ -18,6 +23,23 @@ use crate::primary::no_leader;
 /// How long an answer counts. Every client that gave up needs a new connection, and a login costs
 /// a server more than a statement, so they do not all ask.
 const FRESH: Duration = Duration::from_secs(1);
+
+/// A node's part in the replication of the account's database.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DatabaseCopy {
+    /// It has the database, and gets writes.
+    Original,
+    /// It lacks the database, but would apply the writes to it.
+    Missing,
+}
+
+/// Whether a node with a source is the one that gets the writes of its replication ring.
+pub async fn leads_ring(account: &Account, cluster: &Cluster, node: &Node) -> bool {
+    // The topology of the clients may be older, and discovery uses one name for every server.
+    let (routes, time) =
+        (Arc::new(Routes::new(account.clone())), TimeToConnect::new(CONNECT_LIMIT));
+    !account.writes_to_replicas && routes.is_writable(&cluster.nodes, node, time).await == Ok(true)
+}
 
 /// What the clients of all nodes share.
 #[derive(Debug)]
@@ -113,10 +135,10 @@ impl Routes {
 
     /// Asks a node, and updates the topology.
     async fn inspect(self: Arc<Self>, node: Node, time: TimeToConnect) -> Result<Server, String> {
-        let mut connection = self.account.before_creation().open(&node, time).await?;
+        let mut connection = self.account.without_database().open(&node, time).await?;
         let asked = Server::ask(&mut connection, self.account.writes_to_replicas);
         let server = time.connect(&node.name, asked).await?;
-        self.topology().update(&node.name, server.clone());
+        self.topology().update(&node, server.clone());
         Ok(server)
     }
 
@@ -139,10 +161,54 @@ impl Routes {
         Ok(self.topology().is_writable(&node.name))
     }
 
-    /// Fails with the [rejection](Topology::rejection) of an existing cluster.
-    pub async fn check(self: &Arc<Self>, cluster: &Cluster) -> Result<(), String> {
+    /// Fails if a write to `table` of an existing cluster could stop replication.
+    pub async fn check(
+        self: &Arc<Self>,
+        cluster: &Cluster,
+        table: &'static str,
+    ) -> Result<(), String> {
         self.complete_topology(&cluster.nodes, TimeToConnect::new(CONNECT_LIMIT)).await;
-        self.topology().rejection().map_or(Ok(()), Err)
+        if let Some(rejection) = self.topology().rejection() {
+            return Err(rejection);
+        }
+        let nodes = cluster.nodes.iter().filter(|it| self.topology().knows(&it.name));
+        let queries =
+            JoinSet::from_iter(nodes.map(|it| self.clone().copy_of_database(it.clone(), table)));
+        let copies = queries.join_all().await;
+        let with = |wanted| copies.iter().flatten().find(|(_, copy)| *copy == wanted);
+        match (with(DatabaseCopy::Original), with(DatabaseCopy::Missing)) {
+            (Some((primary, _)), Some((replica, _))) => Err(format!(
+                "the database `{}` exists on {primary} but not on {replica}, so a write to it would stop \
+                 that replica. Use a database that is replicated",
+                self.account.database
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// `None` for a node that is neither of the two, or does not respond.
+    async fn copy_of_database(
+        self: Arc<Self>,
+        node: Node,
+        table: &str,
+    ) -> Option<(Name, DatabaseCopy)> {
+        let (time, database) = (TimeToConnect::new(CONNECT_LIMIT), &self.account.database);
+        let connection = &mut self.account.without_database().open(&node, time).await.ok()?;
+        let selected = connection.query_drop(format!("USE {}", quoted(database))).await;
+        let is_writable = self.topology().is_writable(&node.name);
+        let copy = match selected {
+            Ok(()) if is_writable => DatabaseCopy::Original,
+            Err(error) if is_missing(&error) => {
+                // A delayed replica may yet create it.
+                let applies = |it: &Fields| {
+                    it.number("sql_delay") == 0 && !filters::excludes(it, database, table)
+                };
+                let channels = fields::channels(connection).await.ok()?;
+                channels.iter().any(applies).then_some(DatabaseCopy::Missing)?
+            }
+            _ => return None,
+        };
+        Some((node.name, copy))
     }
 
     /// Asks all of these nodes at once: the first that accepts writes, `None` if those that answer do

@@ -13,6 +13,10 @@ pub const OWN_DATABASE: &str = "splitbrain";
 pub const DATABASE_ENTRY: &str = "database splitbrain";
 const COLUMNS: &str = "name VARBINARY(255) PRIMARY KEY, value VARBINARY(16000) NOT NULL";
 
+pub fn quoted(name: &str) -> String {
+    format!("`{}`", name.replace('`', "``"))
+}
+
 /// A connection to a writable server, and the account's database, which need not exist.
 pub struct Schema<'a> {
     pub connection: Conn,
@@ -33,8 +37,7 @@ impl Schema<'_> {
                 .query_drop(format!("CREATE DATABASE IF NOT EXISTS {OWN_DATABASE}"))
                 .await?;
         }
-        let table = self.qualified(self.registers);
-        self.connection.query_drop(format!("CREATE TABLE IF NOT EXISTS {table} ({COLUMNS})")).await
+        self.define(format!("CREATE TABLE IF NOT EXISTS `{}` ({COLUMNS})", self.registers)).await
     }
 
     pub async fn state(&mut self, table: &str) -> Result<TableState, Error> {
@@ -82,14 +85,24 @@ impl Schema<'_> {
     }
 
     pub async fn remove(&mut self, table: &str) -> Result<(), Error> {
-        let statement = match table {
-            DATABASE_ENTRY => format!("DROP DATABASE IF EXISTS {OWN_DATABASE}"),
-            _ => format!("DROP TABLE IF EXISTS {}", self.qualified(table)),
-        };
+        if table == DATABASE_ENTRY {
+            let statement = format!("DROP DATABASE IF EXISTS {OWN_DATABASE}");
+            return self.connection.query_drop(statement).await;
+        }
+        match self.define(format!("DROP TABLE IF EXISTS `{table}`")).await {
+            Err(error) if is_missing(&error) => Ok(()),
+            dropped => dropped,
+        }
+    }
+
+    /// Replicas filter and rewrite such a statement by its default database. With a qualified name, it would stop
+    /// a replica that does not have the database.
+    async fn define(&mut self, statement: String) -> Result<(), Error> {
+        self.connection.query_drop(format!("USE {}", quoted(self.database))).await?;
         self.connection.query_drop(statement).await
     }
 
     fn qualified(&self, table: &str) -> String {
-        format!("`{}`.`{table}`", self.database.replace('`', "``"))
+        format!("{}.`{table}`", quoted(self.database))
     }
 }

@@ -1,56 +1,158 @@
 //! Rejects a database whose logical replication a run would bypass or break.
 
+use std::sync::Arc;
+
+use super::Account;
+use super::outcome::Trouble;
+use super::pool::Pool;
 use super::session::Session;
-use super::{Account, TABLE};
 use crate::connecting::TimeToConnect;
 use crate::driver::{Cluster, Node};
 use crate::members::CONNECT_LIMIT;
 use crate::primary::answers;
 
-/// The subscriptions of a database that publishes nothing in return.
+/// A row if the server has logical replication of its own. Compatible servers lack the catalogs, or have empty
+/// stand-ins.
+const HAS_CATALOGS: &str = "SELECT 'yes'::text FROM pg_catalog.pg_class \
+    WHERE relname = 'pg_publication' AND version() LIKE 'PostgreSQL%'";
+const IS_PRIMARY: &str = "SELECT 'yes'::text WHERE NOT pg_is_in_recovery()";
+const PUBLICATIONS: &str = "SELECT pubname::text FROM pg_publication";
 const SUBSCRIPTIONS: &str = "SELECT subname::text FROM pg_subscription
-    WHERE subenabled AND subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())
-    AND NOT EXISTS (SELECT FROM pg_publication)";
+    WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())";
 
-/// The publications that would send a new table to a subscriber, which stops at a table that it lacks. Unlike
-/// a change data capture tool, a subscriber by default names its connection like its slot. Before PostgreSQL 15,
-/// there are no publications of a schema.
-const PUBLICATIONS: [&str; 2] = [
-    "puballtables",
-    "oid IN (SELECT pnpubid FROM pg_publication_namespace
-        WHERE pnnspid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema()))",
-];
-const HAS_SUBSCRIBER: &str =
-    "EXISTS (SELECT FROM pg_replication_slots JOIN pg_stat_activity ON pid = active_pid
-    WHERE plugin = 'pgoutput' AND database = current_database() AND application_name = slot_name)";
+/// A slot does not tell which publications its subscriber reads, or whether that is a database, which stops at a
+/// table that it lacks. So every slot with the subscribers' plugin counts, even an inactive one.
+const SLOTS: &str = "SELECT slot_name::text FROM pg_replication_slots
+    WHERE plugin = 'pgoutput' AND database = current_database()";
+const OF_ALL_TABLES: &str = "SELECT pubname::text FROM pg_publication WHERE puballtables";
+/// The catalog is new in PostgreSQL 15.
+const OF_THE_SCHEMA: &str = "SELECT pubname::text FROM pg_publication WHERE oid IN (
+    SELECT pnpubid FROM pg_publication_namespace
+    WHERE pnnspid = (SELECT oid FROM pg_namespace WHERE nspname = current_schema()))";
 
-pub async fn check(account: &Account, cluster: &Cluster) -> Result<(), String> {
-    let responses = answers(cluster, |node| rejection(account.clone(), node)).await;
-    responses.into_iter().flatten().find_map(|(_, rejection)| rejection).map_or(Ok(()), Err)
+/// The part that one server's database has in logical replication.
+#[derive(Default)]
+struct Database {
+    is_primary: bool,
+    publishes: bool,
+    subscription: Option<String>,
+    enabled_subscription: Option<String>,
+    /// Why no table may be created.
+    exposure: Option<String>,
 }
 
-async fn rejection(account: Account, node: Node) -> Result<Option<String>, String> {
-    let session = Session::open(&account, &node, TimeToConnect::new(CONNECT_LIMIT)).await?;
-    // Compatible servers lack these catalogs.
-    let first = async |query: &str| session.ask(query, &[]).await.ok()?.pop();
-    let name = &node.name;
-    if let Some(subscription) = first(SUBSCRIPTIONS).await.filter(|_| !account.writes_to_replicas) {
-        return Ok(Some(format!(
-            "{name} replicates from another server, by the subscription `{subscription}`. Use another \
-             database, or set `postgres: {{ write-to-replicas: true }}` in a target file"
-        )));
+/// Nodes that do not accept the connection are left to the preflight checks, and to [`check_new_table`].
+pub async fn check(account: &Account, cluster: &Cluster) -> Result<(), String> {
+    let responses = answers(cluster, |node| inspect(account.clone(), node)).await;
+    let mut databases = Vec::new();
+    for (node, database) in responses.into_iter().flatten() {
+        databases.push((node, database.map_err(unknown)?));
     }
-    for covers_table in PUBLICATIONS {
-        let query = format!(
-            "SELECT pubname::text FROM pg_publication
-             WHERE {covers_table} AND {HAS_SUBSCRIBER} AND to_regclass('{TABLE}') IS NULL"
-        );
-        if let Some(publication) = first(&query).await {
-            return Ok(Some(format!(
-                "the publication `{publication}` on {name} includes new tables, so a write to one would \
-                 stop its subscribers. Use a database without that publication"
-            )));
+    databases.sort_by_key(|(node, _)| node.index);
+    let primaries = databases.iter().filter(|(_, it)| it.is_primary).count();
+    for (Node { name, .. }, database) in databases {
+        // A subscriber that also publishes may be the application's primary.
+        let subscription = match primaries {
+            2.. => database.subscription,
+            _ => database.enabled_subscription.filter(|_| !database.publishes),
+        };
+        if let Some(subscription) = subscription {
+            return Err(format!(
+                "{name} replicates from another server, by the subscription `{subscription}`. Use another \
+                 database, or set `postgres: {{ write-to-replicas: true }}` in a target file"
+            ));
+        }
+        if let Some(exposure) = database.exposure {
+            return Err(exposure);
         }
     }
-    Ok(None)
+    Ok(())
+}
+
+/// Repeats the check of the publications at the server that is about to get this table.
+pub async fn check_new_table(
+    account: &Account,
+    pool: &Arc<Pool>,
+    table: &str,
+) -> Result<(), String> {
+    if account.publishes_tables {
+        return Ok(());
+    }
+    let lease = pool.lease().await.map_err(|error| format!("cannot create the table: {error}"))?;
+    let session = lease.session();
+    let is_missing = format!("SELECT 'yes'::text WHERE to_regclass('{table}') IS NULL");
+    let found = async {
+        match has_catalogs(session).await? && first(session, &is_missing).await?.is_some() {
+            true => exposure(session).await,
+            false => Ok(None),
+        }
+    };
+    let found = found.await;
+    lease.give_back();
+    found.map_err(unknown)?.map_or(Ok(()), Err)
+}
+
+/// The outer error is that of the connection.
+async fn inspect(account: Account, node: Node) -> Result<Result<Database, Trouble>, String> {
+    let session = &Session::open(&account, &node, TimeToConnect::new(CONNECT_LIMIT)).await?;
+    let database = async {
+        if !has_catalogs(session).await? {
+            return Ok(Database::default());
+        }
+        let mut database = Database {
+            is_primary: first(session, IS_PRIMARY).await?.is_some(),
+            ..Database::default()
+        };
+        if !account.writes_to_replicas {
+            let enabled = format!("{SUBSCRIPTIONS} AND subenabled");
+            database.publishes = first(session, PUBLICATIONS).await?.is_some();
+            database.subscription = first(session, SUBSCRIPTIONS).await?;
+            database.enabled_subscription = first(session, &enabled).await?;
+        }
+        if !account.publishes_tables {
+            database.exposure = exposure(session).await?;
+        }
+        Ok(database)
+    };
+    Ok(database.await)
+}
+
+async fn has_catalogs(session: &Session) -> Result<bool, Trouble> {
+    match first(session, HAS_CATALOGS).await {
+        Err(lost @ Trouble::Open(_)) if !session.is_open() => Err(lost),
+        row => Ok(row.is_ok_and(|it| it.is_some())),
+    }
+}
+
+/// Says which subscriber would receive a new table, if any.
+async fn exposure(session: &Session) -> Result<Option<String>, Trouble> {
+    let publication = match first(session, OF_ALL_TABLES).await? {
+        None => first(session, OF_THE_SCHEMA).await?,
+        found => found,
+    };
+    let Some(publication) = publication else { return Ok(None) };
+    Ok(first(session, SLOTS).await?.map(|slot| {
+        format!(
+            "the publication `{publication}` on {} includes new tables, and a subscriber on the slot \
+             `{slot}` would stop at a table that it lacks. Use another database or, if the slots only \
+             serve change data capture, set `postgres: {{ publish-tables: true }}` in a target file",
+            session.server
+        )
+    }))
+}
+
+/// A catalog that this version lacks has no rows.
+async fn first(session: &Session, query: &str) -> Result<Option<String>, Trouble> {
+    match session.ask(query, &[]).await {
+        Err(Trouble::NoTable(_)) => Ok(None),
+        rows => Ok(rows?.into_iter().next()),
+    }
+}
+
+fn unknown(trouble: Trouble) -> String {
+    format!(
+        "cannot determine whether a write would stop logical replication: {}. Let the user read that \
+         catalog, or set `postgres: {{ publish-tables: true, write-to-replicas: true }}` in a target file",
+        trouble.text()
+    )
 }

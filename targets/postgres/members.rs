@@ -22,13 +22,16 @@ const REPLICATION: &str = "SELECT json_build_object(
     'user', quote_ident(current_user),
     'is_standby', pg_is_in_recovery(),
     'port', current_setting('port')::int,
-    'position', CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn()
+    'position', CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()
         ELSE pg_current_wal_flush_lsn() END - '0/0',
     'delay_ms', (SELECT setting::bigint FROM pg_settings WHERE name = 'recovery_min_apply_delay'),
     'keeps_wal', EXISTS (
         SELECT FROM pg_settings WHERE name IN ('wal_keep_size', 'wal_keep_segments') AND setting <> '0'),
     'is_streaming', EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),
     'is_paused', CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE false END,
+    'other_slots', ARRAY(
+        SELECT slot_name FROM pg_replication_slots
+        WHERE (slot_type = 'logical' OR NOT active AND NOT pg_is_in_recovery()) AND NOT temporary ORDER BY 1),
     'standbys', ARRAY(
         SELECT json_build_object(
             'is_hidden', r.state IS NULL, 'host', host(r.client_addr), 'port', nullif(r.client_port, -1),
@@ -56,6 +59,7 @@ struct Server {
     keeps_wal: bool,
     is_streaming: bool,
     is_paused: bool,
+    other_slots: Vec<String>,
     standbys: Vec<Peer>,
     upstream: Option<Peer>,
 }
@@ -84,6 +88,7 @@ impl Server {
             replication: Some(replication),
             position: self.position.map(|offset| Position::new("", offset)),
             delay: Duration::from_millis(self.delay_ms.filter(|_| self.is_standby).unwrap_or(0)),
+            other_slots: self.other_slots.clone(),
             discards_log: discards.then_some(RETAIN_WAL),
             ..Status::default()
         }

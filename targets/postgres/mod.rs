@@ -86,6 +86,8 @@ pub struct Account {
     config: Config,
     tls: Option<Tls>,
     writes_to_replicas: bool,
+    /// The user accepts that a publication sends the driver's tables to its subscribers.
+    publishes_tables: bool,
 }
 
 /// What the clients of a node share. Reads have connections of their own: all others may be taken
@@ -192,13 +194,28 @@ impl PostgresDriver {
         };
         all.entry(place).or_insert_with(make).clone()
     }
+
+    /// Creates a table, once.
+    async fn create(&self, cluster: &Cluster, pools: &Pools, table: &str) -> Result<(), String> {
+        let (created, statement) =
+            if table == TABLE { (&self.table, CREATE) } else { (&self.queues, queue::CREATE) };
+        let create = async || {
+            if cluster.connection_limit().is_some() {
+                logical::check_new_table(&self.account, &pools.writes, table).await?;
+            }
+            let result = pools.writes.ask(statement, &[]).await;
+            result.map(drop).map_err(|it| format!("cannot create the table: {}", it.text()))
+        };
+        created.get_or_try_init(create).await.copied()
+    }
 }
 
 /// Returns the account and `max-connections`.
 fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Account, usize) {
     let mut config = Config::new();
     config.user("postgres").dbname("postgres").application_name("splitbrain");
-    let (mut tls, mut max_connections, mut writes_to_replicas) = (None, None, false);
+    let (mut tls, mut max_connections) = (None, None);
+    let (mut writes_to_replicas, mut publishes_tables) = (false, false);
     if !section.is_null()
         && let Some(mut section) = Section::new(section, Vec::new(), mistakes)
     {
@@ -215,12 +232,13 @@ fn read_section(section: &serde_json::Value, mistakes: &mut Vec<Mistake>) -> (Ac
         section.take_text("options", "-c synchronous_commit=off", mistakes);
         max_connections = section.take_count("max-connections", mistakes);
         writes_to_replicas = section.take_switch("write-to-replicas", mistakes);
+        publishes_tables = section.take_switch("publish-tables", mistakes);
         section.finish(mistakes);
         tls = login.tls;
     }
     config.ssl_mode(if tls.is_some() { SslMode::Require } else { SslMode::Disable });
     (
-        Account { config, tls, writes_to_replicas },
+        Account { config, tls, writes_to_replicas, publishes_tables },
         max_connections.unwrap_or(transaction::MAX_CONNECTIONS),
     )
 }
@@ -234,7 +252,7 @@ impl Driver for PostgresDriver {
     /// Creates the table if it is not there; the client's connections are those of its node.
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
         let pools = self.pools(cluster, node);
-        create(&self.table, &pools, CREATE).await?;
+        self.create(cluster, &pools, TABLE).await?;
         Ok(Box::new(PostgresClient { pools }))
     }
 
@@ -251,10 +269,10 @@ impl Driver for PostgresDriver {
     ) -> Result<Box<dyn Client>, String> {
         let pools = self.pools(cluster, node);
         if data_type == QUEUE {
-            create(&self.queues, &pools, queue::CREATE).await?;
+            self.create(cluster, &pools, queue::TABLE).await?;
             return Ok(Box::new(QueueClient(pools)));
         }
-        create(&self.table, &pools, CREATE).await?;
+        self.create(cluster, &pools, TABLE).await?;
         Ok(Box::new(Transactions { pools, is_committing: false }))
     }
 
@@ -330,15 +348,6 @@ impl Driver for PostgresDriver {
         let session = Session::open(&self.account, node, time).await.ok()?;
         session.ask("SHOW server_version", &[]).await.ok()?.into_iter().next()
     }
-}
-
-/// Creates a table, once.
-async fn create(table: &OnceCell<()>, pools: &Pools, statement: &str) -> Result<(), String> {
-    let create = async || match pools.writes.ask(statement, &[]).await {
-        Ok(_) => Ok(()),
-        Err(trouble) => Err(format!("cannot create the table: {}", trouble.text())),
-    };
-    table.get_or_try_init(create).await.copied()
 }
 
 struct PostgresClient {

@@ -167,7 +167,8 @@ mod tests {
         tokio::spawn(serve(listener, interrupted.clone()));
         let mut config = Config::new();
         config.user("postgres").ssl_mode(SslMode::Disable);
-        let account = Account { writes_to_replicas: false, config, tls: None };
+        let account =
+            Account { writes_to_replicas: false, publishes_tables: false, config, tls: None };
         let time = TimeToConnect::new(Duration::from_secs(60));
         let session = Session::open(&account, &server, time).await.unwrap();
         assert!(session.cancel().await);

@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 use super::PORT;
 use crate::driver::{Cluster, Node};
 use crate::login::Login;
-use crate::members::Replication;
+use crate::members::{Position, Replication, Status};
 
 /// How long a server may take to answer.
 const LIMIT: Duration = Duration::from_secs(3);
@@ -50,13 +50,17 @@ async fn ask(login: &Login, address: SocketAddr) -> std::io::Result<String> {
 }
 
 /// `None` if `srvr` is disabled.
-pub async fn replication(login: &Login, address: SocketAddr) -> Option<Replication> {
+pub async fn status(login: &Login, address: SocketAddr) -> Option<Status> {
     let response = tokio::time::timeout(LIMIT, ask(login, address)).await.ok()?.ok()?;
-    Some(match response.lines().find_map(|line| line.strip_prefix("Mode:"))?.trim() {
+    let field = |name: &str| response.lines().find_map(|it| it.strip_prefix(name)).map(str::trim);
+    let replication = match field("Mode:")? {
         "leader" | "standalone" => Replication::Primary,
         "follower" | "observer" => Replication::Running,
         mode => Replication::Stopped(format!("its mode is {mode}; see its log")),
-    })
+    };
+    let zxid = field("Zxid: 0x").and_then(|it| u64::from_str_radix(it, 16).ok());
+    let position = zxid.map(|offset| Position::new("", offset));
+    Some(Status { replication: Some(replication), position, ..Status::default() })
 }
 
 /// What a server says of its version: `3.8.0`, without the revision of its source.

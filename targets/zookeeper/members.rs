@@ -18,7 +18,7 @@ pub async fn ask(login: &Login, address: SocketAddr) -> Result<Vec<Member>, Stri
     let [own, ..] = client.session_id().0.to_be_bytes();
     let mut members = parse(&String::from_utf8_lossy(&config), own, address)?;
     if let Some(own) = members.iter_mut().find(|member| member.is_self) {
-        own.status.replication = super::leader::replication(login, address).await;
+        own.status = super::leader::status(login, address).await.unwrap_or_default();
     }
     Ok(members)
 }

@@ -79,6 +79,10 @@ postgres:
       type: string
       description: "Server options of each session, as in libpq's `options`."
       examples: ["-c synchronous_commit=off"]
+    publish-tables:
+      type: boolean
+      description: "Create tables even if a publication sends them to a replication slot. That suits change data capture, but stops a subscriber that lacks them. Default: false."
+      examples: [true]
     write-to-replicas: &write-to-replicas
       type: boolean
       description: "Also write to a server that replicates from another, if it accepts writes. That can stop its replication. Default: false."
