@@ -204,12 +204,9 @@ pub fn serve(folder: &Path) -> Result<String, String> {
         return Ok("0".into());
     }
     let remains = errors.join("; ");
-    if !healed {
-        // The run is gone, so only its log can report this.
-        let log =
-            RunFolder::open(folder).and_then(|it| File::options().append(true).open(it.log()));
-        let _ = log.and_then(|mut log| writeln!(log, "sweeper: keys or tables remain: {remains}"));
-    }
+    // The run may be gone, and then only its log can report this.
+    let log = RunFolder::open(folder).and_then(|it| File::options().append(true).open(it.log()));
+    let _ = log.and_then(|mut log| writeln!(log, "sweeper: keys or tables remain: {remains}"));
     Ok(remains)
 }
 

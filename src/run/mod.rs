@@ -14,6 +14,7 @@ mod file_trigger;
 mod final_health;
 mod final_reads;
 pub mod generator;
+mod interrupt;
 mod leaders;
 mod live;
 mod log_follower;
@@ -43,11 +44,12 @@ mod versions;
 
 use std::fs::File;
 use std::sync::{Arc, OnceLock};
+use std::thread;
 
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Driver;
 use tempfile::TempDir;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use crate::backend::attach::Attached;
@@ -114,9 +116,15 @@ pub(crate) async fn run_with(
         monitor.restart_after_crash();
     }
     let (fail_fast, abort) = FailFast::new(or_crash(signals.terminate, Arc::clone(&monitor)));
-    let stop = or_else(abort.clone(), async move { stopped(&signals.interrupt).await });
+    // An interrupt is the normal end of `up`.
+    let overdue = match console.is_some_and(Console::is_interactive) {
+        true => interrupt::never(),
+        false => interrupt::or_after(interrupt::never(), &signals.interrupt, interrupt::SWEEP),
+    };
+    let late = interrupt::or_after(abort.clone(), &signals.interrupt, interrupt::FINAL_READS);
+    let stop = or_else(abort, async move { stopped(&signals.interrupt).await });
     // A campaign discards the runs that it interrupts.
-    let abort = if matches!(progress, Progress::Json) { stop.clone() } else { abort };
+    let abort = if matches!(progress, Progress::Json) { stop.clone() } else { late };
     let scratch =
         plan.workload.has_shell().then(|| TempDir::with_prefix_in(".shared-", folder.path()));
     let scratch = scratch.transpose().map_err(HarnessFault::unwritten)?;
@@ -125,6 +133,7 @@ pub(crate) async fn run_with(
         root: folder,
         round: None,
         abort,
+        overdue,
         salt: rand::random(),
         plan,
         with_roles: OnceLock::new(),
@@ -196,8 +205,10 @@ struct Run<'a> {
     sweeper: Option<Arc<Sweeper>>,
     progress: &'a Progress,
     stop: watch::Receiver<bool>,
-    /// Like `stop`, but not after an interrupt.
+    /// Like `stop`, but an interrupt leaves time for the final reads.
     abort: watch::Receiver<bool>,
+    /// Turns true when an interrupted run has no more time for the sweep.
+    overdue: watch::Receiver<bool>,
     fail_fast: FailFast,
     monitor: Arc<Monitor>,
     console: Option<&'a Console>,
@@ -285,7 +296,11 @@ impl Run<'_> {
         let (plan, Stage { backend, clock, deadline, .. }) = (self.plan, stage);
         let closed = backend.close(played.is_ok()).await;
         let mut flushed = self.monitor.flush().map_err(HarnessFault::unwritten);
+        let is_complete = matches!((&closed, &played), (Ok(()), Ok(Ok(Ending::Complete))))
+            && self.monitor.exits().first_final().is_none();
+        let mut healed = None;
         if plan.target.is_attached() && plan.target.driver.is_some() {
+            healed = self.offsets_after_heal(is_complete).await;
             let cluster = match (&closed, &played) {
                 (Err(_), _) => ClusterState::Unhealed,
                 (Ok(()), Ok(Ok(Ending::Complete))) => ClusterState::Settled,
@@ -294,10 +309,8 @@ impl Run<'_> {
             self.sweep(cluster).await;
         }
         if plan.target.is_attached() {
-            let is_complete = matches!((&closed, &played), (Ok(()), Ok(Ok(Ending::Complete))))
-                && self.monitor.exits().first_final().is_none();
-            flushed = flushed
-                .and(self.record_health(clock, deadline.filter(|_| is_complete)).await.map(drop));
+            let deadline = deadline.filter(|_| is_complete);
+            flushed = flushed.and(self.record_health(clock, deadline, healed).await.map(drop));
         }
         // An error of the run comes first: the others often follow from it.
         let ending = self.ending(played?, clock)?;
@@ -368,8 +381,16 @@ impl Run<'_> {
         let stay = match self.sweeper.clone() {
             None => "not deleted, because this driver cannot delete keys".to_string(),
             Some(sweeper) => {
-                let swept = tokio::task::spawn_blocking(move || sweeper.sweep(cluster)).await;
-                match swept.unwrap_or_else(|error| Err(error.to_string())) {
+                // The runtime would wait for a blocking task before the program exits.
+                let (sender, swept) = oneshot::channel();
+                thread::spawn(move || sender.send(sweeper.sweep(cluster)));
+                let swept = tokio::select! {
+                    swept = swept => swept.unwrap_or_else(|error| Err(error.to_string())),
+                    () = stopped(&self.overdue) => {
+                        Err("the sweeper is still deleting them, and reports what remains in the run's `log`".into())
+                    }
+                };
+                match swept {
                     Ok(0) => return,
                     Ok(left) => format!("{left} could not be deleted"),
                     Err(why) => why,

@@ -55,8 +55,10 @@ impl TargetSpec {
             }
             _ => "",
         };
+        let has_ring = health.reports().any(|(_, it)| it.is_primary() && !it.streams.is_empty());
+        let of_ring = if has_ring { ", the only server of its ring that gets writes" } else { "" };
         let rows = [
-            ("primary", health.primaries().join(", ")),
+            ("primary", health.primaries().join(", ") + of_ring),
             (
                 if health.primaries().is_empty() { "replicating" } else { "replicas" },
                 health.replicas().join(", "),
@@ -99,6 +101,13 @@ impl TargetSpec {
                 let problem =
                     format!("{node} applies changes with a delay of {delay}, so {effect}");
                 add(Topic::Replication, problem, "remove the delay");
+            }
+            let lacks_data = report.is_filtered || survey.health.behind_gaps().contains(node);
+            if lacks_data && !self.nodes.replicas().contains(node) {
+                let problem = format!(
+                    "a replication filter or delay keeps the run's table from {node}, so its data is not checked"
+                );
+                add(Topic::Replication, problem, "use a database that it replicates at once");
             }
             if let Some(fix) = &report.discards_log {
                 let problem = format!(

@@ -1,6 +1,8 @@
 //! The members, roles and replication of an existing cluster, and how they differ after a run. Pure.
 
-use std::collections::BTreeMap;
+mod progress;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -9,6 +11,10 @@ use splitbrain_targets::members::{Position, Replication, Roles};
 
 use super::{Survey, role_list};
 use crate::support::text;
+use progress::Progress;
+
+/// An offset for each replication log.
+pub(crate) type Offsets = BTreeMap<String, u64>;
 
 /// The response of each database node. Empty if the driver cannot ask.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +35,16 @@ pub(crate) struct NodeReport {
     pub roles: Roles,
     pub replication: Option<Replication>,
     pub position: Option<Position>,
+    /// This and the other optional fields are those of [`Status`](splitbrain_targets::members::Status). Version
+    /// 0.3.0 stored none of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_log: Option<Position>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub streams: Vec<Position>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_filtered: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_slots: Vec<String>,
     /// The configured delay of a replica.
     pub delay: Option<Duration>,
     /// The fix, if it discards a log that a disconnected replica needs.
@@ -43,9 +59,13 @@ pub(crate) struct NodeReport {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FinalHealth {
     pub nodes: Health,
-    /// By log, the offset of its primary when the run ended. A replica can call a broken stream running until it
-    /// times out, so it must also get this far.
-    pub goals: BTreeMap<String, u64>,
+    /// The ends of the logs after the run's last write. A replica can call a broken stream running until it
+    /// times out, so it must also apply this much.
+    pub goals: Offsets,
+    /// The ends of the logs after the last heal. A goal beyond those shows a later write. If this is `None`, any
+    /// write since the survey counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub healed: Option<Offsets>,
     /// The recovery deadline, if the run waited until then.
     pub deadline: Option<Duration>,
 }
@@ -63,12 +83,15 @@ pub(crate) struct Comparison {
     /// Differences that do no harm, such as a new leader.
     pub changed: Vec<String>,
     pub unchanged: Vec<String>,
-    /// The questions that had no answer at the start either.
+    /// The questions that had no answer at the start either, and the replicas that could not be checked.
     pub unchecked: Vec<String>,
+    /// A replica is unchecked only because it lags no more than before, so it may be about to catch up.
+    #[serde(skip)]
+    pub is_catching_up: bool,
 }
 
 impl NodeReport {
-    fn is_primary(&self) -> bool {
+    pub fn is_primary(&self) -> bool {
         self.replication == Some(Replication::Primary)
     }
 
@@ -76,10 +99,14 @@ impl NodeReport {
         if let Some(Replication::Stopped(state)) = &self.replication { Some(state) } else { None }
     }
 
-    /// How far it is behind these offsets.
-    fn lag(&self, offsets: &BTreeMap<String, u64>) -> u64 {
-        let lag = |it: &Position| Some(offsets.get(&it.log)?.saturating_sub(it.offset));
-        self.position.as_ref().and_then(lag).unwrap_or(0)
+    /// How much it has applied of each log that it receives.
+    fn applied(&self) -> impl Iterator<Item = &Position> {
+        self.position.iter().filter(|_| !self.is_primary()).chain(&self.streams)
+    }
+
+    /// The end of the log that it writes.
+    fn written(&self) -> Option<&Position> {
+        self.own_log.as_ref().or(self.position.as_ref().filter(|_| self.is_primary()))
     }
 }
 
@@ -109,10 +136,44 @@ impl Health {
         self.nodes(|it| it.replication == Some(Replication::Running))
     }
 
-    /// The offset of the primary of each log.
-    pub fn offsets(&self) -> BTreeMap<String, u64> {
-        let positions = self.reports().filter(|it| it.1.is_primary()).flat_map(|it| &it.1.position);
-        positions.map(|it| (it.log.clone(), it.offset)).collect()
+    /// The end of each log that a node writes.
+    pub fn offsets(&self) -> Offsets {
+        let mut offsets = Offsets::new();
+        for Position { log, offset, .. } in self.reports().filter_map(|(_, it)| it.written()) {
+            let end = offsets.entry(log.clone()).or_default();
+            *end = (*end).max(*offset);
+        }
+        offsets
+    }
+
+    /// Through how many logs a write may have to pass until every replica has it. At least 1.
+    pub fn depth(&self) -> usize {
+        let streams = self.reports().flat_map(|(_, it)| &it.streams);
+        BTreeSet::from_iter(streams.map(|it| &it.log)).len().max(1)
+    }
+
+    /// The replicas that get their changes only through nodes without the run's data, such as delayed ones.
+    pub fn behind_gaps(&self) -> BTreeSet<&Name> {
+        let mut found = BTreeSet::new();
+        loop {
+            let is_gap = |stream: &Position| {
+                self.writer_of(&stream.log)
+                    .is_some_and(|(name, it)| !it.roles.data || found.contains(name))
+            };
+            let is_behind = |it: &NodeReport| {
+                !it.is_primary() && !it.streams.is_empty() && it.streams.iter().all(is_gap)
+            };
+            let next =
+                BTreeSet::from_iter(self.reports().filter(|it| is_behind(it.1)).map(|it| it.0));
+            if next == found {
+                return found;
+            }
+            found = next;
+        }
+    }
+
+    fn writer_of(&self, log: &str) -> Option<(&Name, &NodeReport)> {
+        self.reports().find(|(_, it)| it.written().is_some_and(|own| own.log == log))
     }
 }
 
@@ -130,21 +191,69 @@ impl Comparison {
         if before.reports().all(|(node, _)| end.nodes.report(node).is_some()) {
             comparison.add_primaries(survey, &end.nodes);
             // A stream that is missing explains a member that is.
+            if comparison.missing.is_empty() && before.primaries() == end.nodes.primaries() {
+                comparison.add_streams(before, &end.nodes);
+            }
             if comparison.missing.is_empty() {
                 comparison.add_members(survey, &end.nodes);
             }
         }
-        match end.nodes.replicas().len() {
-            _ if before.reports().all(|(_, it)| it.replication.is_none()) => {
-                comparison.unchecked.push("replication".into());
-            }
-            1.. if comparison.is_recovered() => {
-                let replicas = text::list(&end.nodes.replicas());
-                comparison.unchanged.push(format!("replication runs on {replicas}"));
-            }
-            _ => {}
+        if before.reports().all(|(_, it)| it.replication.is_none()) {
+            comparison.unchecked.push("replication".into());
         }
+        comparison.add_replicas(before, end);
+        comparison.add_unseen(survey);
         comparison
+    }
+
+    /// Replication counts as running only where a write from after the last heal has been applied.
+    fn add_replicas(&mut self, start: &Health, end: &FinalHealth) {
+        let mut current = Vec::new();
+        for (node, after) in end.nodes.reports() {
+            let is_replica = after.replication == Some(Replication::Running)
+                || after.is_primary() && !after.streams.is_empty();
+            if !is_replica {
+                continue;
+            }
+            match Progress::of(node, start, end) {
+                Progress::Current => current.push(node.as_str()),
+                Progress::Behind => {
+                    self.undecided
+                        .push(format!("{node} has not caught up (watch its replication lag)"));
+                }
+                Progress::Unchecked(reason) => {
+                    self.is_catching_up |= reason == progress::Reason::LaggedBefore;
+                    self.unchecked.push(format!("replication to {node} ({reason})"));
+                }
+            }
+        }
+        if !current.is_empty() && self.is_recovered() {
+            self.unchanged.push(format!("replication runs on {}", text::list(&current)));
+        }
+    }
+
+    /// Names the replicas and subscribers that are no nodes.
+    fn add_unseen(&mut self, survey: &Survey) {
+        let members = survey.missing.iter().filter(|it| !it.votes);
+        self.unchecked.extend(
+            members.map(|it| format!("the {} {}", it.kind, it.address).trim_end().to_string()),
+        );
+        for (node, report) in survey.health.reports() {
+            self.unchecked
+                .extend(report.other_slots.iter().map(|it| format!("the slot `{it}` on {node}")));
+        }
+    }
+
+    /// A primary may have sources too, and stays a primary if it loses one. A failover moves the streams.
+    fn add_streams(&mut self, start: &Health, end: &Health) {
+        for (node, before) in start.reports() {
+            if end.report(node).is_some_and(|after| after.streams.len() < before.streams.len()) {
+                self.add_loss(
+                    format!("replication stopped on {node}"),
+                    "see `SHOW REPLICA STATUS`",
+                );
+            }
+        }
     }
 
     fn add_loss(&mut self, loss: String, fix: &str) {
@@ -164,7 +273,6 @@ impl Comparison {
             }
             None => return self.undecided.push(format!("{node} was not checked")),
         };
-        let is_behind = after.lag(&end.goals) > before.lag(&start.offsets());
         match (before.stopped(), after.stopped()) {
             (None, Some(state)) => {
                 self.add_loss(format!("replication stopped on {node}"), state);
@@ -173,10 +281,6 @@ impl Comparison {
             (Some(_), None) => self.changed.push(format!("replication resumed on {node}")),
             _ if before.replication.is_some() && after.replication.is_none() => {
                 self.undecided.push(format!("replication was not checked on {node}"));
-            }
-            _ if is_behind && !after.is_primary() && after.delay.is_none() => {
-                self.undecided
-                    .push(format!("{node} has not caught up (watch its replication lag)"));
             }
             _ => {}
         }

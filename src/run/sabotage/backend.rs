@@ -135,6 +135,7 @@ pub async fn play_sampled(
         root: &folder,
         round: None,
         abort: stop.clone(),
+        overdue: watch::channel(false).1,
         salt: 0,
         plan,
         with_roles: OnceLock::new(),

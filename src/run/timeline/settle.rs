@@ -3,16 +3,17 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::Value;
+use tokio::time::Instant;
 
 use super::{Timeline, WorkloadState};
 use crate::run::clients::{ClientGroup, NodeClients};
 use crate::run::final_reads::final_reads;
-use crate::run::stopped;
+use crate::run::{interrupt, stopped};
 use crate::support::error::HarnessFault;
 use crate::workload::final_reads::SETTLED_MARK;
 use crate::workload::final_reads::comparison::Compared;
 
-/// How much of the last healthy phase an interrupted run adds to its `settle`.
+/// How much of the last healthy phase the replicas of an interrupted run are owed in addition to `settle`.
 const MOST_SKIPPED: Duration = Duration::from_secs(60);
 
 impl Timeline<'_> {
@@ -25,7 +26,8 @@ impl Timeline<'_> {
         let (plan, ClientGroup { clients, shared, folder, .. }) = (&workload.plan, workload.group);
         let planned = compared.map(|it| it.left).or(plan.settle_limit()).unwrap_or_default();
         let after_interrupt = plan.agreement_deadline().filter(|_| *self.stop.borrow());
-        let limit = after_interrupt.map_or(planned, |it| it.min(planned + MOST_SKIPPED));
+        let owed = after_interrupt.map_or(planned, |it| it.min(planned + MOST_SKIPPED));
+        let limit = if *self.stop.borrow() { owed.min(interrupt::AGREEMENT) } else { owed };
         workload.group.pause().await;
         shared.mark("settle", Value::Nil)?;
         self.report("settling");
@@ -33,7 +35,12 @@ impl Timeline<'_> {
             return Ok(());
         }
         let reads = async {
+            let began = Instant::now();
             final_reads(clients, shared, &folder.history(), limit).await?;
+            if limit < owed && began.elapsed() >= limit {
+                // The replicas had less time than they are owed, so what they lack is no violation.
+                return Ok(());
+            }
             let is_interrupted = *self.stop.borrow();
             if let Some(round) = self.round {
                 shared.objects.track_writes();

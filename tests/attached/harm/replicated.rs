@@ -149,6 +149,60 @@ fn a_chain_of_writable_redis_replicas_is_unharmed_and_an_interrupt_reports_damag
 }
 
 #[test]
+fn a_command_without_the_port_is_rejected_before_it_runs() {
+    need("redis-server", "redis-server");
+    let shell = &QuickStart::new("redis-chain").shell;
+    let workload = |port: &str| {
+        format!(
+            "{{ type: ids, phases: [healthy: 2s], shell: {{ generate: 'redis-cli -e -h $HOST {port} incr $KEY' }} }}"
+        )
+    };
+    shell.succeed("redis-cli -p 6380 replicaof no one");
+    let flags = "--yes --attach redis://localhost:6380";
+    shell.write("w.yaml", &workload(""));
+    shell.rejects(&format!("run w.yaml {flags}"), "`generate` omits the port of n1, which is 6380");
+    let run = shell.run(&workload("-p $PORT"), flags);
+    assert!(run.exit != 254 && run.lines("history.jsonl").len() > 2, "{}", run.story());
+    assert_eq!(shell.succeed("redis-cli keys 'splitbrain*'").trim(), "");
+}
+
+#[cfg(feature = "postgres")]
+#[test]
+#[ignore = "long: make test-all"]
+fn a_standby_that_receives_but_does_not_apply_has_not_caught_up() {
+    need("/usr/lib/postgresql", "postgresql");
+    let cluster = QuickStart::new("postgres");
+    let psql = "psql -h 127.0.0.1 -U postgres";
+    cluster.shell.succeed(&format!(
+        "{psql} -p 5433 -c 'ALTER SYSTEM SET max_standby_streaming_delay = -1' -c 'SELECT pg_reload_conf()'"
+    ));
+    let block = format!(
+        "{psql} -p 5433 -c 'BEGIN; TABLE registers; SELECT pg_sleep(200)' >/dev/null 2>&1 &
+         sleep 1; {psql} -c 'TRUNCATE registers'"
+    );
+    let run = cluster.run_with_damage(&["healthy: 4s"], "postgres://localhost", "invoke", &block);
+    assert!(run.exit == 2 && summary(&run).starts_with("n2 has not caught up"), "{}", run.story());
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn an_interrupt_ends_a_run_within_a_minute_although_the_replicas_never_agree() {
+    need("redis-server", "redis-server");
+    let shell = &QuickStart::new("redis-chain").shell;
+    let workload = light(&["healthy: 10m", "settle: 10m"]).replace("linearizable", "convergent");
+    let flags = "--yes --attach redis://localhost & run=$!
+        until grep -qs invoke results/*/*/history.jsonl; do kill -0 $run; sleep 0.1; done
+        redis-cli -p 6381 replicaof 127.0.0.1 1 >&2; sleep 2
+        start=$(date +%s); kill -INT $run; wait $run || code=$?
+        echo $(($(date +%s) - start)) >seconds; exit $code";
+    let run = shell.run(&workload, flags);
+    let seconds: u32 = shell.succeed("cat seconds").trim().parse().unwrap();
+    // The replicas had less time than `settle`, so their difference is no violation.
+    assert!(run.exit == 2 && (20..60).contains(&seconds), "{seconds} s: {}", run.story());
+    assert_eq!(shell.succeed("redis-cli keys 'splitbrain*'").trim(), "");
+}
+
+#[test]
 #[ignore = "long: make test-all"]
 fn redis_clients_do_not_follow_a_replica_into_another_cluster() {
     need("redis-server", "redis-server");

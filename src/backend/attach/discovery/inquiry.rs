@@ -74,9 +74,10 @@ pub async fn ask_with(
     let late = || Some(Err(format!("no response within {} s", PATIENCE.as_secs())));
     let mut response =
         timeout(PATIENCE, driver.members(cluster, node)).await.unwrap_or_else(|_| late())?;
-    // Neither the preflight nor the final reads wait that long.
-    for delayed in response.iter_mut().flatten().filter(|it| it.status.delay >= PATIENCE) {
-        (delayed.roles.data, delayed.roles.clients) = (false, false);
+    // Neither the preflight nor the final reads wait for so long a delay.
+    let lacks_data = |it: &&mut Member| it.status.is_filtered || it.status.delay >= PATIENCE;
+    for replica in response.iter_mut().flatten().filter(lacks_data) {
+        (replica.roles.data, replica.roles.clients) = (false, false);
     }
     Some(response)
 }

@@ -46,6 +46,9 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
             members.extend(inquiry.patroni.members(&inquiry.host, port));
         }
         *own = members.extract_if(.., |member| member.is_self).next();
+        if let Some(own) = own.as_mut().filter(|_| health.behind_gaps().contains(&node.name)) {
+            (own.roles.data, own.roles.clients) = (false, false);
+        }
         if let Some(Member { kind, is_supporting: true, .. }) = own {
             return Err(format!(
                 "{} ({}) is a {kind}, not a database node. Add `--discover` to find the nodes from it",
