@@ -12,6 +12,8 @@
 //! The last two are optional. `MAY_FAIL` lists the data types whose invariants the server does not guarantee.
 
 mod replicated;
+#[cfg(all(feature = "mysql", feature = "postgres"))]
+mod topologies;
 
 use std::collections::BTreeSet;
 use std::fs;
