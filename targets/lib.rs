@@ -18,34 +18,16 @@
 //! `cassandra`, `dns`, `grpc`, `kafka`, `memcached`, `mongodb`, `mysql`, `nats`, `postgres` and `rabbitmq` each
 //! enable the driver of that name. `all-drivers` enables them all.
 
-#[doc(hidden)]
-pub mod bounded;
-#[doc(hidden)]
-pub mod braces;
 #[cfg(feature = "cassandra")]
 pub mod cassandra;
-mod cluster;
-pub mod connecting;
-pub mod containers;
+mod common;
 #[cfg(feature = "dns")]
 pub mod dns;
-pub mod driver;
-#[doc(hidden)]
-pub mod duration;
-#[doc(hidden)]
-pub mod exchange;
 pub mod external;
 pub mod http;
-#[doc(hidden)]
-pub mod idle;
 #[cfg(feature = "kafka")]
 pub mod kafka;
-#[cfg(any(feature = "kafka", feature = "rabbitmq"))]
-mod leaders;
-pub mod login;
-pub mod loopback;
 pub mod maelstrom;
-pub mod members;
 #[cfg(feature = "memcached")]
 pub mod memcached;
 #[cfg(feature = "mongodb")]
@@ -57,27 +39,24 @@ pub mod nats;
 pub mod olric;
 #[cfg(feature = "postgres")]
 pub mod postgres;
-mod primary;
 #[cfg(feature = "rabbitmq")]
 pub mod rabbitmq;
 pub mod redis;
 pub mod reference;
-mod section;
-#[doc(hidden)]
-pub mod shell;
-mod sources;
-pub mod sql;
-pub mod tables;
-#[doc(hidden)]
-pub mod text;
-pub mod tools;
-pub mod transaction;
-pub mod types;
 pub mod zookeeper;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+#[cfg(any(feature = "kafka", feature = "rabbitmq"))]
+use common::leaders;
+#[doc(hidden)]
+pub use common::{bounded, braces, duration, exchange, idle, shell, text};
+use common::{cluster, primary, section, sources};
+pub use common::{
+    connecting, containers, driver, login, loopback, members, sql, tables, tools, transaction,
+    types,
+};
 use driver::Driver;
 use external::ExternalDriver;
 use http::HttpDriver;

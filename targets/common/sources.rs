@@ -8,9 +8,9 @@ type Source = (&'static str, &'static str);
 /// `files`, unless the recipe ends with it.
 macro_rules! recipe {
     ($target:literal, $opening:literal, [$($name:literal),*]) => {{
-        const HEAD: &str = concat!(include_str!(concat!($target, "/cluster.yaml")), $opening);
+        const HEAD: &str = concat!(include_str!(concat!("../", $target, "/cluster.yaml")), $opening);
         const SOURCES: &[Source] =
-            &[$((concat!("  ", $name, ": |\n"), include_str!(concat!($target, "/server/", $name)))),*];
+            &[$((concat!("  ", $name, ": |\n"), include_str!(concat!("../", $target, "/server/", $name)))),*];
         const LENGTH: usize = assemble::<0>(HEAD, SOURCES).length;
         const BYTES: &[u8] = &assemble::<LENGTH>(HEAD, SOURCES).bytes;
         match std::str::from_utf8(BYTES) {
@@ -78,9 +78,9 @@ mod tests {
     #[test]
     fn a_recipe_contains_its_sources_with_escaped_braces() {
         for (recipe, name, source) in [
-            (CRDT, "main.cjs", include_str!("crdt/server/main.cjs")),
-            (CRDT, "last-write.cjs", include_str!("crdt/server/last-write.cjs")),
-            (VARNISH, "origin.py", include_str!("varnish/server/origin.py")),
+            (CRDT, "main.cjs", include_str!("../crdt/server/main.cjs")),
+            (CRDT, "last-write.cjs", include_str!("../crdt/server/last-write.cjs")),
+            (VARNISH, "origin.py", include_str!("../varnish/server/origin.py")),
         ] {
             let recipe: serde_json::Value = serde_yaml::from_str(recipe).unwrap();
             assert_eq!(recipe["files"][name], source.replace('{', "{{").replace('}', "}}"));
