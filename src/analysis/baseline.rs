@@ -112,7 +112,7 @@ pub fn lasting_errors(data: &RunData) -> Option<String> {
 }
 
 /// A usable response is service, or a follower's rejection of what another node serves.
-fn within(operations: &[Operation], Range { start, end }: Range<Time>) -> Baseline<'_> {
+pub(crate) fn within(operations: &[Operation], Range { start, end }: Range<Time>) -> Baseline<'_> {
     let earlier = &operations[..operations.partition_point(|it| it.invoke < end)];
     let rule = ServiceRule::new(earlier, &[]);
     // An operation that was still in flight may have been hit by the fault.

@@ -9,15 +9,15 @@ use splitbrain_checkers::format::Reading;
 use splitbrain_checkers::history::{History, Name, Outcome, Time, Value};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{
-    Bypass, Context, Inputs, Kind, Rank, Verdict, suspected_bypass, verdict_in,
+    Bypass, Context, Exercise, Inputs, Kind, Rank, Verdict, suspected_bypass, verdict_in,
 };
 
 use super::evidence::Gaps;
 use super::unknown::{Cause, Doubt, partitions};
-use super::{Recorded, check, operator, window};
+use super::{Recorded, check, failovers, window};
 use crate::faults::NetworkRecord;
 use crate::spec::{FAILOVER_ADVICE, PhaseSpec};
-use crate::store::{LeaderSample, NETWORK, OVERLOADS, RunFolder};
+use crate::store::{Ending, LeaderSample, NETWORK, OVERLOADS, RunFolder};
 use crate::support::pulse::Overload;
 
 /// What a run recorded of its leaders, its baseline network, its host, and containers that are not nodes.
@@ -62,15 +62,26 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, gaps: &Gaps) -> (Verdict, O
     let nodes = recorded.plan.target.nodes.topology();
     let (storage, voters) = (nodes.storage(), nodes.known_voters());
     let overloads = Vec::from_iter(recorded.topology.overloads.iter().map(|it| it.from..it.to));
-    let mut context = context(recorded, &leaders);
+    let bypasses = failovers::unsettled(&recorded.topology.bypasses, inputs.partitions, &leaders);
+    let mut context = context(recorded, &bypasses, &leaders);
     (context.storage, context.voters, context.overloads) = (&storage, &voters, &overloads);
     (context.ending, context.optional) = (ending.map(|it| &*it.message), &optional);
-    let verdict = verdict_in(inputs, &context);
+    let mut verdict = verdict_in(inputs, &context);
+    if gaps.first().is_none() && is_single_copy(recorded, inputs, &verdict) {
+        verdict.kind = Kind::SingleCopy;
+        verdict.sentence =
+            "behaved as a single copy: linearizable; CAP does not apply to shards without replicas"
+                .into();
+    }
     let outlasts_history =
         inputs.partitions.iter().any(|it| inputs.history.end < it.heal_commanded);
     let unread = ending.filter(|_| outlasts_history).cloned();
     let voters = recorded.plan.target.survey.missing_voters();
-    if let Some(reason) = voters.map(|it| Cause::MissingVoters.doubt(it)).or(unread) {
+    // A failover can add a violation or availability, which changes no other verdict.
+    let idle = failovers::idle_manager(recorded, &leaders)
+        .filter(|_| matches!(verdict.kind, Kind::CP | Kind::CHalts | Kind::Mixed))
+        .map(|it| Cause::IdleManager.doubt(it));
+    if let Some(reason) = voters.map(|it| Cause::MissingVoters.doubt(it)).or(unread).or(idle) {
         let sentence = format!("has no CAP verdict: {reason}");
         let rank = verdict.rank.max(Rank::Unknown);
         return (
@@ -90,19 +101,44 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, gaps: &Gaps) -> (Verdict, O
     (Verdict { kind: Kind::Inconclusive, sentence, ..verdict }, Some(Cause::MovingClients))
 }
 
-/// One sentence for each partition that may not have isolated the leader, or one for the missing voters or
-/// operator.
+/// Whether the cluster reported shards without replicas, and the final reads confirm that. As for a single node,
+/// it then does not matter that availability could not be rated.
+fn is_single_copy(recorded: &Recorded, inputs: &Inputs, verdict: &Verdict) -> bool {
+    let is_on_one_node = inputs.convergence.is_some_and(|(finals, finding)| {
+        !finding.validity.is_invalid()
+            && !finals.keys.is_empty()
+            && finals.keys.iter().all(|key| key.cells.len() == 1)
+    });
+    let has_leak = verdict
+        .partitions
+        .iter()
+        .any(|it| matches!(it.exercise, Exercise::Unproven { .. } | Exercise::Crossed { .. }));
+    verdict.kind == Kind::Inconclusive
+        && recorded.plan.target.has_shards_without_replicas()
+        && inputs.linearizable.is_some_and(|it| it.validity.is_valid())
+        && is_on_one_node
+        && !has_leak
+}
+
+/// One sentence for each partition that may not have isolated the leader, or one for the missing voters, the
+/// missing operator or an idle manager.
 pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<Doubt> {
     let plan = &recorded.plan;
     if let Some(reason) = plan.missing_voters().and(plan.target.survey.missing_voters()) {
-        return vec![Cause::MissingVoters.doubt(reason)];
+        // The early end has the same reason.
+        let is_new = !recorded.record.ending.as_ref().is_some_and(Ending::precedes_faults);
+        return Vec::from_iter(is_new.then(|| Cause::MissingVoters.doubt(reason)));
     }
     let leaders = leaders(recorded);
-    if let Some(reason) = operator::untested_failover(recorded, &leaders) {
+    if let Some(reason) = failovers::untested_failover(recorded, &leaders) {
         return vec![Cause::MissingOperator.doubt(reason)];
     }
+    if let Some(reason) = failovers::idle_manager(recorded, &leaders) {
+        return vec![Cause::IdleManager.doubt(reason)];
+    }
     let voters = recorded.plan.target.nodes.topology().known_voters();
-    let mut context = context(recorded, &leaders);
+    let bypasses = failovers::unsettled(&recorded.topology.bypasses, inputs.partitions, &leaders);
+    let mut context = context(recorded, &bypasses, &leaders);
     context.voters = &voters;
     let sentence = |partition: &Partition| {
         let reason = suspected_bypass(inputs, &context, partition)?;
@@ -121,9 +157,13 @@ fn leaders(recorded: &Recorded) -> Vec<(Time, Name)> {
         .collect()
 }
 
-fn context<'a>(recorded: &'a Recorded, leaders: &'a [(Time, Name)]) -> Context<'a> {
+fn context<'a>(
+    recorded: &Recorded,
+    bypasses: &'a [Bypass],
+    leaders: &'a [(Time, Name)],
+) -> Context<'a> {
     let mut context = Context::default();
-    (context.bypasses, context.leaders) = (&recorded.topology.bypasses, leaders);
+    (context.bypasses, context.leaders) = (bypasses, leaders);
     context.failover = recorded.plan.failover();
     // A run that passes without a verdict has no next step.
     if recorded.plan.workload.wants_cap_verdict() && !recorded.plan.asks_about_cap() {

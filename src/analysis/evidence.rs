@@ -229,6 +229,12 @@ fn incomplete(recorded: &Recorded) -> Option<Doubt> {
         Some(Ending::Interrupted) if has_mark(fail_fast::MARK) => {
             Cause::FailFast.doubt("--fail-fast stopped the run")
         }
+        Some(ending @ Ending::Fault { message, .. }) if ending.precedes_faults() => {
+            match recorded.plan.missing_voters() {
+                Some(_) => Cause::MissingVoters.doubt(message),
+                None => why_failing(&history.operations).doubt(message),
+            }
+        }
         Some(ending) => return of_ending(ending),
         None => Cause::Unfinished.doubt("the run was killed"),
     })

@@ -33,7 +33,6 @@ mod measurements;
 pub(crate) mod messages;
 pub(crate) mod nemesis;
 mod notes;
-mod operator;
 mod outcome;
 mod outside_files;
 mod overlaps;

@@ -37,7 +37,17 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     ),
     (
         "Existing cluster",
-        &["attach", "discover", "compose", "supporting", "failover", "applications", "yes"],
+        &[
+            "attach",
+            "discover",
+            "compose",
+            "supporting",
+            "failover",
+            "applications",
+            "yes",
+            "force",
+            "allow-two-primaries",
+        ],
     ),
     (
         "Kubernetes",

@@ -227,6 +227,9 @@ pub(crate) struct UpArgs {
 pub(crate) struct UpOptions {
     #[command(flatten)]
     pub requests: RequestsOption,
+    /// Inject faults although the cluster's failover manager, such as repmgr, does not demote a replaced primary
+    #[arg(long)]
+    pub allow_two_primaries: bool,
     /// IPv4 address on which the live page listens. In a container, use 0.0.0.0 and publish the port on
     /// the host's loopback [default: 127.0.0.1]
     #[arg(long, requires = "web", value_name = "ADDRESS")]

@@ -179,6 +179,7 @@ pub fn advice(data: &RunData) -> Option<String> {
     let mut failures = data.outcome.reasons.iter().filter(|it| it.status == Status::Fail);
     let is_due = answers.agree == Some(false)
         && answers.invented == 0
+        && !data.findings.iter().any(|it| it.shows_two_primaries)
         && !plan.may_diverge(plan.workload.weak_verdict().is_some())
         && failures.any(|it| it.role() == Some(Role::Convergence));
     is_due.then(|| DIVERGENCE_ADVICE.into())

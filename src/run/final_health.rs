@@ -50,6 +50,9 @@ impl Run<'_> {
         let (mut hops, mut catching_up_until) = (target.survey.health.depth(), None);
         let is_recovered = loop {
             health.nodes = discovery::health(target, &self.addresses).await;
+            if !target.survey.primaries.is_empty() {
+                health.primaries = discovery::primaries(target, &self.addresses).await;
+            }
             for node in health.nodes.0.values_mut() {
                 if let NodeHealth::Unanswered(error) = node {
                     *error = self.expanded.secrets.mask_text(error);

@@ -183,6 +183,11 @@ impl<'a> Timeline<'a> {
             self.phase = number;
             self.omit_late_episodes();
             let Some(phase) = &self.phases.get(number).cloned() else { break };
+            if first_cut == Some(number)
+                && let Some(why) = self.obstacle()
+            {
+                return self.cut_short(Shortcut::NoFault(why)).await;
+            }
             self.set_phase_rate(number)?;
             let is_after_fault = first_cut.is_some_and(|first| first < number);
             match phase {
@@ -193,9 +198,6 @@ impl<'a> Timeline<'a> {
                         let is_last = first_cut == Some(number + 1);
                         let more = if is_last { WELL_WITHIN } else { Duration::ZERO };
                         self.baseline(*length, more).await?;
-                        if is_last && let Some(why) = self.controller.write_failure() {
-                            return self.cut_short(Shortcut::NoWrites(why)).await;
-                        }
                     } else if let Some(cut) = self.end_episode(*length).await? {
                         return self.cut_short(cut).await;
                     }

@@ -23,6 +23,7 @@ use super::enter::Inside;
 use super::network::hosts_of;
 use super::node::NodeEntry;
 use super::terminal::{self, Lent};
+use crate::support::process::start_time;
 
 /// How to find the sandbox of a run that is up: `running.json` in its results folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +62,7 @@ impl Running {
     pub fn of(inside: &Inside, nodes: Vec<Name>) -> io::Result<Running> {
         // Pid 1 of the sandbox, from inside; its start is the same number everywhere.
         let started_ticks =
-            started_ticks(1).ok_or_else(|| io::Error::other("cannot read /proc/1/stat"))?;
+            start_time(1).ok_or_else(|| io::Error::other("cannot read /proc/1/stat"))?;
         Ok(Running { pid: inside.outer_pid(), started_ticks, nodes })
     }
 
@@ -69,7 +70,7 @@ impl Running {
     #[cfg(test)]
     pub fn of_this_process(nodes: Vec<Name>) -> Running {
         let pid = std::process::id() as i32;
-        Running { pid, started_ticks: started_ticks(pid).expect("it runs"), nodes }
+        Running { pid, started_ticks: start_time(pid).expect("it runs"), nodes }
     }
 
     /// Where the note is.
@@ -107,7 +108,7 @@ impl Running {
         };
         let running: Running =
             serde_json::from_slice(&text).map_err(|error| ShellError::Malformed(path, error))?;
-        if started_ticks(running.pid) != Some(running.started_ticks) {
+        if start_time(running.pid) != Some(running.started_ticks) {
             return Err(ShellError::Ended(run_dir.to_path_buf()));
         }
         Ok(running)
@@ -256,34 +257,9 @@ fn wait_for(child: Pid) -> i32 {
     }
 }
 
-/// When a process began, in clock ticks since boot; `None` if there is none, or if it has ended
-/// and only waits for somebody to ask for its exit code.
-fn started_ticks(pid: i32) -> Option<u64> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    parse_started_ticks(&text)
-}
-
-/// Field 22. The second one is the program's name in parentheses, which may hold any character.
-fn parse_started_ticks(stat: &str) -> Option<u64> {
-    let (_, rest) = stat.rsplit_once(')')?;
-    let fields: Vec<&str> = rest.split_whitespace().collect();
-    if matches!(*fields.first()?, "Z" | "X") {
-        return None;
-    }
-    fields.get(19)?.parse().ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_start_is_found_behind_any_program_name() {
-        let stat = "42 (a) b (c) S 1 42 42 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 987654 1 2 3";
-        assert_eq!(parse_started_ticks(stat), Some(987_654));
-        assert_eq!(parse_started_ticks(&stat.replace(" S ", " Z ")), None);
-        assert_eq!(parse_started_ticks("nonsense"), None);
-    }
 
     #[test]
     fn without_a_run_it_says_so() {

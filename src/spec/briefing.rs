@@ -49,11 +49,18 @@ impl TargetSpec {
             Vec::from_iter(programs).join(", ")
         };
         let failover = match self.traits.failover {
-            Some(false) => "none, as stated",
+            Some(false) => "none, as stated".into(),
+            _ if !self.managers().is_empty() => {
+                format!("managed by {}", text::list(self.managers()))
+            }
+            None if self.has_shards_without_replicas() => {
+                "none, because no shard has a replica".into()
+            }
             None if self.is_failover_unknown() => {
                 "not reported, so a run may wait for one. If there is none, add `--failover=false`"
+                    .into()
             }
-            _ => "",
+            _ => String::new(),
         };
         let has_ring = health.reports().any(|(_, it)| it.is_primary() && !it.streams.is_empty());
         let of_ring = if has_ring { ", the only server of its ring that gets writes" } else { "" };
@@ -63,7 +70,7 @@ impl TargetSpec {
                 if health.primaries().is_empty() { "replicating" } else { "replicas" },
                 health.replicas().join(", "),
             ),
-            ("failover", failover.into()),
+            ("failover", failover),
             ("proxies", programs(true)),
             ("applications", programs(false)),
         ];
@@ -80,6 +87,7 @@ impl TargetSpec {
         self.traits.failover.is_none()
             && self.survey.health.0.len() > 1
             && self.survey.missing_voters().is_none()
+            && self.survey.managers.is_empty()
             && !has_manager
     }
 
@@ -123,15 +131,16 @@ impl TargetSpec {
         }
         // A leader that needs votes steps down regardless of its other connections.
         let has_voters = survey.health.reports().any(|(_, it)| it.roles.votes);
-        if !survey.bypasses.is_empty() && self.traits.failover != Some(false) && !has_voters {
+        let may_lack_manager = survey.managers.is_empty() && self.traits.failover != Some(false);
+        if !survey.bypasses.is_empty() && may_lack_manager && !has_voters {
             let problem = format!(
                 "several nodes are connected to {}, which could be a failover manager. The run is unknown \
-                 if an isolated leader keeps accepting writes",
+                 if an isolated leader keeps accepting writes and is not replaced",
                 text::list(&survey.bypasses)
             );
             let fix = format!(
-                "add `--failover=false` if nothing fails over, `--applications {}` for mere clients, or \
-                 `--supporting` for a failover manager",
+                "add `--supporting NAME=PID` for a failover manager, `--applications {}` for mere clients, \
+                 or `--failover=false` if nothing fails over",
                 super::quoted(&survey.bypasses.join(","))
             );
             add(Topic::Bypass, problem, &fix);

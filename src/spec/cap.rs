@@ -71,6 +71,7 @@ impl RunSpec {
     pub fn failover(&self) -> Failover {
         match self.target.traits.failover {
             Some(false) => Failover::Never,
+            None if self.target.has_shards_without_replicas() => Failover::Never,
             None if !self.decisions.awaits_evidence => Failover::default(),
             _ => Failover::Within(FAILOVER_WAIT),
         }

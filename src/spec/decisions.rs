@@ -104,6 +104,7 @@ pub(crate) enum Adaptation {
     NoKeys,
     NoCas,
     NoLeader,
+    NoReplicas,
     SingleNode,
 }
 
@@ -144,6 +145,9 @@ impl RunSpec {
                 }
                 Adaptation::NoLeader if self.decisions.rotates_leader => {
                     ("no known leader", "every node in turn instead of the leader")
+                }
+                Adaptation::NoReplicas => {
+                    ("no replicas", "a different shard for each role in its faults")
                 }
                 Adaptation::NoLeader => ("no known leader", "a random node instead of the leader"),
             };

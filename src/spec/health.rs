@@ -68,6 +68,9 @@ pub(crate) struct FinalHealth {
     pub healed: Option<Offsets>,
     /// The recovery deadline, if the run waited until then.
     pub deadline: Option<Duration>,
+    /// As [`Survey::primaries`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub primaries: Vec<Name>,
 }
 
 /// How a cluster differs after a run. Each text is a clause.
@@ -78,6 +81,9 @@ pub(crate) struct Comparison {
     /// The same without their fixes.
     #[serde(skip)]
     pub losses: Vec<String>,
+    /// Whether one of them is that a replica became a primary beside the old one.
+    #[serde(skip)]
+    pub has_extra_primary: bool,
     /// Nodes that no longer respond, or have not caught up.
     pub undecided: Vec<String>,
     /// Differences that do no harm, such as a new leader.
@@ -180,6 +186,11 @@ impl Health {
 impl Comparison {
     pub fn of(survey: &Survey, end: &FinalHealth) -> Comparison {
         let (before, mut comparison) = (&survey.health, Comparison::default());
+        if let ([old], [_, _, ..]) = (&survey.primaries[..], &end.primaries[..]) {
+            let primaries = Vec::from_iter(end.primaries.iter().map(Name::as_str));
+            comparison.add_extra_primaries(&[old.as_str()], &primaries);
+            return comparison;
+        }
         if before.reports().next().is_none() {
             let why = survey.refusal.as_deref().unwrap_or("the driver cannot ask");
             comparison.unchecked.push(format!("members, roles and replication ({why})"));
@@ -299,8 +310,7 @@ impl Comparison {
             !before.contains(node) && end.report(&(*node).into()).is_some_and(|it| it.peers == 0)
         };
         if after.len() > before.len().max(1) && (sees_all || after.iter().any(has_left)) {
-            let fix = "make the extra one a replica again";
-            self.add_loss(format!("{names} are primaries at once"), fix);
+            self.add_extra_primaries(&before, &after);
         } else if after == before {
             self.unchanged.extend((!after.is_empty()).then(|| format!("{noun} {names}")));
         } else if after.is_empty() {
@@ -309,6 +319,21 @@ impl Comparison {
         } else {
             let was = if before.is_empty() { "none".into() } else { text::list(&before) };
             self.changed.push(format!("new {noun} {names} (before: {was})"));
+        }
+    }
+
+    fn add_extra_primaries(&mut self, before: &[&str], after: &[&str]) {
+        let loss = format!("{} are primaries at once", text::list(after));
+        let (old, new): (Vec<&str>, Vec<&str>) = after.iter().partition(|it| before.contains(it));
+        self.has_extra_primary = true;
+        match (before, &old[..], &new[..]) {
+            ([_], [old], [new]) => self.add_loss(
+                format!("{loss}: {old} was replaced by {new}"),
+                &format!(
+                    "stop the writes to {old}, save those that {new} lacks, and rejoin it as a replica"
+                ),
+            ),
+            _ => self.add_loss(loss, "save the writes of the extra one, and make it a replica again"),
         }
     }
 

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::loopback;
 use splitbrain_targets::members::Roles;
 
-use super::{NodeRole, Service, Site, Topology};
+use super::{Daemon, NodeRole, Service, Site, Topology};
 use crate::faults::Network;
 
 /// One node, with everything that can differ between the nodes of a cluster.
@@ -24,15 +24,17 @@ pub(crate) struct NodeSpec {
     /// Where clients connect. `None`: the driver's default for a database node, otherwise unknown.
     pub port: Option<u16>,
     pub site: Site,
-    /// The ports of further local processes that belong to it, such as that of Patroni.
+    /// The ports of further local processes that belong to it, as the target file states them.
     pub beside: Vec<u16>,
+    /// The supervisors and managers that the survey found for its server.
+    pub daemons: Vec<Daemon>,
 }
 
 impl NodeSpec {
     /// A database node that belongs to no service.
     pub fn database(name: Name, ip: Ipv4Addr, port: Option<u16>, site: Site) -> NodeSpec {
-        let (role, beside) = (NodeRole::Database, Vec::new());
-        NodeSpec { name, role, roles: None, service: None, ip, port, site, beside }
+        let (role, beside, daemons) = (NodeRole::Database, Vec::new(), Vec::new());
+        NodeSpec { name, role, roles: None, service: None, ip, port, site, beside, daemons }
     }
 
     pub fn network(&self) -> &Network {

@@ -4,6 +4,7 @@
 //! planner validates and applies it.
 
 use std::fmt;
+use std::ops::Not;
 
 use clap::Args;
 use clap::builder::BoolishValueParser;
@@ -42,6 +43,9 @@ pub(crate) struct Overrides {
     #[command(flatten)]
     #[serde(skip_serializing_if = "FailoverFlags::is_empty")]
     pub cluster: FailoverFlags,
+    #[command(flatten)]
+    #[serde(skip_serializing_if = "ConsentFlags::is_empty")]
+    pub consent: ConsentFlags,
     // Only `run` and `plan` have these two flags.
     #[arg(skip)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -71,6 +75,34 @@ impl FailoverFlags {
     pub fn apply(&self, target: &mut super::TargetSpec) {
         target.traits.failover = self.failover.or(target.traits.failover);
         target.applications.extend(self.applications.iter().cloned());
+    }
+}
+
+// What `--yes` does not permit. They do not change the workload, so a replay takes them from its own command line.
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Args, Serialize, Deserialize,
+)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ConsentFlags {
+    /// Inject the faults even if the run cannot pass, because a voter or coordinator is not among the nodes or
+    /// requests already fail
+    #[arg(long)]
+    #[serde(skip_serializing_if = "Not::not")]
+    pub force: bool,
+    /// Inject faults although the cluster's failover manager, such as repmgr, does not demote a replaced primary
+    #[arg(long)]
+    #[serde(skip_serializing_if = "Not::not")]
+    pub allow_two_primaries: bool,
+}
+
+impl ConsentFlags {
+    pub fn is_empty(&self) -> bool {
+        *self == ConsentFlags::default()
+    }
+
+    pub fn words(self) -> impl Iterator<Item = String> {
+        let flags = [("--force", self.force), ("--allow-two-primaries", self.allow_two_primaries)];
+        flags.into_iter().filter(|(_, is_given)| *is_given).map(|(flag, _)| flag.into())
     }
 }
 
@@ -129,7 +161,7 @@ impl Overrides {
         self.given().next().is_none()
     }
 
-    /// The flags that are given, with their values.
+    /// The flags that are given, with their values. Those of [`ConsentFlags`] have none, and are left out.
     pub fn given(&self) -> impl Iterator<Item = (Override, &str)> {
         let Overrides {
             latency,
@@ -139,6 +171,7 @@ impl Overrides {
             max_partition,
             config,
             cluster,
+            consent: _,
             soak,
             round,
         } = self;
@@ -165,6 +198,7 @@ impl Overrides {
         Overrides {
             max_partition: self.max_partition.clone(),
             cluster: self.cluster.clone(),
+            consent: self.consent,
             ..Overrides::default()
         }
     }

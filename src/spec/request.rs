@@ -53,6 +53,7 @@ impl RunRequest {
         self.seed.iter().for_each(|seed| option("--seed", &seed.to_string()));
         self.expect.iter().for_each(|expected| option("--expect", expected));
         words.extend(self.tolerance.flags());
+        words.extend(self.overrides.consent.words());
         words
     }
 }

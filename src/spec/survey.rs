@@ -1,5 +1,7 @@
 //! What an existing cluster reported about its members before a run.
 
+use std::ops::Not;
+
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 
@@ -19,6 +21,9 @@ pub(crate) struct Survey {
     /// The first error of a node that did not report the members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
+    /// The nodes that claim to be a primary. Asked only if the login lacks a grant for the members.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub primaries: Vec<Name>,
     /// The groups of nodes that do not know of each other. Empty unless there are several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub clusters: Vec<Vec<Name>>,
@@ -35,6 +40,15 @@ pub(crate) struct Survey {
     pub bypasses: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub open_links: Vec<OpenLink>,
+    /// The programs or supporting nodes that should replace an isolated leader.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub managers: Vec<String>,
+    /// A manager that is known not to demote the primary that it replaces.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unfenced_manager: Option<String>,
+    /// The run had `--yes` or no terminal, so a command that repeats it needs `--yes`.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub is_unattended: bool,
 }
 
 /// A program or another host that is connected to nodes.
@@ -100,6 +114,26 @@ impl Survey {
         Some(format!("the nodes do not include {}, on which failovers depend", self.members(true)?))
     }
 
+    /// The addresses of the missing coordinators on this host.
+    pub fn shared(&self) -> Vec<&str> {
+        self.missing.iter().filter(|it| it.reach == Reach::Shared).map(|it| &*it.address).collect()
+    }
+
+    /// The value of `--supporting` that includes them.
+    pub fn shared_service(&self) -> Option<String> {
+        let kind = &self.missing.iter().find(|it| it.reach == Reach::Shared)?.kind;
+        Some(format!("{kind}={}", self.shared().join(",")))
+    }
+
+    /// The target with them, if it has `--attach`.
+    pub fn with_shared(&self, target: &TargetRef) -> TargetRef {
+        let mut target = target.clone();
+        if let TargetSource::Attach { supporting, .. } = &mut target.source {
+            supporting.extend(self.shared_service());
+        }
+        target
+    }
+
     /// The next step for the user of `target`. `line` gives their command line for another target, with
     /// further arguments.
     pub fn remedy(&self, target: &TargetRef, line: impl Fn(TargetRef, &str) -> String) -> String {
@@ -110,13 +144,7 @@ impl Survey {
                 "List each server in `--attach` or under `nodes`, and each arbitrator in `--supporting` or \
                  under `supporting`".into()
             }
-            TargetSource::Attach { addresses, supporting }
-                if with(Reach::Elsewhere).next().is_none() =>
-            {
-                let mut supporting = supporting.clone();
-                supporting
-                    .extend(with(Reach::Shared).map(|it| format!("{}={}", it.kind, it.address)));
-                let source = TargetSource::Attach { addresses: addresses.clone(), supporting };
+            TargetSource::Attach { .. } if with(Reach::Elsewhere).next().is_none() => {
                 let flag = with(Reach::Discoverable).next().map_or("", |_| " --discover");
                 let caveat = match with(Reach::Shared).next() {
                     Some(_) => ", if nothing else depends on the coordinator",
@@ -124,7 +152,7 @@ impl Survey {
                 };
                 format!(
                     "To include them{caveat}: {}",
-                    line(TargetRef { source, ..target.clone() }, flag)
+                    line(self.with_shared(target), flag)
                 )
             }
             TargetSource::Compose(_) => "Add them to the Compose project".into(),
@@ -157,10 +185,23 @@ impl Survey {
 impl RunSpec {
     /// The [remedy](Survey::remedy) for its missing members, with the command line of this run.
     pub fn members_remedy(&self) -> String {
-        self.target.survey.remedy(&self.request.target, |target, flag| {
-            let request = RunRequest { target, seed: None, ..self.request.clone() };
-            with_command(command(&request.words()) + flag, self.command.as_ref())
-        })
+        let line = |target, flag: &str| self.line(target, flag);
+        self.password_step() + &self.target.survey.remedy(&self.request.target, line)
+    }
+
+    /// A sentence to precede a printed command, whose URL lacks the password. Empty if there is none.
+    pub fn password_step(&self) -> String {
+        let variable = self.target.driver_config["password"]["env"].as_str();
+        let variable = variable.filter(|_| self.request.target.source.url().is_some());
+        variable.map(|name| format!("Put the password in {name}. ")).unwrap_or_default()
+    }
+
+    /// The command line of this run for a target, with further arguments and the consent that it requires.
+    pub fn line(&self, target: TargetRef, arguments: &str) -> String {
+        let mut request = RunRequest { target, seed: None, ..self.request.clone() };
+        request.overrides.consent.allow_two_primaries |= self.two_primaries_risk().is_some();
+        let yes = if self.target.survey.is_unattended { " --yes" } else { "" };
+        with_command(command(&request.words()) + arguments + yes, self.command.as_ref())
     }
 
     /// Why the run cannot pass, if a voter is missing and the workload has partitions, or lost them because

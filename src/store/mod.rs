@@ -91,6 +91,15 @@ impl Ending {
     pub(crate) const LOW_DISK: &str = "the results disk is nearly full";
 }
 
+impl Ending {
+    /// How the message begins if a run on an existing cluster stopped because it could not pass.
+    pub(crate) const NO_FAULT: &str = "no fault was injected: ";
+
+    pub(crate) fn precedes_faults(&self) -> bool {
+        matches!(self, Ending::Fault { message, .. } if message.starts_with(Ending::NO_FAULT))
+    }
+}
+
 /// What `run.json` says.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RunRecord {

@@ -24,6 +24,7 @@ mod kubernetes;
 mod leaves;
 mod lifecycle;
 mod links;
+mod managers;
 #[path = "../whole/manual.rs"]
 mod manual;
 mod members;

@@ -19,12 +19,12 @@ fn shell(namespace: &Namespace) -> Shell {
     Shell::new(vec![format!("--net=/proc/{}/ns/net", namespace.process())])
 }
 
-fn reasons(run: &Run) -> String {
+pub fn reasons(run: &Run) -> String {
     run.verdict["outcome"]["reasons"].to_string()
 }
 
 /// A Redis primary on port 6379, and a replica on port 6380 of this address.
-fn local_replication(namespace: &Namespace, ip: &str) -> [Server; 2] {
+pub fn local_replication(namespace: &Namespace, ip: &str) -> [Server; 2] {
     need("redis-server", "redis-server");
     let mut servers = ["6379", "6380"].map(|port| {
         let mut command = namespace.command("redis-server");
@@ -104,6 +104,9 @@ fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
         light(&["healthy: 1s", "{ partition: { isolate: n1 }, for: 2s }", "healthy: 2s"]);
     let run = shell.run(&workload, &format!("-t etcd --attach {first},{second}"));
     assert_eq!((run.exit, run.kind()), (2, "inconclusive"), "{}", run.story());
+    assert!(run.partitions().is_empty(), "{}", run.story());
+    let forced = shell.run(&workload, &format!("-t etcd --attach {first},{second} --force"));
+    assert_eq!((forced.exit, forced.partitions().len()), (2, 1), "{}", forced.story());
     let advice = format!("--target etcd --attach {first},{second} --discover");
     let page = fs::read_to_string(run.folder.join("report.html")).unwrap();
     for text in [reasons(&run), page] {

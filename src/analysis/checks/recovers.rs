@@ -37,8 +37,12 @@ pub(crate) static RECOVERS: CheckDef = CheckDef {
     request: None,
     listing: Listing::IfNotValid,
     label: Label::Text("no recovery"),
-    // An undecided recovery explains why other checks are unknown.
-    rank: |result, _| if result.validity.is_invalid() { Rank::NoRecovery } else { Rank::Subject },
+    rank: |result, _| match result.validity.is_invalid() {
+        true if result.shows_two_primaries => Rank::Cause,
+        true => Rank::NoRecovery,
+        // An undecided recovery explains why other checks are unknown.
+        false => Rank::Subject,
+    },
     run,
 };
 
@@ -55,7 +59,10 @@ struct Failure {
 
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let results = [of_cluster(def, context), of_probes(def, context)];
-    results.into_iter().flatten().max_by_key(|it| it.validity.is_invalid())
+    results
+        .into_iter()
+        .flatten()
+        .max_by_key(|it| (it.validity.is_invalid(), it.shows_two_primaries))
 }
 
 /// A run that ends early or loses a node stops waiting, and cannot pass anyway.
@@ -85,7 +92,8 @@ fn of_cluster(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
         }
         _ => def.finding(Validity::Unknown { reason: summary.clone() }, summary.clone(), 0),
     };
-    Some(CheckResult::new(def, finding))
+    let shows_two_primaries = comparison.has_extra_primary;
+    Some(CheckResult { shows_two_primaries, ..CheckResult::new(def, finding) })
 }
 
 fn of_probes(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {

@@ -26,6 +26,8 @@ pub struct CheckResult {
     /// Whether the earliest operations of the counterexample are only context for the later ones.
     pub(crate) starts_with_context: bool,
     pub(crate) anomaly: Option<Anomaly>,
+    /// Whether it found that a replaced primary still accepts writes, which is urgent for the cluster's owner.
+    pub(crate) shows_two_primaries: bool,
     /// Why it is unknown, if its role does not imply that.
     pub(crate) cause: Option<Cause>,
 }
@@ -62,6 +64,7 @@ impl CheckResult {
             assertion: None,
             starts_with_context: false,
             anomaly: None,
+            shows_two_primaries: false,
             cause: None,
         }
     }

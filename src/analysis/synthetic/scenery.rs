@@ -116,6 +116,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         role: crate::spec::NodeRole::Database,
         roles: None,
         beside: Vec::new(),
+        daemons: Vec::new(),
         service: None,
         port: None,
         site: Site::Sandbox(ServerSpec {

@@ -24,6 +24,10 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         NoCanaries => "put all faults into `phases`",
         MissingVoters => "add the missing members to the nodes",
         MissingOperator => "name the operator's pods with `--operator`, or add `--failover=false`",
+        IdleManager => {
+            "see its log, and add what it depends on with `--supporting`; if it is not meant to fail over, \
+             run `splitbrain report` with `--failover=false`"
+        }
         Bypass => {
             "if they take no part in failovers, run `splitbrain report` with `--failover=false` or \
              `--applications NAME`; otherwise make them nodes"

@@ -36,6 +36,7 @@ pub(crate) enum Cause {
     NoCanaries,
     MissingVoters,
     MissingOperator,
+    IdleManager,
     Bypass,
 
     // The schedule.

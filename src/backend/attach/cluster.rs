@@ -268,6 +268,9 @@ async fn set_up(
     };
     let firewall = Firewall::new(Arc::clone(keepers), filter);
     firewall.set_up().await?;
-    tell(&firewall.strangers().await);
+    // Otherwise the survey has named them, with the command that includes them.
+    if plan.missing_voters().is_none() {
+        tell(&firewall.strangers().await);
+    }
     Ok(Arc::new(firewall))
 }

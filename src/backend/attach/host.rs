@@ -8,7 +8,8 @@ use splitbrain_targets::loopback;
 
 use super::keeper::{self, KeeperError};
 use super::processes;
-use super::sockets::{End, Protocol, Socket};
+use super::sockets::{self, End, Protocol, Socket};
+use crate::backend::access::Machine;
 use crate::backend::access::local::LocalMachine;
 use crate::support::process;
 
@@ -21,7 +22,7 @@ pub struct Host {
     pub parents: BTreeMap<u32, u32>,
     /// The kernel's name of each process, which has at most 15 bytes.
     programs: BTreeMap<u32, String>,
-    /// The [`program_names`] of the processes that own a socket.
+    /// The [`program_names`] of each process.
     file_names: BTreeMap<u32, Vec<String>>,
 }
 
@@ -40,8 +41,7 @@ impl Host {
         let sockets = keeper::sockets(&LocalMachine::new()).await?;
         let parents = processes::parents();
         let programs = parents.keys().filter_map(|id| Some((*id, process::name(id)?))).collect();
-        let owners = BTreeSet::from_iter(sockets.iter().filter_map(owner));
-        let file_names = owners.into_iter().map(|id| (id, program_names(id))).collect();
+        let file_names = parents.keys().map(|id| (*id, program_names(*id))).collect();
         Ok(Host { sockets, parents, programs, file_names })
     }
 
@@ -51,13 +51,24 @@ impl Host {
 
     /// The script of an interpreter, or else the program. Other arguments may be secret.
     pub fn label(&self, process: u32) -> &str {
-        let program = self.program(process);
-        let stem = program.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
         let is_file = |it: &&String| {
             it.contains('.') && it.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c))
         };
-        let script = self.file_names.get(&process).and_then(|names| names.get(1)).filter(is_file);
-        script.filter(|_| INTERPRETERS.contains(&stem)).map_or(program, String::as_str)
+        let (program, script) = self.identity(process);
+        script.filter(is_file).map_or(program, String::as_str)
+    }
+
+    /// The same for all instances of a program: its name and, for an interpreter, its first argument.
+    pub fn identity(&self, process: u32) -> (&str, Option<&String>) {
+        let program = self.program(process);
+        let stem = program.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let script = self.file_names.get(&process).and_then(|names| names.get(1));
+        (program, script.filter(|_| INTERPRETERS.contains(&stem)))
+    }
+
+    /// The file name of its program. For a script, that is the interpreter.
+    pub fn executable(&self, process: u32) -> &str {
+        self.file_names.get(&process).and_then(|names| names.first()).map_or("", String::as_str)
     }
 
     /// Whether `name` is one of its [`program_names`], or the kernel's name for it.
@@ -81,6 +92,11 @@ impl Host {
     /// The processes that accept TCP connections.
     pub fn servers(&self) -> BTreeSet<u32> {
         self.tcp().filter(|socket| socket.takes_connections()).filter_map(owner).collect()
+    }
+
+    /// The ports on which any process accepts TCP connections.
+    pub fn listening_ports(&self) -> BTreeSet<Option<u16>> {
+        self.tcp().filter(|it| it.takes_connections()).map(|it| it.local.port).collect()
     }
 
     /// An address for each port on which it accepts connections: IPv4, or else the alias of `::1`.
@@ -152,8 +168,10 @@ fn program_names(process: u32) -> Vec<String> {
     words.filter_map(|word| Some(Path::new(word).file_name()?.to_str()?.into())).collect()
 }
 
-pub fn is_patroni(process: u32) -> bool {
-    program_names(process).iter().any(|name| ["patroni", "patroni.py"].contains(&&**name))
+/// The server's and the client's process of each connection by a Unix socket.
+pub async fn unix_connections() -> Option<Vec<(u32, u32)>> {
+    let output = LocalMachine::new().run(&sockets::UNIX_COMMAND, b"").await.ok()?.text().ok()?;
+    Some(sockets::unix_connections(&output))
 }
 
 fn owner(socket: &Socket) -> Option<u32> {
@@ -182,7 +200,7 @@ impl Host {
             table += &line("ESTAB", *server, *port, format!("127.0.0.1:{source}"));
         }
         Host {
-            sockets: super::sockets::parse(&table).unwrap(),
+            sockets: sockets::parse(&table).unwrap(),
             parents: processes.iter().map(|(id, parent, _)| (*id, *parent)).collect(),
             programs: processes.iter().map(|(id, _, name)| (*id, name.to_string())).collect(),
             file_names: BTreeMap::new(),

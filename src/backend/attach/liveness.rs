@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
 
-use super::host::is_patroni;
 use super::keeper::Keeper;
 use super::{AttachedCluster, processes};
 use crate::backend::cluster::monitor::Monitor;
@@ -22,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 pub struct Sighting {
     /// The processes that listen at its address.
     listeners: Vec<u32>,
-    /// The Patroni process beside it, which restarts the server to demote it.
+    /// Its failover manager, which restarts the server to demote it.
     manager: Option<u32>,
     /// The OOM kills of its machine since boot.
     oom_kills: Option<u64>,
@@ -80,7 +79,7 @@ impl AttachedCluster {
         }
         let sockets = keeper.sockets().await.ok()?;
         let listeners = processes::roots(&node, &sockets).unwrap_or_default();
-        let manager = processes::companions(&node, &sockets).into_iter().find(|it| is_patroni(*it));
+        let manager = processes::managers(&node, &sockets).pop_first();
         let vmstat = keeper.machine().read("/proc/vmstat").await.unwrap_or_default();
         let count = |line: &str| line.strip_prefix("oom_kill ")?.parse().ok();
         Some(Sighting {

@@ -16,6 +16,7 @@
 //! - `pods`: the same through kubectl. `managed`, `recording` and `logs` serve both.
 //! - `peers`, `outsiders`, `bypasses`: the other containers, hosts and processes that nodes reach during a partition
 //! - `discovery`: asks the cluster for its members. `host`: the processes and sockets of this host.
+//! - `daemons`: the supervisors and failover managers that belong to local nodes
 //! - `newcomers`: containers that join a Compose project during the run
 //! - `links`: link faults, through the link agent
 //! - `leftovers`: state that runs left on this host. `examine`: `doctor` for an attached cluster.
@@ -28,6 +29,7 @@ mod background;
 mod bypasses;
 mod cluster;
 mod containers;
+mod daemons;
 mod detours;
 pub(crate) mod discovery;
 mod examine;

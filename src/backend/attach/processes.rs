@@ -6,8 +6,8 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::loopback::url_host;
 
 use super::sockets::{End, NOT_IN_FILE, Protocol, Socket};
-use crate::spec::{NodeSpec, Site};
-use crate::support::text;
+use crate::spec::{Daemon, NodeSpec, Site};
+use crate::support::{process, text};
 
 /// Programs that hold a port on behalf of a server elsewhere. A fault would miss the server, and may hit the
 /// container engine. A final `*` matches any rest; the kernel truncates names to 15 bytes.
@@ -36,7 +36,7 @@ const FORWARDERS: [&str; 20] = [
 /// With socket activation it holds a copy of the server's socket.
 const SERVICE_MANAGER: &str = "systemd";
 
-fn is_forwarder(program: &str) -> bool {
+pub fn is_forwarder(program: &str) -> bool {
     program == SERVICE_MANAGER
         || FORWARDERS.iter().any(|name| match name.strip_suffix('*') {
             Some(prefix) => program.starts_with(prefix),
@@ -66,7 +66,7 @@ impl Server {
 }
 
 /// Finds the processes of every node: those that hold its listening socket, or the one that is
-/// named, and all that they started. `parents` maps every process of the host to its parent.
+/// named, its daemons, and all that they started. `parents` maps every process of the host to its parent.
 ///
 /// # Errors
 /// If nobody listens at a node's address, or two nodes are one process.
@@ -79,6 +79,8 @@ pub fn find(
     for node in nodes {
         let mut roots = roots(node, sockets)?;
         roots.extend(companions(node, sockets));
+        let supervisors = node.daemons.iter().filter(|it| !it.is_manager);
+        roots.extend(supervisors.flat_map(|it| running(it, sockets)));
         let processes = descendants(&roots, parents);
         let shared = |other: &&Server| other.processes.iter().any(|id| processes.contains(id));
         if let Some(other) = servers.iter().find(shared) {
@@ -165,12 +167,29 @@ pub fn roots(node: &NodeSpec, sockets: &[Socket]) -> Result<Vec<u32>, String> {
     }
 }
 
-/// The processes that listen on the ports [beside](NodeSpec::beside) a node.
+/// The node's [`managers`], and the processes that listen on the ports [beside](NodeSpec::beside) it.
 pub fn companions(node: &NodeSpec, sockets: &[Socket]) -> BTreeSet<u32> {
-    let is_beside = |socket: &&Socket| {
-        socket.takes_connections() && socket.local.port.is_some_and(|it| node.beside.contains(&it))
+    &managers(node, sockets) | &listening_on(&node.beside, sockets)
+}
+
+/// The processes of its failover managers.
+pub fn managers(node: &NodeSpec, sockets: &[Socket]) -> BTreeSet<u32> {
+    node.daemons.iter().filter(|it| it.is_manager).flat_map(|it| running(it, sockets)).collect()
+}
+
+/// The daemon's process or, after a restart, those that listen on its ports.
+fn running(daemon: &Daemon, sockets: &[Socket]) -> BTreeSet<u32> {
+    match process::start_time(daemon.process) == Some(daemon.started) {
+        true => [daemon.process].into(),
+        false => listening_on(&daemon.ports, sockets),
+    }
+}
+
+fn listening_on(ports: &[u16], sockets: &[Socket]) -> BTreeSet<u32> {
+    let is_there = |socket: &&Socket| {
+        socket.takes_connections() && socket.local.port.is_some_and(|it| ports.contains(&it))
     };
-    let holders = sockets.iter().filter(is_beside).flat_map(|socket| &socket.processes);
+    let holders = sockets.iter().filter(is_there).flat_map(|socket| &socket.processes);
     holders.filter(|(program, _)| !is_forwarder(program)).map(|(_, id)| *id).collect()
 }
 

@@ -289,6 +289,7 @@ impl Asked {
         self.expect.iter().for_each(|expected| option("--expect", expected.clone()));
         option("--results", results.to_string());
         words.extend(self.diverges.iter().map(|it| format!("--diverges={it}")));
+        words.extend(self.overrides.consent.words());
         words.extend(self.keep_going.then(|| "--keep-going".into()));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));
         words.extend(self.command.iter().flat_map(UserCommand::words));

@@ -170,6 +170,7 @@ fn forget_reports(target: &mut TargetSpec, planned: &TargetSpec) {
     for node in target.nodes.all_mut() {
         let Some(planned) = planned.nodes.get(&node.name) else { continue };
         node.roles = planned.roles.and(node.roles);
+        node.daemons.clear();
         node.beside.retain(|port| planned.beside.contains(port));
     }
 }

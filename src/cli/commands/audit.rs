@@ -269,6 +269,7 @@ fn words(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Vec<String
     option("--seed", &seed.to_string());
     arguments.expect.iter().for_each(|expected| option("--expect", expected));
     words.extend(base.tolerance.flags());
+    words.extend(base.overrides.consent.words());
     words
 }
 

@@ -1,5 +1,7 @@
 //! Before a run on an existing cluster: announces what it will do, and asks for consent the first time.
 
+mod managers;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::fs::{self, OpenOptions};
@@ -69,13 +71,18 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if !plan.target.has_pods() {
         let planned = plan.workload.phases.clone();
         survey(plan, &runtime)?;
+        if managers::offer_coordinator(plan, faults)? {
+            survey(plan, &runtime)?;
+        }
+        plan.target.survey.is_unattended = is_unattended;
         if plan.workload.phases != planned {
             signalled = runtime.block_on(attach::check_supervision(plan)).map_err(refuse)?;
         }
     }
     let programs = runtime.block_on(attach::programs(plan));
     say(announcement(plan, faults, &programs, &signalled));
-    review(plan)?;
+    review(plan, faults)?;
+    managers::require_consent(plan, faults)?;
     if !is_unattended {
         // The runs of a campaign have their own plans, so it takes the flag.
         if plan.needs_failover_answer() && !faults.is_hunt() && faults != Faults::Audited {
@@ -89,7 +96,7 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     if plan.target.has_pods() {
         survey(plan, &runtime)?;
         plan.target.overview().iter().for_each(|(label, text)| say(row(label, text)));
-        review(plan)?;
+        review(plan, faults)?;
     }
     Ok(())
 }
@@ -105,19 +112,19 @@ fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
 pub(super) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), String> {
     runtime.block_on(discovery::survey(&mut plan.target))?;
     runtime.block_on(drivers::emulation::fit_to_login(plan));
+    plan_file::fit_to_shards(plan);
     plan_file::fit_to_roles(plan)
 }
 
 /// Prints what the survey has found, and rejects partitions that could block nothing.
-fn review(plan: &RunSpec) -> Result<(), Exit> {
+fn review(plan: &RunSpec, faults: Faults) -> Result<(), Exit> {
     let cautions = plan.cautions().map(|it| it.sentence());
-    let fatal = plan.missing_voters().map(|reason| format!("the run cannot pass: {reason}"));
-    for warning in fatal.into_iter().chain(plan.survey_warnings()).chain(cautions) {
+    for warning in plan.survey_warnings().into_iter().chain(cautions) {
         warn(warning);
     }
     match plan.has_only_open_links() {
         true => Err(refuse("no link between these nodes can be blocked. Nothing was written")),
-        false => Ok(()),
+        false => managers::require_voters(plan, faults),
     }
 }
 
@@ -146,7 +153,11 @@ fn row(label: &str, text: &str) -> String {
 
 /// Asks on the terminal, unless the user has confirmed these nodes before.
 fn confirm(plan: &RunSpec, faults: Faults, runtime: &Runtime) -> Result<(), Exit> {
-    let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(affected).collect();
+    let with_daemons = |node: &NodeSpec| {
+        affected(node)
+            + &String::from_iter(node.daemons.iter().map(|it| format!(" with {}", it.program)))
+    };
+    let mut nodes: Vec<String> = plan.target.nodes.all().iter().map(with_daemons).collect();
     nodes.sort();
     let nodes = nodes.join(" ");
     // Addresses do not identify a Kubernetes cluster.
@@ -297,11 +308,15 @@ fn cluster_rows(
     let nodes: Vec<String> = target.nodes.all().iter().map(node).collect();
     let container = target.nodes.all().iter().find(|node| matches!(node.site, Site::Docker { .. }));
     let socket = container.and_then(|node| engine::socket(node.site.engine_socket()).ok());
+    let daemons = Vec::from_iter(target.nodes.all().iter().flat_map(|node| {
+        node.daemons.iter().map(|daemon| format!("{} with {}", daemon.describe(), node.name))
+    }));
     let stopped = stopped_containers(plan);
     let stopped = (!stopped.is_empty()).then(|| stopped.join(", "));
     let cluster = [
         ("engine", socket.map(|socket| socket.display().to_string())),
         ("nodes", (!target.has_pods()).then(|| nodes.join(", "))),
+        ("daemons", (!daemons.is_empty()).then(|| daemons.join(", "))),
         ("not running", stopped),
     ];
     pod_rows(plan, may_partition).into_iter().chain(cluster).collect()

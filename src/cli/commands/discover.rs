@@ -76,7 +76,9 @@ fn with_all_members(target: &TargetRef, required: bool) -> Result<(TargetRef, Ve
             target.arguments()
         )));
     }
-    Ok((target, members.iter().filter_map(omission).collect()))
+    // The survey asks about a coordinator, if the workload needs it.
+    let others = members.iter().filter(|it| !matches!(it.place, Place::Shared(_)));
+    Ok((target, others.filter_map(omission).collect()))
 }
 
 /// As [`seed::explore`], for a cluster with a usable node.

@@ -39,6 +39,7 @@ pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Res
     }
     let mut plan = with_registry(|_| plan_file::parse(&shown.to_string(), &text))?;
     refuse_changes(&plan, request)?;
+    plan.request.overrides.consent = request.overrides.consent;
     plan.keep_rates(RunSpec::adapts_rate);
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     repeat_recorded(&mut plan, &cuts);

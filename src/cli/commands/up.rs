@@ -54,7 +54,8 @@ fn session(
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
         ..RunRequest::default()
     };
-    let plan = prepared(&request, arguments)?;
+    let mut plan = prepared(&request, arguments)?;
+    plan.request.overrides.consent.allow_two_primaries = options.allow_two_primaries;
     let settings = RunSettings::new(&arguments.results, arguments.json, verbose);
     let settings = RunSettings { yes: arguments.yes, ..settings };
     let limit = options.command_timeout.or(Some(COMMAND_LIMIT));

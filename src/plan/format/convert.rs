@@ -261,10 +261,10 @@ impl From<&Target> for TargetSpec {
         } = Extras::of(target).unwrap_or_default();
         let node = |stored: &NodePlan| {
             let mut node = match services.get(&stored.name).cloned() {
-                Some(NodeExtras { role, roles, service, beside, pod, api_server }) => {
+                Some(NodeExtras { role, roles, service, beside, daemons, pod, api_server }) => {
                     let site = pod.map(Site::Pod).or(api_server.map(Site::ApiServer));
                     let site = site.unwrap_or_else(|| (&stored.site).into());
-                    NodeSpec { role, roles, service, beside, site, ..stored.into() }
+                    NodeSpec { role, roles, service, beside, daemons, site, ..stored.into() }
                 }
                 None => stored.into(),
             };
@@ -412,16 +412,20 @@ fn target_with(spec: &TargetSpec, extras: Extras) -> Target {
 }
 
 fn node_extras(
-    NodeSpec { name, role, roles, service, beside, site, .. }: &NodeSpec,
+    NodeSpec { name, role, roles, service, beside, daemons, site, .. }: &NodeSpec,
 ) -> Option<(Name, NodeExtras)> {
-    let is_plain =
-        *role == NodeRole::Database && roles.is_none() && service.is_none() && beside.is_empty();
+    let is_plain = *role == NodeRole::Database
+        && roles.is_none()
+        && service.is_none()
+        && beside.is_empty()
+        && daemons.is_empty();
     let api_server = if let Site::ApiServer(site) = site { Some(site.clone()) } else { None };
     let extras = NodeExtras {
         role: *role,
         roles: *roles,
         service: service.clone(),
         beside: beside.clone(),
+        daemons: daemons.clone(),
         pod: site.pod().cloned(),
         api_server,
     };
@@ -436,7 +440,7 @@ impl From<&NodePlan> for NodeSpec {
 
 impl From<&NodeSpec> for NodePlan {
     fn from(
-        NodeSpec { name, ip, port, site, role: _, roles: _, service: _, beside: _ }: &NodeSpec,
+        NodeSpec { name, ip, port, site, role: _, roles: _, service: _, beside: _, daemons: _ }: &NodeSpec,
     ) -> NodePlan {
         NodePlan { name: name.clone(), ip: *ip, port: *port, site: site.into() }
     }

@@ -20,8 +20,8 @@ use crate::spec::data::Data;
 use crate::spec::hooks::Hooks;
 use crate::spec::versions::Versions;
 use crate::spec::{
-    ApiServerSite, ContainerSpec, Decisions, LogErrors, NodeRole, Overrides, PodSite, Replication,
-    Service, Stack, Survey, Tolerance, Traits,
+    ApiServerSite, ContainerSpec, Daemon, Decisions, LogErrors, NodeRole, Overrides, PodSite,
+    Replication, Service, Stack, Survey, Tolerance, Traits,
 };
 use crate::workload::script::Script;
 use crate::workload::shell::Shell;
@@ -110,6 +110,8 @@ pub(super) struct NodeExtras {
     pub service: Option<Service>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub beside: Vec<u16>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub daemons: Vec<Daemon>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub pod: Option<PodSite>,
     #[serde(default, skip_serializing_if = "is_default")]

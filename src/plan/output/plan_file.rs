@@ -8,8 +8,9 @@ use crate::document::mistakes::{Mistake, Mistakes};
 use crate::document::source::{Place, Source};
 use crate::plan::format::{DecodeError, decode, encode, fault_path};
 use crate::plan::rules::{self, Cluster, Subject, Unclear};
+use crate::plan::workload::adapt::rotation;
 use crate::plan::workload::draw;
-use crate::spec::{PhaseSpec, RunSpec};
+use crate::spec::{Adaptation, PhaseSpec, RunSpec};
 
 const UNEDITED: &str = "a `plan.yaml` written by this or an earlier version of splitbrain";
 
@@ -112,6 +113,18 @@ pub fn fit_to_roles(plan: &mut RunSpec) -> Result<(), String> {
         false => {
             Err(format!("the workload is not valid for the roles {roles}\n  {}", new.join("\n  ")))
         }
+    }
+}
+
+/// Call after the survey. Shards without replicas have no follower, so faults with roles get fixed nodes.
+pub fn fit_to_shards(plan: &mut RunSpec) {
+    let nodes = plan.target.nodes.database_names();
+    let has_roles = plan.workload.faults().any(|fault| fault.has_roles(&nodes));
+    if has_roles && plan.target.has_shards_without_replicas() {
+        let turn = (plan.seed % nodes.len() as u64) as usize;
+        plan.workload.phases.iter_mut().for_each(|it| rotation::assign_turn(it, turn, &nodes));
+        draw::redraw(&mut plan.workload.phases, &plan.target.nodes.topology(), plan.seed);
+        plan.decisions.adaptations.push(Adaptation::NoReplicas);
     }
 }
 

@@ -291,7 +291,8 @@ impl Inputs {
         let mut fields = std::collections::BTreeMap::<String, Vec<Value>>::new();
         let (mut services, mut known_roles) = (Vec::new(), Vec::new());
         // `addresses` has the rest.
-        for NodeSpec { site, name, role, roles, service, ip: _, port: _, beside: _ } in nodes.all()
+        for NodeSpec { site, name, role, roles, service, ip: _, port: _, beside: _, daemons: _ } in
+            nodes.all()
         {
             services.extend(service.as_ref().map(|service| (name, &service.name, role)));
             known_roles.extend(roles.filter(|it| *it != Roles::ALL).map(|roles| (name, roles)));

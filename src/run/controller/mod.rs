@@ -102,6 +102,10 @@ impl<'a> Controller<'a> {
         self.workloads.iter().find_map(WorkloadControl::write_failure)
     }
 
+    pub fn baseline_failure(&self) -> Option<String> {
+        self.workloads.iter().find_map(WorkloadControl::baseline_failure)
+    }
+
     pub fn has_served(&self) -> bool {
         self.workloads.iter().all(WorkloadControl::has_served)
     }

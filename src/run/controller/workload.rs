@@ -12,7 +12,7 @@ use super::load::Load;
 use super::rate::RateControl;
 use super::refutation::Refutation;
 use super::{SEARCH_INTERVAL, health, invoked_since};
-use crate::analysis::rejected_writes;
+use crate::analysis::{baseline, rejected_writes};
 use crate::plan::partition_length;
 use crate::run::clients::{ClientGroup, NodeClients};
 use crate::run::session::Session;
@@ -42,6 +42,8 @@ pub(super) struct WorkloadControl<'a> {
     applied: (f64, Time),
     /// `None` once the first rate is found.
     search_ends: Option<Instant>,
+    /// When a lowered rate was found, which is where the baseline begins.
+    lowered_at: Time,
     load: Load,
     stage: Stage,
     /// `None` until the baseline has ended.
@@ -90,6 +92,7 @@ impl<'a> WorkloadControl<'a> {
             control,
             applied,
             search_ends,
+            lowered_at: Time(0),
             load,
             stage: Stage::Unrecorded,
             standard,
@@ -137,11 +140,11 @@ impl<'a> WorkloadControl<'a> {
     }
 
     /// Records the result of the search, unless it is the planned rate.
-    fn mark_found_rate(&self) -> Result<(), HarnessFault> {
-        let lower = self.control.as_ref().filter(|it| it.rate < self.planned_rate());
-        lower.map_or(Ok(()), |it| {
-            self.group.shared.mark(RATE_MARK, Value::Int(it.rate.round() as i64))
-        })
+    fn mark_found_rate(&mut self) -> Result<(), HarnessFault> {
+        let rate = self.control.as_ref().map(|it| it.rate);
+        let Some(lower) = rate.filter(|it| *it < self.planned_rate()) else { return Ok(()) };
+        self.lowered_at = self.now();
+        self.group.shared.mark(RATE_MARK, Value::Int(lower.round() as i64))
     }
 
     /// The time until the next [`update`](Self::update) is due.
@@ -223,6 +226,13 @@ impl<'a> WorkloadControl<'a> {
         let (_, write) = self.rejected_writes().filter(|(count, _)| *count >= health::ENOUGH)?;
         let error = self.group.shared.recorder.mask_error(write.error.as_deref()?);
         Some(self.plan.attributed(&format!("every `{}` failed before any fault: {error}", write.f)))
+    }
+
+    /// Why the run cannot pass, if too few operations have had a usable response so far.
+    pub fn baseline_failure(&self) -> Option<String> {
+        let baseline = baseline::within(&self.log.operations, self.lowered_at..self.now());
+        let reason = baseline.unusable().filter(|_| self.plan.command.is_none())?;
+        Some(self.plan.attributed(&self.group.shared.recorder.mask_error(&reason)))
     }
 
     /// As [`health::has_served`]. Unlike [`is_well`](Self::is_well), it does not wait for the latency bound.

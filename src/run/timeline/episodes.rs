@@ -21,8 +21,8 @@ const SUSPECT_AFTER: Duration = Duration::from_secs(3);
 
 /// Why the rest of the schedule is left out.
 pub(super) enum Shortcut {
-    /// Every write failed before the first fault, as the message says.
-    NoWrites(String),
+    /// The message says why the first fault would be of no use.
+    NoFault(String),
     /// The message says what did not recover.
     Outage(String),
     /// With the comparison of each workload.
@@ -30,6 +30,22 @@ pub(super) enum Shortcut {
 }
 
 impl Timeline<'_> {
+    /// Why the run should end before its first fault. Only on an existing cluster does a fault do harm, so a
+    /// sandbox goes on as long as it can still find a violation.
+    pub(super) fn obstacle(&self) -> Option<String> {
+        let plan = self.whole.filter(|it| !it.request.overrides.consent.force)?;
+        let no_fault = |reason: String| format!("{}{reason}", Ending::NO_FAULT);
+        let voters = plan.missing_voters().and(plan.target.survey.missing_voters());
+        // As for the analysis, a load spike is no part of the baseline.
+        let has_spike =
+            (0..self.phase).any(|it| plan.workload.rate_in(it) > plan.workload.rate_in(0));
+        let baseline = || {
+            let applies = plan.target.is_attached() && !has_spike;
+            applies.then(|| self.controller.baseline_failure())?.map(no_fault)
+        };
+        voters.map(no_fault).or_else(|| self.controller.write_failure()).or_else(baseline)
+    }
+
     /// The plan's time limit includes the start-up of the cluster.
     pub fn deduct_startup(&mut self, startup: Duration) {
         self.time_limit = self.time_limit.map(|limit| limit.saturating_sub(startup));
@@ -130,7 +146,7 @@ impl Timeline<'_> {
     pub(super) async fn cut_short(&mut self, shortcut: Shortcut) -> Result<Ending, HarnessFault> {
         self.finish_command().await?;
         let message = match shortcut {
-            Shortcut::NoWrites(message) => self.end().await.map(|()| message)?,
+            Shortcut::NoFault(message) => self.end().await.map(|()| message)?,
             Shortcut::Outage(message) => {
                 self.end().await?;
                 self.verify_recovery().await?;

@@ -66,7 +66,7 @@ fn each_difference_is_named_and_only_a_loss_counts_as_missing() {
         ("p2 r1 r1", "r1 p2 r1", 0, [0, 0], "new leader n2 (before: n1); otherwise as before"),
         ("p1 r1", "p0 s0", 0, [1, 0], "replication stopped on n2"),
         ("p0 s0", "p0 s0", 0, [0, 0], "no replication on n2"),
-        ("p1 r1", "p0 p0", 0, [1, 0], "n1 and n2 are primaries"),
+        ("p1 r1", "p0 p0", 0, [1, 0], "n1 and n2 are primaries at once: n1 was replaced by n2"),
         ("p1 r1", "p0 down", 0, [1, 0], "n2 is down"),
         ("p1 r1", "p1 silent", 0, [0, 1], "n2 was not checked (timed out)"),
         ("p1@5 r1@5", "p1@9 r1@8", 0, [0, 1], "n2 has not caught up"),
@@ -99,7 +99,7 @@ fn with_binlogs(servers: &[Server]) -> Health {
 }
 
 fn summary(before: &Health, nodes: Health, healed: Option<Offsets>) -> String {
-    let end = FinalHealth { goals: nodes.offsets(), nodes, healed, deadline: None };
+    let end = FinalHealth { goals: nodes.offsets(), nodes, healed, ..FinalHealth::default() };
     Comparison::of(&Survey { health: before.clone(), ..Survey::default() }, &end).summary()
 }
 
@@ -193,4 +193,15 @@ fn any_whole_tree_has_recovered_and_none_with_a_detached_replica() {
             "{before} to {after}"
         );
     }
+}
+
+#[test]
+fn two_primaries_are_found_even_if_the_login_may_not_list_the_members() {
+    let survey = Survey { primaries: vec!["n1".into()], ..Survey::default() };
+    let losses = |primaries: &[&str]| {
+        let primaries = primaries.iter().map(|it| Name::from(*it)).collect();
+        Comparison::of(&survey, &FinalHealth { primaries, ..FinalHealth::default() }).losses
+    };
+    assert_eq!(losses(&["n1", "n3"]), ["n1 and n3 are primaries at once: n1 was replaced by n3"]);
+    assert!(losses(&["n3"]).is_empty());
 }

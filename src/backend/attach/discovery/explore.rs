@@ -16,6 +16,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::inquiry::{Inquiry, is_unlocated};
+use super::managers;
 use super::matching::{Identity, Reported, unrelated};
 use super::proxy::Proxy;
 use super::survey::{identity, is_accessible, report};
@@ -99,6 +100,7 @@ pub(crate) async fn discover(target: &TargetSpec) -> Result<Vec<Discovered>, Obs
         Some(denial) => explorer.complete_without_privileges(denial).await?,
         None => explorer.require_one_cluster()?,
     }
+    explorer.add_coordinators().await;
     let mut found = explorer.found;
     // Stable, so the listed database nodes keep their order.
     found.sort_by_key(|it| match &it.place {
@@ -137,7 +139,7 @@ impl Explorer<'_> {
     }
 
     fn proxy(&self, node: &NodeSpec, members: &[Member]) -> Option<Proxy> {
-        Proxy::at(&self.inquiry.host, node, &members.iter().find(|it| it.is_self)?.status)
+        Proxy::at(self.inquiry.host(), node, &members.iter().find(|it| it.is_self)?.status)
     }
 
     fn require_one_cluster(&self) -> Result<(), Obstacle> {
@@ -193,8 +195,8 @@ impl Explorer<'_> {
         fallback: Member,
         mut members: Vec<Member>,
     ) {
-        let Inquiry { host, patroni, .. } = &self.inquiry;
-        members.extend(node.port.into_iter().flat_map(|port| patroni.members(host, port)));
+        let host = self.inquiry.host();
+        members.extend(self.inquiry.managed_members(node).await);
         let own = members.extract_if(.., |member| member.is_self).next().unwrap_or(fallback);
         let identity = identity(&self.inquiry, (node, Some(own.clone())));
         self.found.push(Discovered { member: own, place });
@@ -204,9 +206,20 @@ impl Explorer<'_> {
         self.servers.push(Server { node: node.clone(), identity, reports });
     }
 
+    /// Call when all servers are known, because a manager also connects to some of those.
+    async fn add_coordinators(&mut self) {
+        let servers = self.servers.iter().filter(|it| it.is_database());
+        let nodes = Vec::from_iter(servers.map(|it| it.node.clone()));
+        for peer in self.inquiry.coordinators(&nodes) {
+            let member = managers::coordinator(peer.address);
+            let reported = report(self.inquiry.host(), member, self.seed()).await;
+            self.follow(reported).await;
+        }
+    }
+
     /// Whether a local process runs the same program as a server that was found, and is none of them.
     fn is_new_server(&self, process: u32) -> bool {
-        let host = &self.inquiry.host;
+        let host = self.inquiry.host();
         let known = || self.servers.iter().flat_map(|it| &it.identity.processes);
         known().all(|it| *it != process)
             && known().any(|it| host.program(*it) == host.program(process))
@@ -219,7 +232,7 @@ impl Explorer<'_> {
         // An ID such as MySQL's `server_id` may also be that of a listed node of another cluster.
         let is_other = |ip: &IpAddr| {
             let (IpAddr::V4(ip), Some(port)) = (ip, reported.member.port) else { return false };
-            let listener = self.inquiry.host.listener(SocketAddrV4::new(*ip, port));
+            let listener = self.inquiry.host().listener(SocketAddrV4::new(*ip, port));
             reported.is_here && listener.is_some_and(|it| self.is_new_server(it))
         };
         servers.any(|it| it.identity.includes(reported)) && !reported.addresses.iter().any(is_other)
@@ -229,7 +242,7 @@ impl Explorer<'_> {
     /// Looks for a member without an address among the processes that the servers are connected to. If it is not
     /// found, the survey of the run reports it.
     async fn find_by_connection(&mut self, member: Member) {
-        let host = &self.inquiry.host;
+        let host = self.inquiry.host();
         let mut links = host.connections();
         links.retain(|it| {
             self.servers.iter().any(|server| server.identity.processes.contains(&it.process))
@@ -284,7 +297,7 @@ impl Explorer<'_> {
         }
         if response.is_none() && member.port.is_some() && self.inquiry.target.is_local() {
             // With `tls-replication`, Redis reports TLS ports although its clients may use the plain ones.
-            let host = &self.inquiry.host;
+            let host = self.inquiry.host();
             let server = host.listener(candidates[0]).filter(|it| self.is_new_server(*it));
             let mut others = server.map(|it| host.listening(it)).unwrap_or_default();
             others
@@ -309,7 +322,7 @@ impl Explorer<'_> {
 
     /// The addresses at which the member may be asked: at least one.
     fn candidates(&self, reported: &Reported) -> Result<Vec<SocketAddrV4>, Place> {
-        let (Inquiry { target, host, .. }, member) = (&self.inquiry, &reported.member);
+        let (target, host, member) = (self.inquiry.target, self.inquiry.host(), &reported.member);
         let usual = member.port.or(self.seed().port).unwrap_or_default();
         let accessible = reported.addresses.iter().find_map(|ip| match ip {
             IpAddr::V4(ipv4) if is_accessible(target, *ip) => Some(*ipv4),

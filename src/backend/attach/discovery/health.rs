@@ -1,10 +1,13 @@
 //! The health of the nodes, from their responses to the query for the members.
 
 use futures::future::join_all;
-use splitbrain_targets::driver::Node;
+use splitbrain_checkers::history::Name;
+use splitbrain_targets::driver::{Cluster, Driver, Node};
 use splitbrain_targets::members::Member;
+use tokio::time::timeout;
 
 use super::inquiry::ask_with;
+use crate::backend::attach::examine::PATIENCE;
 use crate::drivers;
 use crate::spec::TargetSpec;
 use crate::spec::health::{Health, NodeHealth, NodeReport};
@@ -19,6 +22,22 @@ pub(crate) async fn health(target: &TargetSpec, addresses: &AddressBook) -> Heal
     };
     let nodes = cluster.nodes.iter().filter(|it| target.survey.health.report(&it.name).is_some());
     Health(join_all(nodes.map(ask)).await.into_iter().flatten().collect())
+}
+
+/// The nodes that claim to be a primary, which requires no privilege.
+pub(crate) async fn primaries(target: &TargetSpec, addresses: &AddressBook) -> Vec<Name> {
+    let Ok(driver) = drivers::following(target, addresses) else { return Vec::new() };
+    let cluster = drivers::cluster(target);
+    let claim = async |node: &Node| {
+        is_primary(&*driver, &cluster, node.clone()).await.then(|| node.name.clone())
+    };
+    join_all(cluster.nodes.iter().map(claim)).await.into_iter().flatten().collect()
+}
+
+/// Asks only that node.
+pub(super) async fn is_primary(driver: &dyn Driver, cluster: &Cluster, node: Node) -> bool {
+    let cluster = Cluster { nodes: vec![node], ..cluster.clone() };
+    matches!(timeout(PATIENCE, driver.primary(&cluster)).await, Ok(Ok(Some(_))))
 }
 
 pub(super) fn of_response(response: &Result<Vec<Member>, String>) -> NodeHealth {

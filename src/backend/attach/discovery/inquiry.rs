@@ -10,11 +10,12 @@ use splitbrain_targets::members::Member;
 use tokio::net::lookup_host;
 use tokio::time::timeout;
 
-use super::patroni::Patroni;
+use super::managers::listener;
+use crate::backend::attach::daemons::{self, Observation, Tie};
 use crate::backend::attach::examine::PATIENCE;
 use crate::backend::attach::host::Host;
 use crate::drivers;
-use crate::spec::{NodeSpec, TargetSpec};
+use crate::spec::{NodeSpec, Site, TargetSpec};
 use crate::support::netns;
 
 const LOOKUP_WITHIN: Duration = Duration::from_secs(2);
@@ -22,22 +23,30 @@ const LOOKUP_WITHIN: Duration = Duration::from_secs(2);
 pub struct Inquiry<'a> {
     pub target: &'a TargetSpec,
     /// Empty unless the nodes are local processes and we have root privileges.
-    pub host: Host,
-    pub patroni: Patroni,
+    pub observation: Observation,
+    pub ties: Vec<Tie>,
 }
 
 impl<'a> Inquiry<'a> {
     pub async fn new(target: &'a TargetSpec) -> Inquiry<'a> {
-        let mut host = Host::default();
+        let mut observation = Observation::default();
         if target.is_local() {
             // The run reports missing privileges.
-            host = Host::read().await.unwrap_or_default();
+            observation = Observation::read().await.unwrap_or_default();
         }
-        let patroni = match target.has_driver("postgres") {
-            true => Patroni::find(&host).await,
-            false => Patroni::default(),
-        };
-        Inquiry { target, host, patroni }
+        let nodes = target.nodes.database().iter();
+        let servers = Vec::from_iter(nodes.filter_map(|node| listener(&observation.host, node)));
+        let ties = daemons::ties(&observation, &servers, &target.applications);
+        Inquiry { target, observation, ties }
+    }
+
+    pub fn host(&self) -> &Host {
+        &self.observation.host
+    }
+
+    fn is_managed_by_patroni(&self, node: &Node) -> bool {
+        let site = Site::Local { process: None };
+        self.patroni(&NodeSpec::database(node.name.clone(), node.ip, node.port, site)).is_some()
     }
 
     /// The members that `node` knows of. `None` if the driver cannot ask.
@@ -45,7 +54,7 @@ impl<'a> Inquiry<'a> {
         // Drivers keep connections by the name of the node, which is not unique during a discovery.
         let mut response = ask_with(drivers::driver(self.target), cluster, node).await?;
         for own in response.iter_mut().flatten().filter(|it| it.is_self) {
-            if node.port.is_some_and(|port| self.patroni.beside(&self.host, port).is_some()) {
+            if self.is_managed_by_patroni(node) {
                 own.status.variant = Some("patroni");
             }
         }

@@ -2,7 +2,7 @@
 //!
 //! - `survey`: before every run, the roles of the listed nodes, and the members that are not listed
 //! - `explore`: `--discover`, which follows the members from one address
-//! - `inquiry`: asks one server. `patroni` adds what PostgreSQL does not know of Patroni.
+//! - `inquiry`: asks one server. `managers` and `patroni` add what only its failover manager knows.
 //! - `matching`: which node a member is
 //! - `health`: the state of replication, before and after a run
 //! - `listener`, `proxy`: what listens at an address. `neighbours`: what else is connected to the nodes.
@@ -11,6 +11,7 @@ mod explore;
 mod health;
 mod inquiry;
 mod listener;
+mod managers;
 mod matching;
 mod neighbours;
 mod patroni;
@@ -18,7 +19,7 @@ mod proxy;
 mod survey;
 
 pub(crate) use explore::{Discovered, Obstacle, Place, discover};
-pub(crate) use health::health;
+pub(crate) use health::{health, primaries};
 pub(crate) use inquiry::responds;
 pub(crate) use listener::listener;
 pub(crate) use survey::survey;

@@ -4,11 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::history::Name;
 
-use crate::backend::access::Machine;
-use crate::backend::access::local::LocalMachine;
-use crate::backend::attach::host::Host;
+use crate::backend::attach::host::{Host, unix_connections};
 use crate::backend::attach::outsiders::{self, NodeEnd, node_of};
-use crate::backend::attach::{processes, sockets};
+use crate::backend::attach::processes;
 use crate::spec::{Neighbour, OpenLink, TargetSpec};
 use crate::support::moves::Moves;
 use crate::support::netns;
@@ -29,9 +27,7 @@ impl Connections {
         }
         let host = Host::read().await.ok()?;
         let nodes = outsiders::ends(&target.nodes, &host, &Moves::default());
-        let output =
-            LocalMachine::new().run(&sockets::UNIX_COMMAND, b"").await.ok()?.text().ok()?;
-        Some(Connections { host, nodes, unix: sockets::unix_connections(&output) })
+        Some(Connections { host, nodes, unix: unix_connections().await? })
     }
 
     fn node_of(&self, process: u32) -> Option<&Name> {
@@ -120,6 +116,7 @@ pub fn over_unix_socket(one: &Name, other: &Name) -> OpenLink {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::backend::attach::sockets;
 
     #[test]
     fn unix_sockets_and_relays_are_open_links_and_clients_are_not() {

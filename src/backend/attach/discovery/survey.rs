@@ -6,8 +6,9 @@ use std::net::IpAddr;
 use futures::future::join_all;
 use splitbrain_targets::members::Member;
 
-use super::health::of_response;
+use super::health::{of_response, primaries};
 use super::inquiry::{Inquiry, addresses, advertised, is_unlocated};
+use super::managers;
 use super::matching::{self, Identity, Reported};
 use super::neighbours::{Connections, open_link, over_unix_socket};
 use super::proxy::Proxy;
@@ -16,6 +17,7 @@ use crate::backend::attach::{addresses as interfaces, open_machines, pods, proce
 use crate::drivers;
 use crate::spec::health::Health;
 use crate::spec::{MissingMember, NodeRole, NodeSpec, OpenLink, Reach, Site, Survey, TargetSpec};
+use crate::support::moves::AddressBook;
 use crate::support::netns;
 
 /// Sets the target's [`Survey`], and gives its nodes the roles that the target file does not state. It changes
@@ -34,17 +36,14 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
         health.filter_map(|(node, it)| Some((node.name.clone(), of_response(it.as_ref()?))));
     let health = Health(health.collect());
     let mut nodes = target.nodes.all().to_vec();
+    nodes.iter_mut().for_each(|node| node.daemons = inquiry.daemons(node));
     let (mut own, mut by_node, mut refusal) = (vec![None; nodes.len()], Vec::new(), None);
-    for ((node, own), response) in nodes.iter_mut().zip(&mut own).zip(responses) {
+    for ((node, own), response) in nodes.iter().zip(&mut own).zip(responses) {
         let mut members = response.unwrap_or(Ok(Vec::new())).unwrap_or_else(|error| {
             refusal.get_or_insert(format!("{}: {error}", node.name));
             Vec::new()
         });
-        if let Some(port) = node.port {
-            let patroni = inquiry.patroni.beside(&inquiry.host, port);
-            node.beside.extend(patroni.filter(|it| !node.beside.contains(it)));
-            members.extend(inquiry.patroni.members(&inquiry.host, port));
-        }
+        members.extend(inquiry.managed_members(node).await);
         *own = members.extract_if(.., |member| member.is_self).next();
         if let Some(own) = own.as_mut().filter(|_| health.behind_gaps().contains(&node.name)) {
             (own.roles.data, own.roles.clients) = (false, false);
@@ -56,10 +55,21 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
                 node.address()
             ));
         }
-        let reports = members.into_iter().map(|member| report(&inquiry.host, member, node));
+        let reports = members.into_iter().map(|member| report(inquiry.host(), member, node));
         by_node.push(join_all(reports).await);
     }
-    let reports: Vec<Reported> = by_node.concat();
+    let mut reports: Vec<Reported> = by_node.concat();
+    let coordinators = inquiry.coordinators(target.nodes.database());
+    for peer in &coordinators {
+        let member = managers::coordinator(peer.address);
+        let coordinator = report(inquiry.host(), member, &nodes[0]).await;
+        // A manager may also watch a server that is not a node.
+        if !reports.iter().any(|it| it.is_same(&coordinator)) {
+            reports.push(coordinator);
+        }
+    }
+    let coordinators = coordinators.iter().filter_map(|it| it.process);
+    let coordinators = Vec::from_iter(coordinators.map(|it| inquiry.host().label(it).to_string()));
     // A sidecar is a part of its pod, and must not stand in for a member that is missing.
     let selected = nodes.iter().zip(own).take(target.nodes.selected().len());
     let mut identities = Vec::from_iter(selected.map(|it| identity(&inquiry, it)));
@@ -103,15 +113,32 @@ pub(crate) async fn survey(target: &mut TargetSpec) -> Result<(), String> {
     }
     target.nodes = nodes.into_iter().collect();
     target.nodes.add_reported_roles(&reported);
-    let (mut neighbours, mut bypasses) = Default::default();
+    let (mut neighbours, mut bypasses) = (Vec::new(), Vec::new());
     if let Some(connections) = Connections::read(target).await {
         (neighbours, bypasses) =
             (connections.neighbours(), connections.bypasses(&target.applications));
+        neighbours.retain(|it| !coordinators.contains(&it.name));
         open_links.extend(connections.open_links());
     }
     let (product, open_links) = (product(target, &identities), Vec::from_iter(open_links));
-    target.survey =
-        Survey { missing, refusal, clusters, product, health, neighbours, bypasses, open_links };
+    let primaries = match refusal.as_deref().is_some_and(drivers::hints::names_a_grant) {
+        true => primaries(target, &AddressBook::default()).await,
+        false => Vec::new(),
+    };
+    target.survey = Survey {
+        primaries,
+        managers: managers::names(target, &health),
+        unfenced_manager: managers::unfenced(target).await,
+        is_unattended: false,
+        missing,
+        refusal,
+        clusters,
+        product,
+        health,
+        neighbours,
+        bypasses,
+        open_links,
+    };
     Ok(())
 }
 
@@ -136,7 +163,7 @@ fn through_proxies(
     }
     for (node, identity) in nodes.iter().zip(identities) {
         let status = identity.own.as_ref().map(|it| it.status.clone()).unwrap_or_default();
-        let Some(Proxy { program, fix, .. }) = Proxy::at(&inquiry.host, node, &status) else {
+        let Some(Proxy { program, fix, .. }) = Proxy::at(inquiry.host(), node, &status) else {
             continue;
         };
         let cause = format!(
@@ -163,7 +190,7 @@ pub(super) fn identity(inquiry: &Inquiry, (node, own): (&NodeSpec, Option<Member
         Identity { is_supporting: node.role != NodeRole::Database, own, ..Identity::default() };
     match &node.site {
         Site::Local { .. } => {
-            let (host, alone) = (&inquiry.host, std::slice::from_ref(node));
+            let (host, alone) = (inquiry.host(), std::slice::from_ref(node));
             let servers = processes::find(alone, &host.sockets, &host.parents);
             let ports = servers.iter().flatten().flat_map(|it| host.ports_of(&it.processes));
             identity.host_ports = ports.chain(node.port).collect();

@@ -192,6 +192,7 @@ fn approve(tests: Vec<Test>, arguments: &RunArgs) -> Result<Vec<Job>, Exit> {
             run::announce(first, console.as_ref(), &settings, is_several.then_some(&*name))?;
         for (number, mut plan) in (1..).zip(plans) {
             // The user may have answered this at the confirmation.
+            plan.request.target.clone_from(&first.request.target);
             plan.request.overrides.cluster.failover = first.request.overrides.cluster.failover;
             plan.target.traits.failover = first.target.traits.failover;
             let label = match repeat.times {

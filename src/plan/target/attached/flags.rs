@@ -63,7 +63,8 @@ impl Flag<'_> {
         let mut services = self.services(file, supporting, self.bytes.start + list.len(), recipe);
         let mut is_valid = true;
         for service in &mut services {
-            let placed = Vec::from_iter(service.value.one_or_many().iter().cloned().map(place));
+            let nodes = service.value.one_or_many().iter().cloned();
+            let placed = Vec::from_iter(nodes.map(|it| self.supporting(it).and_then(place)));
             is_valid &= placed.iter().all(Option::is_some);
             service.value.kind = Kind::List(placed.into_iter().flatten().collect());
         }
@@ -71,6 +72,15 @@ impl Flag<'_> {
             let is_local = netns::is_own((*addresses[0].ip()).into());
             self.read(if is_local { "local" } else { "namespace" }, nodes, services, recipe);
         }
+    }
+
+    /// Rejects the name of a program, which may run several times.
+    fn supporting(&self, node: Node) -> Option<Node> {
+        let Some(name) = node.as_text().filter(|it| !it.contains(':')) else { return Some(node) };
+        let message = format!("`{name}` is neither HOST:PORT nor a process ID");
+        let advice = "use `--supporting NAME=HOST:PORT,...`, or `--supporting NAME=PID,...` for local processes";
+        self.line.refuse(&node.bytes, message, advice);
+        None
     }
 
     /// The node as a target file has it. It must be of the same kind as the `first` one.

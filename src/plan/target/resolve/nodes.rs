@@ -101,6 +101,7 @@ impl Recipe {
                 role,
                 roles: None,
                 beside: Vec::new(),
+                daemons: Vec::new(),
                 service,
                 ip,
                 port,

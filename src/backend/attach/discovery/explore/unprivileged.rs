@@ -5,12 +5,11 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddrV4;
 
-use splitbrain_targets::driver::{Cluster, Node};
+use splitbrain_targets::driver::Node;
 use splitbrain_targets::members::{Member, Roles};
-use tokio::time::timeout;
 
 use super::{Explorer, Obstacle, Place};
-use crate::backend::attach::examine::PATIENCE;
+use crate::backend::attach::discovery::health::is_primary;
 use crate::backend::attach::host::Connection;
 use crate::drivers::{self, hints};
 use crate::spec::NodeSpec;
@@ -40,7 +39,7 @@ impl Explorer<'_> {
             Some(address.port()),
         );
         own.is_self = true;
-        let patroni = self.inquiry.patroni.beside(&self.inquiry.host, address.port());
+        let patroni = self.inquiry.patroni(&self.node_at(address));
         own.status.variant = patroni.map(|_| "patroni");
         own
     }
@@ -73,9 +72,8 @@ impl Explorer<'_> {
 
     async fn is_primary(&self, node: &NodeSpec) -> bool {
         let Ok(driver) = drivers::driver(self.inquiry.target) else { return false };
-        let nodes = vec![Node { name: node.name.clone(), index: 1, ip: node.ip, port: node.port }];
-        let cluster = Cluster { nodes, ..drivers::cluster(self.inquiry.target) };
-        matches!(timeout(PATIENCE, driver.primary(&cluster)).await, Ok(Ok(Some(_))))
+        let node = Node { name: node.name.clone(), index: 1, ip: node.ip, port: node.port };
+        is_primary(&*driver, &drivers::cluster(self.inquiry.target), node).await
     }
 
     fn known_processes(&self) -> BTreeSet<u32> {
@@ -84,14 +82,14 @@ impl Explorer<'_> {
 
     /// The connections from standbys to their upstreams. A logical subscriber has no such process.
     fn streams(&self) -> Vec<Connection<'_>> {
-        let mut connections = self.inquiry.host.connections();
+        let mut connections = self.inquiry.host().connections();
         connections.retain(|it| has_title(it.process, "walreceiver"));
         connections
     }
 
     /// The address of a server at the other end of a known server's stream.
     fn next_streaming_peer(&self) -> Option<SocketAddrV4> {
-        let (host, known) = (&self.inquiry.host, self.known_processes());
+        let (host, known) = (self.inquiry.host(), self.known_processes());
         let other_end = |stream: &Connection| match [stream.process, stream.peer?] {
             [own, other] | [other, own] if known.contains(&own) && !known.contains(&other) => {
                 Some(other)

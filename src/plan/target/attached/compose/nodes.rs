@@ -83,6 +83,7 @@ fn node(
         },
         roles: None,
         beside: Vec::new(),
+        daemons: Vec::new(),
         ip: running.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
         port: selected.map(|it| it.port).or(ports.first().copied()),
         service: Some(Service {
