@@ -14,10 +14,10 @@ use super::delays::Delays;
 use super::measure::{Answer, Measured, worst};
 use super::periods::Periods;
 use super::scope::Scope;
+use super::stops::is_stopped;
 use crate::analysis::RunData;
 use crate::analysis::unknown::Cause;
-use crate::analysis::window::is_silenced;
-use crate::spec::expect::{Figure, LatencyWindow};
+use crate::spec::expect::{Figure, LatencyWindow, StoppedNodes};
 use crate::support::text;
 
 /// The worst of the nodes and classes. `percent` is 50, 95 or 99.
@@ -29,37 +29,66 @@ pub(super) fn latency(
     delays: &Delays,
 ) -> Answer {
     let rows = run.availability.rows.iter();
-    let cells =
-        rows.filter(|row| row.period == Period::Healthy && scope.ever_covers(&row.node, row.class));
-    let is_absent = |row: &Row| spans(run, scope, window, row).is_empty();
-    if window == LatencyWindow::DuringFaults && cells.clone().all(is_absent) {
-        return Err(Cause::EmptyScope
-            .doubt("the faults stopped or paused every node that this limit covers"));
+    let mut cells =
+        Vec::from_iter(rows.filter(|row| {
+            row.period == Period::Healthy && scope.ever_covers(&row.node, row.class)
+        }));
+    // Of a node that never ran in the window, only the worst moments would count.
+    let runs = |row: &&Row| {
+        let mut windows = run.availability.windows.iter();
+        windows.any(|it| {
+            span(run, scope, window, row, it).is_some() && !is_stopped(run, it, &row.node)
+        })
+    };
+    if scope.stopped == StoppedNodes::UnlessOthersServe && cells.iter().any(runs) {
+        cells.retain(runs);
     }
-    let each = cells.filter_map(|row| {
+    let each = cells.into_iter().filter_map(|row| {
         let spans = spans(run, scope, window, row);
         (!spans.is_empty()).then(|| within(run, row, &spans, window, percent, delays))
     });
-    worst(each, std::cmp::Ordering::Greater)
+    let each = Vec::from_iter(each);
+    if window == LatencyWindow::DuringFaults && each.is_empty() {
+        return Err(Cause::EmptyScope
+            .doubt("the faults stopped or paused every node that this limit covers"));
+    }
+    worst(each.into_iter(), std::cmp::Ordering::Greater)
 }
 
-/// The times that the window covers for the row's node and class. A node that a fault has stopped has no
-/// latency.
+/// The times that the window covers for the row's node and class.
 fn spans(run: &RunData, scope: &Scope, window: LatencyWindow, row: &Row) -> Vec<Range<Time>> {
-    let is_stopped = |fault: usize| is_silenced(&run.faults, &run.partitions[fault], &row.node);
-    let span = |it: &Window| match (window, it.period) {
+    let mut all = Vec::new();
+    for part in &run.availability.windows {
+        let Some(span) = span(run, scope, window, row, part) else { continue };
+        if is_stopped(run, part, &row.node) {
+            all.extend(scope.stops.counted(row.class).within(span));
+        } else {
+            all.push(span);
+        }
+    }
+    all
+}
+
+/// What the window covers of one part of the run.
+fn span(
+    run: &RunData,
+    scope: &Scope,
+    window: LatencyWindow,
+    row: &Row,
+    part: &Window,
+) -> Option<Range<Time>> {
+    match (window, part.period) {
         (_, period) if !scope.covers_in(period, &row.node, row.class) => None,
-        (_, Period::Cut { partition }) if is_stopped(partition) => None,
         // The first fault can hit the operations that are due just before it.
-        (LatencyWindow::BeforeFaults, Period::Healthy) => Some(it.judged_from..it.judged_to),
-        (LatencyWindow::WholeRun, _) => Some(it.from..it.to),
-        (LatencyWindow::DuringFaults, Period::Cut { .. }) => Some(it.from..it.to),
+        (LatencyWindow::BeforeFaults, Period::Healthy) => Some(part.judged_from..part.judged_to),
+        (LatencyWindow::WholeRun, _) | (LatencyWindow::DuringFaults, Period::Cut { .. }) => {
+            Some(part.from..part.to)
+        }
         (LatencyWindow::AfterRecovery, Period::After { partition }) => {
-            Some(it.from + recovery_time(run, partition, &row.node, row.class)..it.to)
+            Some(part.from + recovery_time(run, partition, &row.node, row.class)..part.to)
         }
         _ => None,
-    };
-    run.availability.windows.iter().filter_map(span).collect()
+    }
 }
 
 /// Zero if the node did not recover, so that all its operations after the heal count.

@@ -24,7 +24,7 @@ use crate::analysis::replicas::why_undecided;
 use crate::analysis::unknown::partitions::of_unrated;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::analysis::{Role, RunData};
-use crate::spec::expect::{Amount, Figure, LatencyWindow, Part, Quantity};
+use crate::spec::expect::{Amount, Figure, LatencyWindow, Limit, Part, Quantity, StoppedNodes};
 use crate::support::text;
 
 /// The error says why the metric is unknown.
@@ -57,7 +57,7 @@ pub fn measure(figure: &Figure, run: &RunData, part: &Part) -> Answer {
     measure_in(
         figure,
         run,
-        &Scope::new(run, part, figure.quantity),
+        &Scope::new(run, part, figure, StoppedNodes::default()),
         LatencyWindow::default(),
         &Delays::default(),
     )
@@ -219,14 +219,14 @@ fn held(run: &RunData) -> Result<(&Convergence, Option<Doubt>), Doubt> {
 
 /// The other values that the history allows for a metric, and why they differ.
 pub(super) fn bounds(
-    figure: &Figure,
+    limit: &Limit,
     run: &RunData,
-    part: &Part,
     delays: &Delays,
 ) -> Option<(Vec<Amount>, Cause)> {
     use Quantity::{Agreed, Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack};
+    let figure = limit.figure;
     let estimated = |estimate| {
-        let mut scope = Scope::new(run, part, figure.quantity);
+        let mut scope = Scope::new(run, &limit.part, figure, limit.stopped);
         scope.estimate = estimate;
         Some(measure_in(figure, run, &scope, LatencyWindow::default(), delays).ok()?.amount)
     };

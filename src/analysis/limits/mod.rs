@@ -15,6 +15,7 @@ mod recovery;
 mod scope;
 mod shares;
 mod staleness;
+mod stops;
 
 use std::cmp::Ordering::{self, Equal, Greater, Less};
 
@@ -22,7 +23,8 @@ use serde::{Deserialize, Serialize};
 
 use super::RunData;
 use super::unknown::{Cause, Doubt};
-use crate::spec::expect::{Amount, Limit, Quantity};
+use crate::spec::expect::{Amount, LatencyWindow, Limit, Quantity};
+use crate::support::text;
 use delays::Delays;
 pub(crate) use loss::lost_writes;
 pub use measure::{Measured, measure};
@@ -53,20 +55,41 @@ pub struct LimitView {
 
 /// Measures the limit's metric and compares it with the bound.
 pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
-    let judged = match limit.figure.quantity {
-        Quantity::Leader => leader::judge(limit, run),
-        _ => compare(limit, run),
+    let (judged, remark) = match limit.figure.quantity {
+        Quantity::Leader => (leader::judge(limit, run), None),
+        _ => {
+            let scope = Scope::new(run, &limit.part, limit.figure, limit.stopped);
+            (compare(limit, run, &scope), omission(limit, run, &scope))
+        }
     };
-    let (result, measured, cause) = match judged {
+    let (result, mut measured, cause) = match judged {
         Ok((result, measured)) => (result, measured, None),
         Err(doubt) => (Held::Unknown, format!("unknown: {doubt}"), Some(doubt.cause)),
     };
+    measured.extend(remark.map(|it| format!("; {it}")));
     LimitView { limit: limit.text.clone(), result, measured, cause }
 }
 
-fn compare(limit: &Limit, run: &RunData) -> Result<(Held, String), Doubt> {
-    let scope = Scope::new(run, &limit.part, limit.figure.quantity);
-    let measured = measure_in(limit.figure, run, &scope, limit.window(), &Delays::default())?;
+/// What the limit leaves out, although its name suggests that it counts.
+fn omission(limit: &Limit, run: &RunData, scope: &Scope) -> Option<String> {
+    if run.partitions.is_empty() || !limit.figure.may_count_stopped() {
+        return None;
+    }
+    if limit.omits_faults() {
+        let whole =
+            measure_in(limit.figure, run, scope, LatencyWindow::WholeRun, &Delays::default());
+        return Some(format!("{} in the whole run", whole.ok()?.show(limit.figure)));
+    }
+    let left_out = match limit.figure.quantity {
+        Quantity::Errors => shares::left_out(run, scope),
+        _ => stops::left_out(run, scope),
+    };
+    let requests = text::count(left_out, "request", "requests");
+    (left_out > 0).then(|| format!("{requests} to stopped nodes left out (see `with-stopped`)"))
+}
+
+fn compare(limit: &Limit, run: &RunData, scope: &Scope) -> Result<(Held, String), Doubt> {
+    let measured = measure_in(limit.figure, run, scope, limit.window(), &Delays::default())?;
     let shown = measured.show(limit.figure);
     let Measured { amount, place, open } = measured;
     let lowered = || {
@@ -78,7 +101,7 @@ fn compare(limit: &Limit, run: &RunData) -> Result<(Held, String), Doubt> {
     let objection = match result {
         Held::Valid => imprecision(limit, run, amount),
         Held::Invalid => {
-            imprecision(limit, run, amount).or_else(|| excuse(limit, run, &scope, amount))
+            imprecision(limit, run, amount).or_else(|| excuse(limit, run, scope, amount))
         }
         Held::Unknown => open,
     };
@@ -89,7 +112,7 @@ fn compare(limit: &Limit, run: &RunData) -> Result<(Held, String), Doubt> {
 
 /// A value on the other side of the limit that the history allows too.
 fn imprecision(limit: &Limit, run: &RunData, amount: Amount) -> Option<Doubt> {
-    let (all, cause) = bounds(limit.figure, run, &limit.part, &Delays::default())?;
+    let (all, cause) = bounds(limit, run, &Delays::default())?;
     let other = all.into_iter().find(|it| limit.allows(*it) != limit.allows(amount))?;
     Some(cause.doubt(format!("it can be {}", other.show(limit.figure.unit))))
 }
@@ -98,7 +121,7 @@ fn imprecision(limit: &Limit, run: &RunData, amount: Amount) -> Option<Doubt> {
 fn excuse(limit: &Limit, run: &RunData, scope: &Scope, amount: Amount) -> Option<Doubt> {
     let delays = Delays::of(run);
     let cause = delays.cause()?;
-    let mut all = bounds(limit.figure, run, &limit.part, &delays).map_or(Vec::new(), |it| it.0);
+    let mut all = bounds(limit, run, &delays).map_or(Vec::new(), |it| it.0);
     all.push(measure_in(limit.figure, run, scope, limit.window(), &delays).ok()?.amount);
     let mut others =
         all.iter().map(|it| it.cmp(&limit.bound)).filter(|it| *it != amount.cmp(&limit.bound));

@@ -183,18 +183,16 @@ pub(super) fn mttr(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     })
 }
 
-/// A node has no row for the window of a fault that stopped it.
 pub(super) fn uptime(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     let (availability, outages) = (&run.availability, scope.outages(run));
     let measured = cells(run).filter_map(|(node, class)| {
-        let counts = |period| {
-            scope.covers_in(period, node, class) && availability.row(period, node, class).is_some()
-        };
+        let windows =
+            availability.windows.iter().filter(|it| scope.covers_in(it.period, node, class));
         let (mut down, mut all) = (Duration::ZERO, Duration::ZERO);
-        for window in availability.windows.iter().filter(|it| counts(it.period)) {
-            let (time, _) = outages.within(node, class, window.from..window.to);
-            down += time.saturating_sub(delays.added(window.from..window.to));
-            all += window.to.since(window.from);
+        for part in windows.flat_map(|window| scope.stops.parts(run, window, node, class)) {
+            let (time, _) = outages.within(node, class, part.clone());
+            all += part.end.since(part.start);
+            down += time.saturating_sub(delays.added(part));
         }
         let amount =
             Amount::share((all - down).as_millis() as usize, all.as_millis().max(1) as usize);

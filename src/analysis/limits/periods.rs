@@ -4,17 +4,21 @@ use std::ops::Range;
 
 use splitbrain_checkers::history::Time;
 
-/// The starts in ascending order, each with the latest end so far.
+/// Disjoint, in ascending order.
+#[derive(Default)]
 pub(super) struct Periods(Vec<Range<Time>>);
 
 impl FromIterator<Range<Time>> for Periods {
     fn from_iter<I: IntoIterator<Item = Range<Time>>>(periods: I) -> Periods {
-        let (mut all, mut latest) = (Vec::from_iter(periods), Time(0));
+        let mut all = Vec::from_iter(periods);
         all.sort_by_key(|period| period.start);
-        for period in &mut all {
-            latest = latest.max(period.end);
-            period.end = latest;
-        }
+        all.dedup_by(|next, kept| {
+            let continues = next.start <= kept.end;
+            if continues {
+                kept.end = kept.end.max(next.end);
+            }
+            continues
+        });
         Periods(all)
     }
 }
@@ -23,6 +27,18 @@ impl Periods {
     /// Whether one has started by `to` and ends after `from`.
     pub fn overlap(&self, from: Time, to: Time) -> bool {
         self.0[..self.0.partition_point(|it| it.start <= to)].last().is_some_and(|it| from < it.end)
+    }
+
+    /// Their parts inside this period.
+    pub fn within(&self, period: Range<Time>) -> impl Iterator<Item = Range<Time>> {
+        let Range { start, end } = period;
+        let later = self.0[self.0.partition_point(|it| it.end <= start)..].iter();
+        let overlapping = later.take_while(move |it| it.start < end);
+        overlapping.map(move |it| it.start.max(start)..it.end.min(end))
+    }
+
+    pub fn intersection(&self, other: &Periods) -> Periods {
+        self.0.iter().flat_map(|it| other.within(it.clone())).collect()
     }
 }
 

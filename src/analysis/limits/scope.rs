@@ -3,19 +3,20 @@
 //! The run is divided at the start of each fault window. Sides and groups select their nodes anew for each of
 //! these episodes, and the time before the first fault belongs to the first one.
 //!
-//! `majority` leaves out stopped nodes, except in `reads-back` and `writes-back`.
+//! `majority` leaves out stopped nodes, except in `reads-back` and `writes-back` and with `with-stopped`.
 
 use splitbrain_checkers::availability::{Class, Outages, Period};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 
 use super::leader;
+use super::stops::Stops;
 use crate::analysis::RunData;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::analysis::window::{faults_of, is_silenced};
 use crate::faults::FaultRecord;
 use crate::faults::partition::PARTITION;
-use crate::spec::expect::{Group, Part, Quantity, Side};
+use crate::spec::expect::{Figure, Group, Part, Quantity, Side, StoppedNodes};
 
 pub(super) struct Scope {
     /// By episode.
@@ -27,6 +28,8 @@ pub(super) struct Scope {
     /// Why nodes may be missing.
     pub doubt: Option<Doubt>,
     pub estimate: Estimate,
+    pub stopped: StoppedNodes,
+    pub stops: Stops,
 }
 
 /// How long outages are taken to be, within what the history allows.
@@ -38,11 +41,14 @@ pub(super) enum Estimate {
 }
 
 impl Scope {
-    pub fn new(run: &RunData, part: &Part, quantity: Quantity) -> Scope {
+    pub fn new(run: &RunData, part: &Part, figure: &Figure, stopped: StoppedNodes) -> Scope {
+        let quantity = figure.quantity;
+        let stopped = if figure.may_count_stopped() { stopped } else { StoppedNodes::Excluded };
         let is_default = quantity == Quantity::Failover && part.nodes.is_empty();
         let side = part.side.or(is_default.then_some(Side::Majority));
         // These count from the heal, when a stopped node runs again.
-        let counts_stopped = matches!(quantity, Quantity::ReadsBack | Quantity::WritesBack);
+        let counts_stopped = matches!(quantity, Quantity::ReadsBack | Quantity::WritesBack)
+            || stopped == StoppedNodes::Included;
         let (all, mut doubt) = (run.plan.target.nodes.all_names(), None);
         let mut select = |window: Option<&Partition>| -> Vec<Name> {
             let leader = window
@@ -82,6 +88,8 @@ impl Scope {
             is_narrowed,
             doubt,
             estimate: Estimate::Measured,
+            stopped,
+            stops: Stops::new(run, stopped),
         }
     }
 

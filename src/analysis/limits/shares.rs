@@ -20,25 +20,38 @@ use crate::support::text;
 /// As many as a run needs to pass.
 const FEWEST: usize = 20;
 
-/// The covered operations that were sent and decided, at nodes that no fault kept down. One that was in flight when
-/// a fault began belongs to that fault.
-fn covered<'a>(run: &'a RunData, scope: &'a Scope) -> impl Iterator<Item = &'a Operation> {
+/// The scope's operations that were sent and decided, each with whether it counts. One that was in flight when a
+/// fault began belongs to that fault.
+fn candidates<'a>(
+    run: &'a RunData,
+    scope: &'a Scope,
+) -> impl Iterator<Item = (&'a Operation, bool)> {
     let mut stops = HashMap::new();
-    run.history.operations.iter().filter(move |operation| {
-        let Some((node, class)) = operation.node.as_ref().zip(operation.class()) else {
-            return false;
-        };
-        let overdue = operation.due() + run.availability.latency_bound;
+    run.history.operations.iter().filter_map(move |operation| {
+        let (node, class) = operation.node.as_ref().zip(operation.class())?;
+        let (due, overdue) = (operation.due(), operation.due() + run.availability.latency_bound);
         let decided = operation.complete.map_or(overdue, |complete| complete.min(overdue));
         let stops = stops.entry(node).or_insert_with(|| {
             let faults = run.faults.iter().filter(|it| it.silences(node) && !it.is_brief());
             Periods::from_iter(faults.map(|it| it.commanded..it.heal_commanded))
         });
-        decided <= run.history.end
+        let is_covered = decided <= run.history.end
             && operation.response() != Response::FromRead
-            && scope.covers(episode_at(run, decided), node, class)
-            && !stops.overlap(operation.due(), decided)
+            && scope.covers(episode_at(run, decided), node, class);
+        let met_stop = if stops.overlap(due, due) { due } else { decided };
+        let counts =
+            !stops.overlap(due, decided) || scope.stops.counted(class).overlap(due, met_stop);
+        is_covered.then_some((operation, counts))
     })
+}
+
+fn covered<'a>(run: &'a RunData, scope: &'a Scope) -> impl Iterator<Item = &'a Operation> {
+    candidates(run, scope).filter(|it| it.1).map(|it| it.0)
+}
+
+/// How many operations do not count because their node was stopped.
+pub(super) fn left_out(run: &RunData, scope: &Scope) -> usize {
+    candidates(run, scope).filter(|it| !it.1).count()
 }
 
 /// The share of `all` that `counts`, without those that the delays may have caused.

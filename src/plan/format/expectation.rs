@@ -1,4 +1,4 @@
-//! The released expectations. A [`Limit`] has no field for its latency window, which is only in its text.
+//! The released expectations. A [`Limit`] has its latency window and its choice of stopped nodes only in its text.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 
 use super::figures::Figure;
-use crate::spec::expect::{self, Amount, Comparison, LatencyWindow, NotExpected, Part};
+use crate::spec::expect::{
+    self, Amount, Comparison, LatencyWindow, NotExpected, Part, StoppedNodes,
+};
 
 /// One thing that is expected.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -32,7 +34,7 @@ pub struct Limit {
 
 impl From<&expect::Limit> for Limit {
     fn from(limit: &expect::Limit) -> Limit {
-        let expect::Limit { text, figure, part, comparison, bound, named_window: _ } =
+        let expect::Limit { text, figure, part, comparison, bound, named_window: _, stopped: _ } =
             limit.clone();
         Limit { text, figure: Figure::of(figure), part, comparison, bound }
     }
@@ -43,7 +45,16 @@ impl From<&Limit> for expect::Limit {
         let Limit { text, figure, part, comparison, bound } = limit.clone();
         let words = text.split(['(', ')']).nth(1).unwrap_or_default();
         let named_window = LatencyWindow::all_in(words).next();
-        expect::Limit { text, figure: figure.internal(), part, comparison, bound, named_window }
+        let stopped = StoppedNodes::all_in(words).next().unwrap_or_default();
+        expect::Limit {
+            text,
+            figure: figure.internal(),
+            part,
+            comparison,
+            bound,
+            named_window,
+            stopped,
+        }
     }
 }
 

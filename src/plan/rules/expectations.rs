@@ -7,6 +7,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{CAP_PHASE, Cluster, Unclear};
 use crate::faults::{Choice, FaultSpec, FaultTarget};
+use crate::spec::expect::StoppedNodes;
 use crate::spec::expect::{
     Expectation, Group, INITIAL, LatencyWindow, Limit, Needs, Quantity, Side, Takes, may_conflict,
 };
@@ -116,6 +117,8 @@ fn unknown_nodes(limit: &Limit, cluster: &Cluster) -> Vec<(String, String)> {
         words.extend(Group::ALL.map(Group::word));
         words
             .extend(LatencyWindow::ALL.iter().filter(|_| limit.figure.is_latency()).map(|it| it.0));
+        let stopped = StoppedNodes::NAMED.iter().filter(|_| limit.figure.may_count_stopped());
+        words.extend(stopped.map(|it| it.0));
     }
     let is_group = |word: &str| !is_leader && Group::of(word, topology.all()).is_some();
     let unknown =

@@ -13,6 +13,7 @@ mod gossip;
 mod harness;
 mod leader_only;
 mod long_runs;
+mod naive_count;
 mod new_type;
 mod next_steps;
 mod probes;

@@ -11,7 +11,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::amount::{Amount, Unit};
 use super::figures::{FIGURES, Figure, Quantity, Takes};
 use super::window::LatencyWindow;
-use super::{ALIASES, NotExpected};
+use super::{ALIASES, NotExpected, StoppedNodes};
 use crate::spec::word;
 use crate::support::names::hint;
 
@@ -25,6 +25,7 @@ pub struct Limit {
     pub part: Part,
     /// When a latency is measured, if the limit names it.
     pub named_window: Option<LatencyWindow>,
+    pub stopped: StoppedNodes,
     pub comparison: Comparison,
     pub bound: Amount,
 }
@@ -34,6 +35,7 @@ impl Limit {
     pub(crate) fn text_in(&self, window: LatencyWindow) -> String {
         let mut words = Vec::from_iter(self.part.nodes.iter().map(Name::to_string));
         words.extend(self.part.classes.iter().map(Class::to_string));
+        words.extend(self.stopped.word().map(String::from));
         words
             .extend(LatencyWindow::ALL.iter().find(|it| it.1 == window).map(|it| it.0.to_string()));
         self.text_with(self.figure.name, &words)
@@ -186,7 +188,8 @@ impl FromStr for Limit {
         let named_window = parts.and_then(|parts| LatencyWindow::all_in(parts).next());
         let bound = figure.unit.read(bound, &text[..at + comparison.sign.len()])?;
         sensible(figure, comparison, bound, &text)?;
-        Ok(Limit { figure, part, named_window, comparison, bound, text })
+        let stopped = parts.and_then(|it| StoppedNodes::all_in(it).next()).unwrap_or_default();
+        Ok(Limit { figure, part, named_window, stopped, comparison, bound, text })
     }
 }
 
@@ -203,7 +206,8 @@ fn of_leader(figure: &'static Figure, text: String) -> Result<Limit, NotExpected
         return Err(NotExpected::new(message, "`leader=n1|n2`, `leader!=n1` or `leader=initial`"));
     };
     let part = Part { nodes, ..Part::default() };
-    Ok(Limit { text, figure, part, named_window: None, comparison, bound: Amount::ZERO })
+    let stopped = StoppedNodes::default();
+    Ok(Limit { text, figure, part, named_window: None, stopped, comparison, bound: Amount::ZERO })
 }
 
 /// The first sign, and where it is.
@@ -273,8 +277,18 @@ fn part(figure: &Figure, written: &str) -> Result<Part, NotExpected> {
         let message = format!("`{}({written})` names several windows", figure.name);
         return Err(NotExpected::new(message, "one limit for each window"));
     }
+    let stopped = Vec::from_iter(StoppedNodes::all_in(written).filter_map(StoppedNodes::word));
+    if let Some(word) = stopped.first().filter(|_| !figure.may_count_stopped()) {
+        let message = format!("`{}` does not support `{word}`", figure.name);
+        return Err(NotExpected::new(message, "`errors`, `uptime` or a latency percentile"));
+    }
+    if stopped.len() > 1 {
+        let message = format!("`{}({written})` names the stopped nodes twice", figure.name);
+        return Err(NotExpected::new(message, "either `with-stopped` or `without-stopped`"));
+    }
     let has_sides = !figure.is_latency() || windows == [LatencyWindow::DuringFaults];
-    for word in written.split(',').filter(|word| LatencyWindow::named(word).is_none()) {
+    let selects = |word: &&str| LatencyWindow::named(word).is_none() && !stopped.contains(word);
+    for word in written.split(',').filter(selects) {
         let class = match word {
             "reads" | "read" => Some(Class::Read),
             "writes" | "write" => Some(Class::Write),
@@ -403,6 +417,8 @@ mod tests {
             ("p99(majority)<1s", "not measured per partition"),
             ("uptime(whole-run)>99%", "has no window"),
             ("p99(whole-run,during-faults)<1s", "one limit for each window"),
+            ("outage(with-stopped)<1s", "does not support `with-stopped`"),
+            ("errors(with-stopped,without-stopped)<1%", "twice"),
             ("leader<2", "`leader!=n1`"),
             ("leader(n1)=1", "`leader!=n1`"),
             ("leader=n1|", "`leader!=n1`"),

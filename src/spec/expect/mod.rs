@@ -5,6 +5,7 @@
 //! - `limit`: the syntax of a limit
 //! - `aliases`: the other names of metrics
 //! - `group`: the words that select nodes
+//! - `stopped`: whether stopped nodes count
 //! - `window`: when a latency is measured
 //! - `amount`: numbers with a unit, compared exactly
 
@@ -13,6 +14,7 @@ mod amount;
 mod figures;
 mod group;
 mod limit;
+mod stopped;
 mod window;
 
 use std::fmt;
@@ -25,6 +27,7 @@ pub use amount::{Amount, Unit};
 pub use figures::{FIGURES, Figure, Needs, Quantity, Takes, may_conflict};
 pub use group::{Group, INITIAL};
 pub use limit::{Comparison, Limit, Part, SIGNS, Side};
+pub use stopped::StoppedNodes;
 pub use window::LatencyWindow;
 
 /// One thing that is expected.

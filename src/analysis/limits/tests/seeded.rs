@@ -8,7 +8,7 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::Class;
 
-use super::super::measure;
+use super::super::{Delays, Scope, measure_in};
 use super::stopped::{END, Fault, NODES, run};
 use crate::spec::expect::{Amount, Limit};
 
@@ -134,10 +134,13 @@ fn the_metrics_equal_a_count_of_every_instant() {
                 ),
                 ("outages(WORD)<1", exactly(Amount::count(most_disjoint(&outages, 0)))),
                 ("mttr(WORD)<1s", milliseconds(by_fault.iter().sum::<u64>() / with_outage)),
-                ("errors(WORD)<1%", exactly(Amount::share(failed, all))),
+                ("errors(WORD,without-stopped)<1%", exactly(Amount::share(failed, all))),
             ] {
                 let limit: Limit = limit.replace("WORD", word).parse().unwrap();
-                let measured = measure(limit.figure, &run, &limit.part).unwrap();
+                let scope = Scope::new(&run, &limit.part, limit.figure, limit.stopped);
+                let measured =
+                    measure_in(limit.figure, &run, &scope, limit.window(), &Delays::default())
+                        .unwrap();
                 assert!(expected.contains(&measured.amount), "seed {seed}, {limit}: {measured:?}");
             }
         }

@@ -339,3 +339,59 @@ fn conflicts_are_a_share_of_the_writes_that_were_decided() {
         &[("conflicts<10%", Unknown)],
     );
 }
+
+/// These nodes are paused from 5 to 13 s, and their requests time out. The others serve, or do not.
+fn paused(nodes: &[&str], others_serve: bool) -> RunData {
+    let is_down = |node: &str, _, time| {
+        (5_000..13_000).contains(&time) && (nodes.contains(&node) || !others_serve)
+    };
+    let mut run = run(&[("pause", "n1", 5_000..13_000)], |_| "n3", is_down);
+    run.faults[0].nodes = nodes.iter().map(|&node| node.into()).collect();
+    let timeout = run.plan.workload.timeout;
+    let failed = run.history.operations.iter_mut().filter(|it| it.outcome == Outcome::Fail);
+    for operation in failed.filter(|it| nodes.contains(&it.node.as_deref().unwrap())) {
+        (operation.complete, operation.error) =
+            (Some(operation.invoke + timeout), Some("timed out".into()));
+    }
+    rated(run)
+}
+
+#[test]
+fn the_time_in_which_no_node_serves_counts() {
+    let cases = [
+        ("errors<26%", Invalid),
+        ("errors<27%", Valid),
+        ("errors(n1)<26%", Invalid),
+        ("uptime(n1)>75%", Invalid),
+        ("uptime>70%", Valid),
+        ("p95(whole-run)<200ms", Invalid),
+        ("errors(n1,without-stopped)<1%", Valid),
+        ("uptime(n1,without-stopped)>95%", Valid),
+        ("p95(whole-run,without-stopped)<200ms", Valid),
+    ];
+    assert_results(&paused(&NODES, true), &cases);
+    assert_results(&paused(&["n1", "n2"], false), &cases);
+    assert_results(&paused(&NODES, true), &[("p50(during-faults)<200ms", Invalid)]);
+}
+
+#[test]
+fn a_stopped_node_is_left_out_while_others_serve_and_the_figure_says_so() {
+    let run = paused(&["n1"], true);
+    for limit in ["errors<1%", "uptime>95%", "p95(whole-run)<200ms", "p50(during-faults)<200ms"] {
+        let (held, measured) = judged(limit, &run);
+        assert!(held == Valid && measured.contains("; 800 requests to stopped"), "{measured}");
+    }
+    for limit in
+        ["errors(with-stopped)<8%", "uptime(with-stopped)>75%", "p95(whole-run,with-stopped)<200ms"]
+    {
+        let (held, measured) = judged(limit, &run);
+        assert!(held == Invalid && !measured.contains("left out"), "{measured}");
+    }
+}
+
+#[test]
+fn a_latency_without_the_faults_shows_that_of_the_whole_run() {
+    let (held, measured) = judged("p95<200ms", &paused(&NODES, true));
+    assert!(held == Valid && measured.ends_with("; ≥ 1 s in the whole run"), "{measured}");
+    assert!(!judged("p95<200ms", &run(&[], |_| "n1", |_, _, _| false)).1.contains(';'));
+}

@@ -5,8 +5,8 @@ use std::cmp::Ordering::Equal;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::registry;
 
-use crate::spec::expect::{self, Group, INITIAL, Limit, Quantity, Side, Unit};
-use crate::spec::{Check, RunSpec};
+use crate::spec::expect::{self, Group, INITIAL, Limit, Quantity, Side, StoppedNodes, Unit};
+use crate::spec::{Check, RunSpec, WorkloadSpec};
 use crate::support::text;
 
 /// Each continues "passes if".
@@ -25,9 +25,8 @@ pub(super) fn required(plan: &RunSpec) -> Vec<String> {
         all.push("each node's availability can be measured (`available`)".into());
     }
     let nodes = plan.target.nodes.all_names();
-    let has_partition = workload.faults().any(|fault| fault.shape().is_some());
     let limits = expect::limits(&workload.expect);
-    all.extend(limits.map(|it| format!("{} (`{it}`)", of_limit(it, &nodes, has_partition))));
+    all.extend(limits.map(|it| format!("{} (`{it}`)", of_limit(it, &nodes, workload))));
     all.extend(plan.command.as_ref().map(|_| "your command succeeds".into()));
     all.push("no server crashes or logs a known error, and all recover".into());
     all
@@ -66,7 +65,7 @@ fn of_model(name: &str) -> &'static str {
     about.rsplit_once("; ").map_or(about, |(meaning, _)| meaning)
 }
 
-fn of_limit(limit: &Limit, cluster: &[Name], has_partition: bool) -> String {
+fn of_limit(limit: &Limit, cluster: &[Name], workload: &WorkloadSpec) -> String {
     let Limit { figure, part, comparison, .. } = limit;
     let nodes = part.nodes.iter().map(|word| match Group::of(word, cluster) {
         Some(Group::Leader) => "the node that leads when a fault begins",
@@ -99,10 +98,16 @@ fn of_limit(limit: &Limit, cluster: &[Name], has_partition: bool) -> String {
     ];
     let narrowed = Vec::from_iter(narrowed.into_iter().flatten()).join(" ");
     let comma = if narrowed.is_empty() { "" } else { ", " };
-    let except = if is_outage && has_partition {
-        ", except while a partition isolates the node"
-    } else {
-        ""
+    let has_partition = workload.faults().any(|fault| fault.shape().is_some());
+    let meets_stops = figure.may_count_stopped()
+        && !limit.omits_faults()
+        && workload.faults().any(|fault| fault.stops_servers() && !fault.is_brief());
+    let except = match limit.stopped {
+        _ if is_outage && has_partition => ", except while a partition isolates the node",
+        _ if !meets_stops => "",
+        StoppedNodes::UnlessOthersServe => ", except at a stopped node while others serve",
+        StoppedNodes::Excluded => ", except at a stopped node",
+        StoppedNodes::Included => ", also at a stopped node",
     };
     format!(
         "the {metric} is {} {}{comma}{narrowed}{except}",

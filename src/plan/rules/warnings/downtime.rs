@@ -8,7 +8,7 @@ use splitbrain_checkers::verdict::Kind;
 use super::Case;
 use super::hits::Hit;
 use crate::spec::PhaseSpec;
-use crate::spec::expect::{Amount, Group, Quantity, Side};
+use crate::spec::expect::{Amount, Group, Quantity, Side, StoppedNodes};
 use crate::support::duration;
 
 /// The assumed time from the restart of a server until it serves.
@@ -112,6 +112,31 @@ impl Case<'_> {
         Some(format!(
             "cannot hold unless the clients of a stopped node are served elsewhere: `{}` keeps it down \
              for {}. {advice}",
+            hit.name,
+            duration::format(hit.shortest)
+        ))
+    }
+
+    pub(super) fn counts_a_stopped_cluster(&self) -> Option<String> {
+        let serving = self.plan.target.nodes.serving();
+        let running = (self.running_time().as_millis() as usize).max(1);
+        let is_violated_by = |down: Duration| match self.limit.figure.quantity {
+            _ if self.limit.stopped == StoppedNodes::Excluded => false,
+            Quantity::Errors => {
+                let share = Amount::share(down.as_millis() as usize, running);
+                self.limit.allows(Amount::ZERO) && !self.limit.allows(share)
+            }
+            Quantity::Uptime => self.is_violated_by(down),
+            _ => false,
+        };
+        let hit = self.hits.iter().find(|hit| {
+            hit.stops()
+                && self.covers(hit)
+                && serving.iter().all(|node| hit.nodes.contains(node))
+                && is_violated_by(hit.shortest)
+        })?;
+        Some(format!(
+            "cannot hold: `{}` stops every node for {}. `recovery` counts from the end of a fault",
             hit.name,
             duration::format(hit.shortest)
         ))

@@ -80,6 +80,7 @@ impl Case<'_> {
             .or_else(|| self.without_quorum())
             .or_else(|| self.without_failover())
             .or_else(|| self.counts_a_stopped_node())
+            .or_else(|| self.counts_a_stopped_cluster())
             .or_else(|| self.counts_a_startup())
             .or_else(|| self.needs_more_elections())
             .or_else(|| self.is_overruled())

@@ -117,7 +117,9 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
         (majority, "expect: uptime>99%", "needs a quorum", "expect: uptime>9%"),
         (KILL, "expect: uptime>99%", "`uptime(untouched)>99%`", "expect: uptime(untouched)>99%"),
         (KILL, "expect: errors<1%", "`errors(untouched)<1%`", "expect: errors<20%"),
-        ("{ kill: all, for: 8s }", "expect: uptime>99%", "`recovery`", "expect: uptime>50%"),
+        ("{ kill: all, for: 8s }", "expect: uptime>60%", "stops every node for 8s", "expect: uptime(without-stopped)>60%"),
+        ("{ kill: all, for: 8s }", "expect: errors<40%", "stops every node", "expect: errors<60%"),
+        ("{ kill: all, for: 8s }", "expect: uptime(without-stopped)>99%", "`recovery`", "expect: uptime>40%"),
         (majority, "expect: errors<1%", "needs a quorum", "expect: errors<90%"),
         (
             "{ faults: [{ kill: n1 }, { pause: n2 }], for: 8s }",
