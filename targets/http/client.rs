@@ -313,9 +313,15 @@ impl HttpClient {
         }
         let next = match way {
             Way::Named(place) => {
-                let text = place.find(answer)?;
-                let text = text.as_str().ok_or_else(|| format!("{text} is not an address"))?;
-                named(text, &self.cluster, self.described.port).await?
+                let leader = place.find(answer)?;
+                let mut nodes = self.cluster.nodes.iter();
+                match (nodes.find(|node| leader == node.index), leader.as_str()) {
+                    (Some(node), _) => node.clone(),
+                    (None, Some(text)) => named(text, &self.cluster, self.described.port).await?,
+                    (None, None) => {
+                        return Err(format!("{leader} is neither an address nor a node's index"));
+                    }
+                }
             }
             Way::All => best.ok_or("no other reachable node accepts it")?.clone(),
             Way::Primary => match best.filter(|it| candidates.rank(&it.name) == Rank::Leader) {

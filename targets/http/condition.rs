@@ -154,6 +154,24 @@ impl Condition {
             && (self.equals.is_none() || self.equals == other.equals)
     }
 
+    /// Whether a response could match it merely by leaving fields unset.
+    pub fn holds_by_default(&self) -> bool {
+        let is_default = |value: &Json| *value == false || *value == 0 || *value == "";
+        let compared = self.equals.as_ref().map(|(_, value)| is_default(value));
+        self.contains.is_empty()
+            && self.present.is_empty()
+            && self.matches.is_empty()
+            && compared.unwrap_or(self.has_absent())
+    }
+
+    /// Whether the response has a field that it requires to be absent or empty, such as `error`.
+    pub fn forbids_part_of(&self, answer: &Answer) -> bool {
+        let empty = self.equals.iter().filter(|(_, value)| value.is_null() || *value == "");
+        let mut filled = empty.filter(|(pointer, value)| pointer.find(answer) != Some(value));
+        self.absent.iter().any(|pointer| pointer.is_present(answer))
+            || filled.any(|(pointer, _)| pointer.is_present(answer))
+    }
+
     /// Whether it relies on the absence of something, which most error responses lack too.
     pub fn has_absent(&self) -> bool {
         !self.absent.is_empty() || !self.not.is_empty()

@@ -177,7 +177,7 @@ impl Operation {
             Reply::Info(self.rules.error(("info", &self.rules.info), answer))
         } else if holds(&self.rules.mismatch) {
             Reply::Mismatch
-        } else if holds(&self.rules.missing) {
+        } else if self.rules.shows_missing(answer) {
             match &self.effect {
                 Effect::Reads(place) | Effect::Takes(place) => Reply::Ok(place.nothing()),
                 Effect::Writes => Reply::Ok(Value::Nil),
@@ -216,6 +216,14 @@ impl Operation {
 }
 
 impl Rules {
+    /// An error response lacks the value too. So if it has a field that `ok` forbids, only a condition that
+    /// examines that field, the body or the status can take it for a missing key.
+    fn shows_missing(&self, answer: &Answer) -> bool {
+        let is_error = Condition::success().holds(answer)
+            && self.ok.iter().all(|rule| rule.forbids_part_of(answer));
+        self.missing.iter().any(|rule| rule.holds(answer) && !(is_error && rule.holds_by_default()))
+    }
+
     /// The error for a response that these conditions matched. It names a later condition that they hide.
     fn error(&self, (field, conditions): (&str, &[Condition]), answer: &Answer) -> String {
         let summary = answer.summary();

@@ -152,7 +152,11 @@ impl ValuePlace {
         match found {
             Json::String(text) => self.decode(text),
             Json::Number(number) if !self.base64 => {
-                Ok(number.as_i64().map_or_else(|| text_value(&number.to_string()), Value::Int))
+                // A `double` has a decimal point even if it is whole. Above 2^53 it may have been rounded.
+                let whole =
+                    number.as_f64().filter(|it| it.fract() == 0.0 && it.abs() < 2_f64.powi(53));
+                let integer = number.as_i64().or(whole.map(|it| it as i64));
+                Ok(integer.map_or_else(|| text_value(&number.to_string()), Value::Int))
             }
             Json::Bool(value) if !self.base64 => Ok(Value::Bool(*value)),
             other => Err(format!("{other} at {pointer} is not a number, string or boolean")),
@@ -192,6 +196,8 @@ mod tests {
         let place = ValuePlace { pointer: Some("/a/0".into()), ..ValuePlace::default() };
         assert_eq!(value(&place, r#"{"a":[7]}"#), Ok(Value::Int(7)));
         assert_eq!(value(&place, r#"{"a":["7"]}"#), Ok(Value::Int(7)));
+        assert_eq!(value(&place, r#"{"a":[7.0]}"#), Ok(Value::Int(7)));
+        assert_eq!(value(&place, r#"{"a":[7.5]}"#), Ok(Value::Text("7.5".into())));
         assert_eq!(value(&place, r#"{"a":[true]}"#), Ok(Value::Bool(true)));
         for body in [r#"{"a":[null]}"#, r#"{"a":[[7]]}"#, r#"{"a":[]}"#, "7"] {
             assert!(value(&place, body).is_err(), "{body}");

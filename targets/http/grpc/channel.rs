@@ -4,9 +4,11 @@
 //! would wait for its TCP retransmissions after a partition. A transport error never becomes a status.
 
 use std::collections::HashMap;
+use std::io::Read;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use flate2::read::{GzDecoder, ZlibDecoder};
 use h2::Reason;
 use h2::client::{ResponseFuture, SendRequest};
 use hyper::body::Bytes;
@@ -23,6 +25,8 @@ use crate::login::{Login, Tls};
 
 /// A response up to this size needs no extra round trip for flow control.
 const WINDOW: u32 = 4 << 20;
+/// Bounds the memory for a compressed message.
+const LARGEST_MESSAGE: u64 = 256 << 20;
 
 pub struct Channel {
     connect_limit: Duration,
@@ -158,11 +162,52 @@ fn parse(metadata: HeaderMap, body: &[u8]) -> Result<Response, &'static str> {
         {
             Ok(message.to_vec())
         }
-        (0, _) => return Err("expected exactly one uncompressed message"),
+        (0, Some(([1, length @ ..], message)))
+            if u32::from_be_bytes(*length) as usize == message.len() =>
+        {
+            Ok(decompress(&metadata, message)?)
+        }
+        (0, _) => return Err("expected exactly one message"),
         (code, _) => {
             let message = metadata.get("grpc-message").map_or(&[][..], HeaderValue::as_bytes);
             Err(Failure { code, message: percent_decode(message).decode_utf8_lossy().into() })
         }
     };
     Ok(Response { metadata, result })
+}
+
+/// Some servers compress although the client has not offered it.
+fn decompress(metadata: &HeaderMap, message: &[u8]) -> Result<Vec<u8>, &'static str> {
+    let decoder: Box<dyn Read> = match metadata.get("grpc-encoding").map(HeaderValue::as_bytes) {
+        Some(b"gzip") => Box::new(GzDecoder::new(message)),
+        Some(b"deflate") => Box::new(ZlibDecoder::new(message)),
+        _ => return Err("its compression is neither gzip nor deflate"),
+    };
+    let mut plain = Vec::new();
+    match decoder.take(LARGEST_MESSAGE).read_to_end(&mut plain) {
+        Ok(length) if (length as u64) < LARGEST_MESSAGE => Ok(plain),
+        Ok(_) => Err("its message decompresses to 256 MiB or more"),
+        Err(_) => Err("its message cannot be decompressed"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use flate2::Compression;
+    use flate2::read::GzEncoder;
+
+    use super::*;
+
+    #[test]
+    fn a_compressed_message_is_read() {
+        let mut message = Vec::new();
+        GzEncoder::new(&b"plain"[..], Compression::fast()).read_to_end(&mut message).unwrap();
+        let body = [&[1, 0, 0, 0, message.len() as u8][..], &message].concat();
+        for (encoding, expected) in [("gzip", Some(b"plain".to_vec())), ("zstd", None)] {
+            let mut metadata = HeaderMap::new();
+            metadata.insert("grpc-status", HeaderValue::from_static("0"));
+            metadata.insert("grpc-encoding", HeaderValue::from_static(encoding));
+            assert_eq!(parse(metadata, &body).ok().and_then(|it| it.result.ok()), expected);
+        }
+    }
 }

@@ -55,15 +55,22 @@ impl Sources {
             return Err(format!("{name} is part of an import cycle"));
         }
         self.paths.push(path.into());
-        // A comment may be in another encoding.
-        let text = String::from_utf8_lossy(&std::fs::read(path).map_err(unreadable)?).into_owned();
-        // Only the debug format has the line and column.
-        let parsed = File::from_source(&name, text.trim_start_matches('\u{feff}'));
-        let mut file = FileDescriptorProto::from(parsed.map_err(|error| format!("{error:?}"))?);
+        let text = decode(&std::fs::read(path).map_err(unreadable)?);
+        let parsed = File::from_source(&name, text.trim_start_matches('\u{feff}')).map_err(|error| {
+            match text.lines().any(|line| line.trim_start().starts_with("edition")) {
+                true => format!("{name} uses Protobuf Editions, which are not supported. Use a copy with `syntax = \"proto3\"`"),
+                // Only the debug format has the line and column.
+                false => format!("{error:?}"),
+            }
+        });
+        let mut file = FileDescriptorProto::from(parsed?);
         for import in file.dependency.iter_mut().filter(|it| well_known(it).is_none()) {
             let above = path.ancestors().skip(1).map(|directory| directory.join(&*import));
             let named = listed.iter().filter(|it| it.ends_with(&*import)).map(PathBuf::from);
-            let found = above.chain(named).find(|it| it != path && it.is_file());
+            // Copies may have lost their directories.
+            let file_name = Path::new(&*import).file_name();
+            let copied = listed.iter().filter(|it| it.file_name() == file_name).map(PathBuf::from);
+            let found = above.chain(named).chain(copied).find(|it| it != path && it.is_file());
             if let Some(found) = found {
                 *import = self.add(&found, listed)?;
             }
@@ -71,6 +78,16 @@ impl Sources {
         self.files.insert(name.clone(), file);
         Ok(name)
     }
+}
+
+/// UTF-16 with a byte order mark, or else UTF-8. A comment may be in another encoding.
+fn decode(bytes: &[u8]) -> String {
+    let unit = match bytes {
+        [0xff, 0xfe, ..] => u16::from_le_bytes,
+        [0xfe, 0xff, ..] => u16::from_be_bytes,
+        _ => return String::from_utf8_lossy(bytes).into_owned(),
+    };
+    String::from_utf16_lossy(&Vec::from_iter(bytes.as_chunks::<2>().0.iter().map(|it| unit(*it))))
 }
 
 fn well_known(name: &str) -> Option<FileDescriptorProto> {
@@ -93,6 +110,14 @@ pub fn link(mut files: Files) -> Result<DescriptorPool, String> {
             FileDescriptorProto { name: Some(name.clone()), ..Default::default() }
         });
         files.insert(name, file);
+    }
+    let is_empty = |file: &FileDescriptorProto| {
+        file.package() == "google.protobuf"
+            && file.message_type.iter().any(|it| it.name() == "Empty")
+    };
+    if !files.values().any(is_empty) {
+        let name = "google/protobuf/empty.proto";
+        files.extend(well_known(name).map(|file| (name.to_string(), file)));
     }
     files.values_mut().for_each(remove_custom_options);
     let mut pool = DescriptorPool::new();

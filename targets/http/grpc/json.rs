@@ -2,11 +2,17 @@
 
 use hyper::header::HeaderMap;
 use prost::Message;
-use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, SerializeOptions};
+use prost_reflect::{
+    DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, ReflectMessage, SerializeOptions,
+    Value,
+};
 use serde_json::Value as Json;
 
 use crate::http::condition::Answer;
 use crate::http::pool::Cause;
+
+/// [`link`](super::descriptors::link) always includes it.
+const EMPTY: &str = "google.protobuf.Empty";
 
 /// The JSON form of a field.
 #[derive(Clone)]
@@ -80,7 +86,8 @@ pub fn encode(message: MessageDescriptor, mut json: Json) -> Result<Vec<u8>, ser
 
 /// The response to a call that succeeded.
 pub fn decode(message: MessageDescriptor, bytes: &[u8]) -> Result<Answer, Cause> {
-    let message = DynamicMessage::decode(message, bytes)?;
+    let mut message = DynamicMessage::decode(message, bytes)?;
+    hide_unknown_types(&mut message);
     let to_json = |skips_defaults| {
         let options = SerializeOptions::new()
             .use_proto_field_name(true)
@@ -90,4 +97,28 @@ pub fn decode(message: MessageDescriptor, bytes: &[u8]) -> Result<Answer, Cause>
     };
     let answer = Answer::new(200, HeaderMap::new(), to_json(false)?.to_string());
     Ok(Answer { set_fields: Some(to_json(true)?), ..answer })
+}
+
+/// Replaces the contents of each `Any` whose type is not among the descriptors, because they have no JSON form.
+fn hide_unknown_types(message: &mut DynamicMessage) {
+    let descriptor = message.descriptor();
+    if descriptor.full_name() != "google.protobuf.Any" {
+        return message.fields_mut().for_each(|(_, value)| hide_in(value));
+    }
+    let url = message.get_field_by_name("type_url").and_then(|it| it.as_str().map(String::from));
+    let name = url.as_deref().and_then(|it| it.rsplit('/').next()).unwrap_or_default();
+    if descriptor.parent_pool().get_message_by_name(name).is_none() {
+        let empty = format!("type.googleapis.com/{EMPTY}");
+        message.set_field_by_name("type_url", Value::String(empty));
+        message.clear_field_by_name("value");
+    }
+}
+
+fn hide_in(value: &mut Value) {
+    match value {
+        Value::Message(message) => hide_unknown_types(message),
+        Value::List(items) => items.iter_mut().for_each(hide_in),
+        Value::Map(entries) => entries.values_mut().for_each(hide_in),
+        _ => {}
+    }
 }

@@ -23,6 +23,7 @@ service Store {
   rpc Watch(Item) returns (stream Item);
 }";
 const TYPES: &str = "syntax = 'proto3'; package kv;
+import 'google/protobuf/any.proto';
 import 'google/protobuf/wrappers.proto';
 enum Level { STRONG = 0; STALE = 1; }
 message Item {
@@ -35,6 +36,7 @@ message Item {
   optional uint64 version = 7;
   repeated Item items = 8;
   map<string, google.protobuf.StringValue> labels = 9;
+  google.protobuf.Any details = 10;
 }";
 
 #[derive(Clone)]
@@ -305,4 +307,55 @@ fn an_error_in_an_import_names_the_file() {
     }
     std::fs::remove_file(types).unwrap();
     assert!(store.driver().err().unwrap().contains("not found: api/types.proto"));
+}
+
+#[tokio::test]
+async fn a_response_with_an_error_is_no_missing_key() {
+    let mut store = Store::new();
+    store.section["read"]["ok"] = json!({ "absent": "/text" });
+    let busy = || [Script::Ok(json!({ "text": "busy" }))];
+    for missing in
+        [json!({ "absent": "/is_found" }), json!({ "pointer": "/is_found", "equals": false })]
+    {
+        store.section["read"]["missing"] = missing;
+        assert_eq!(store.run(Function::Read, [Script::Ok(json!({}))]).await, Reply::Ok(Value::Nil));
+        assert!(matches!(store.run(Function::Read, busy()).await, Reply::Fail(_)));
+    }
+    store.section["read"]["missing"] = json!({ "pointer": "/text", "equals": "busy" });
+    assert_eq!(store.run(Function::Read, busy()).await, Reply::Ok(Value::Nil));
+}
+
+#[tokio::test]
+async fn a_leader_can_be_named_by_its_index() {
+    let mut store = Store::new();
+    store.section["leader"] = json!({ "present": "/number", "address": "/number" });
+    let scripts = [Script::Ok(json!({ "number": 2 })), Script::Ok(json!({}))];
+    assert_eq!(store.run(Function::Write, scripts).await, Reply::Ok(Value::Nil));
+    assert_eq!(store.received.lock().unwrap().len(), 2);
+}
+
+#[test]
+fn a_field_of_an_unknown_type_hides_no_other() {
+    let store = Store::new();
+    let pool = descriptors::load(&store.section["proto"]).unwrap();
+    let any =
+        prost_reflect::prost_types::Any { type_url: "x/trace.Span".into(), value: vec![8, 1] };
+    // The fields 3 and 10.
+    let bytes = [vec![24, 7, 82], any.encode_length_delimited_to_vec()].concat();
+    let answer = json::decode(pool.get_message_by_name("kv.Item").unwrap(), &bytes).unwrap();
+    assert_eq!(answer.json.unwrap()["number"], 7);
+}
+
+#[test]
+fn copied_files_and_utf_16_are_read_and_editions_are_named() {
+    let mut store = Store::new();
+    let [main, types] = ["kv.proto", "types.proto"].map(|it| store.directory.path().join(it));
+    std::fs::remove_dir_all(store.directory.path().join("api")).unwrap();
+    std::fs::write(&main, Vec::from_iter(SERVICE.encode_utf16().flat_map(u16::to_le_bytes)))
+        .unwrap();
+    std::fs::write(&types, TYPES).unwrap();
+    store.section["proto"] = json!([main, types]);
+    assert_eq!(store.driver().err(), None);
+    std::fs::write(&types, "edition = '2023';").unwrap();
+    assert!(store.driver().err().unwrap().contains("Editions, which are not supported"));
 }
