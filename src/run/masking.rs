@@ -13,16 +13,21 @@ use crate::drivers::password;
 use crate::spec::RunSpec;
 use crate::support::secrets::{self, Dialect, Grade, Masker, Secrets};
 
-/// The secrets of the nodes, and those that the clients of any workload may send.
+/// The secrets of the nodes, and those that the clients of any workload or the user's command may send.
 pub(super) fn of_clients(plan: &RunSpec, of_nodes: &Secrets) -> Arc<Secrets> {
     let mut secrets = of_nodes.clone();
+    let mut inherits_environment = plan.command.is_some();
+    for argument in plan.command.iter().flat_map(|it| &it.arguments) {
+        add_literals(&mut secrets, "", argument);
+    }
     for view in plan.views() {
         add_driver_section(&mut secrets, &view.target.driver_config);
         let Some(shell) = &view.workload.shell else { continue };
         shell.all().for_each(|(_, command)| add_literals(&mut secrets, "", &command.text));
-        for (name, value) in std::env::vars_os() {
-            secrets.add_variable(&name.to_string_lossy(), &value.to_string_lossy());
-        }
+        inherits_environment = true;
+    }
+    for (name, value) in std::env::vars_os().filter(|_| inherits_environment) {
+        secrets.add_variable(&name.to_string_lossy(), &value.to_string_lossy());
     }
     Arc::new(secrets)
 }

@@ -15,6 +15,10 @@ pub(crate) const OVERTIME: Duration = Duration::from_secs(60);
 /// The default time limit of each execution under `--after-recovery`.
 const EXECUTION_LIMIT: Duration = Duration::from_secs(300);
 
+/// Starts the line with which a script reports a failed stage of a pipeline that has succeeded.
+pub(crate) const IGNORED_STAGE: &str = "splitbrain: ignored ";
+const BASH: [&str; 2] = ["bash", "-ec"];
+
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct UserCommand {
@@ -51,6 +55,17 @@ impl UserCommand {
             allow: Vec::new(),
             directory: None,
         })
+    }
+
+    /// The command line for a string with shell syntax. Without `-e`, only its last line could fail the run.
+    pub fn words_of_script(script: String) -> Vec<String> {
+        BASH.map(String::from).into_iter().chain([script]).collect()
+    }
+
+    /// The inverse of [`words_of_script`](Self::words_of_script). A replay line has only the words.
+    pub fn script(&self) -> Option<&str> {
+        let [option, script] = &self.arguments[..] else { return None };
+        ([self.program.as_str(), option.as_str()] == BASH).then_some(script.as_str())
     }
 
     /// Its flags, up to and including `--`.

@@ -11,7 +11,7 @@ use splitbrain_checkers::partition::Partition;
 use super::{CheckDef, CheckResult, Evidence, Label, Listing, Rank, Role};
 use crate::analysis::Recorded;
 use crate::analysis::unknown::{Cause, Doubt};
-use crate::spec::command::UserCommand;
+use crate::spec::command::{IGNORED_STAGE, UserCommand};
 use crate::spec::{Note, NoteKind};
 use crate::store::RunFolder;
 use crate::store::command::{
@@ -49,6 +49,8 @@ pub struct CommandRun {
     /// `None` if the run ended before its start.
     pub(crate) record: Option<CommandRecord>,
     pub(crate) output: Vec<OutputLine>,
+    /// The first failed stage of a pipeline that its script has ignored.
+    ignored_stage: Option<String>,
     /// Whether the workload has clients, which test the nodes whatever the command does.
     pub(crate) has_clients: bool,
     /// Whether the workload has faults of its own.
@@ -67,12 +69,17 @@ impl CommandRun {
     ) -> anyhow::Result<Option<CommandRun>> {
         let Some(command) = plan.command.clone() else { return Ok(None) };
         let record = folder.command().context("command.json")?;
-        let output = folder.command_output().context("command.log")?;
+        let mut output = folder.command_output().context("command.log")?;
+        let ignored_stage =
+            output.iter().find_map(|it| Some(it.text.split_once(IGNORED_STAGE)?.1.to_string()));
+        // Such a line must not be quoted as the command's last.
+        output.retain(|it| !it.text.starts_with(IGNORED_STAGE));
         let starts = faults.iter().map(|it| it.began).chain(partitions.iter().map(|it| it.began));
         Ok(Some(CommandRun {
             command,
             record,
             output,
+            ignored_stage,
             has_clients: plan.workload.clients > 0,
             has_schedule: plan.workload.faults().next().is_some(),
             is_sole_client: plan.workload.clients == 0 && plan.target.is_attached(),
@@ -208,7 +215,14 @@ impl CommandRun {
             _ => None,
         };
         let early = early.map(|it| NoteKind::Untested.about("command", it));
-        early.into_iter().chain(idle.map(Note::warning)).collect()
+        let ignored = self.ignored_stage.as_ref().map(|stage| {
+            let message = format!(
+                "the command ignored {}. To fail the run instead, start it with `set -o pipefail`.",
+                text::plain(stage)
+            );
+            NoteKind::Errors.about("pipeline", message)
+        });
+        early.into_iter().chain(idle.map(Note::warning)).chain(ignored).collect()
     }
 }
 
@@ -251,6 +265,7 @@ pub(crate) mod tests {
                 earlier: Vec::new(),
             }),
             output: Vec::new(),
+            ignored_stage: None,
             has_clients: true,
             has_schedule: true,
             is_sole_client: false,

@@ -20,7 +20,7 @@ const OPTIONS: Schema =
     Schema { what: "`command`", fields: &[RUN, TIMEOUT, AFTER_RECOVERY, ALLOW] };
 
 /// The commands of a shell that are not also programs, and that can make up a whole test.
-const BUILT_INS: [&str; 4] = [".", ":", "exec", "exit"];
+const BUILT_INS: [&str; 5] = [".", ":", "exec", "exit", "source"];
 
 pub fn read(reader: &Reader, workload: &Fields) -> Option<UserCommand> {
     let entry = workload.get(FIELD.0)?;
@@ -70,6 +70,5 @@ fn words(reader: &Reader, node: &Node) -> Option<Vec<String>> {
     let needs_shell = program.contains('=')
         || BUILT_INS.contains(&program.as_str())
         || words.iter().any(|word| quoted(word) != *word);
-    // Without `-e`, only the last line of a script could fail the run.
-    Some(if needs_shell { vec!["sh".into(), "-ec".into(), line] } else { words })
+    Some(if needs_shell { UserCommand::words_of_script(line) } else { words })
 }

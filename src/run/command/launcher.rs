@@ -11,7 +11,7 @@ use crate::backend::attach::Managed;
 use crate::run::console::protocol::SOCKET_VARIABLE;
 use crate::run::console::{Console, ControlSocket};
 use crate::run::session::Session;
-use crate::run::{Run, stopped};
+use crate::run::{Run, masking, stopped};
 use crate::sandbox::NodeEntry;
 use crate::spec::command::UserCommand;
 use crate::store::command::{CommandRecord, CommandStatus, Execution};
@@ -50,8 +50,9 @@ impl<'a> Launcher<'a> {
         socket: Option<&'a ControlSocket>,
     ) -> Option<Launcher<'a>> {
         let (command, milestones) = (run.plan.command.as_ref()?, Milestones::default());
+        let of_nodes = session.handles.secrets();
         let secrets =
-            session.handles.secrets().unwrap_or_else(|| Arc::clone(&run.expanded.secrets));
+            masking::of_clients(run.plan, of_nodes.as_ref().unwrap_or(&run.expanded.secrets));
         Some(Launcher { run, session, command, entry, secrets, socket, milestones })
     }
 

@@ -7,6 +7,7 @@
 pub(super) mod environment;
 mod host_traffic;
 mod launcher;
+mod pipelines;
 pub(crate) mod supervisor;
 mod traffic;
 
@@ -138,7 +139,8 @@ impl Observer {
             socketpair(AddressFamily::Unix, SockType::SeqPacket, None, SockFlag::SOCK_CLOEXEC)?;
         let mut process = Command::new("/proc/self/exe");
         process.arg("supervise").args(entry.is_some().then_some("--sandbox"));
-        process.arg("--").arg(&command.program).args(&command.arguments).envs(variables);
+        let arguments = pipelines::arguments(command, &mut process);
+        process.arg("--").arg(&command.program).args(&*arguments).envs(variables);
         if let Some(directory) = &command.directory {
             process.current_dir(directory).env("PWD", directory);
         }

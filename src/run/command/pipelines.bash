@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# Runs before the script of a `command`. pipelines.rs has the rules.
+#
+# Bash runs the DEBUG trap before it starts each stage of a pipeline, so the trap can choose `pipefail` for that
+# pipeline alone. Its next call gets the exit codes of all stages.
+
+shopt -s inherit_errexit
+exec {_splitbrain_notes}>&2
+
+# The script in the spelling of $BASH_COMMAND.
+_splitbrain_script=$(
+    eval "_splitbrain() { $BASH_EXECUTION_STRING"$'\n}' 2>/dev/null && declare -f _splitbrain
+) || true
+_splitbrain_previous='(start)' _splitbrain_is_strict='' _splitbrain_is_captured=''
+_splitbrain_depth=0
+# The programs of the current pipeline. A compound command is `(...)`.
+_splitbrain_stages=()
+
+# Reports the failed stages of the pipeline that has ended with these exit codes.
+_splitbrain_report() {
+    local -a codes=("${@}")
+    local count=${#_splitbrain_stages[@]} stage
+    ((count == $#)) || return 0
+    for ((stage = 0; stage < count - 1; stage++)); do
+        local program=${_splitbrain_stages[stage]} next=${_splitbrain_stages[stage + 1]}
+        case "${codes[stage]} $program $next" in
+        '0 '* | '141 '* | '1 grep '* | *' head') ;;
+        *) echo "splitbrain: ignored exit code ${codes[stage]} of \`$program\`, which is piped to \`$next\`" ;;
+        esac
+    done >&"$_splitbrain_notes"
+}
+
+# Whether the pipeline has a single program whose input is only supplied, and whose output is only passed on.
+_splitbrain_passes_on() {
+    local program programs=0
+    [[ ${#_splitbrain_stages[@]} -gt 1 && -z $_splitbrain_is_captured ]] || return 1
+    for program in "${_splitbrain_stages[@]}"; do
+        case $program in
+        grep | head) return 1 ;;
+        cat | echo | printf | tail | tee | yes) ;;
+        *) programs=$((programs + 1)) ;;
+        esac
+    done
+    [[ $programs = 1 && ($program = cat || $program = tail || $program = tee) ]]
+}
+
+_splitbrain_step() {
+    local command=$BASH_COMMAND previous=$_splitbrain_previous
+    local program=${command%%[[:space:]]*}
+    local name=${program##*/}
+    _splitbrain_previous=$command
+    if ((BASH_SUBSHELL != _splitbrain_depth)); then
+        _splitbrain_depth=$BASH_SUBSHELL _splitbrain_stages=()
+        [[ $previous != *[\(\`]*"$program"* ]] || _splitbrain_is_captured=1
+    fi
+    # After a here-document, the next stage is on a later line.
+    if [[ $_splitbrain_script == *"$previous | $command"* ||
+        $_splitbrain_script == *"${previous%%$'\n'*} |"$'\n'* ]]; then
+        _splitbrain_stages+=("$name")
+    else
+        if [[ $# -gt $((${#_splitbrain_stages[@]} + 1)) && $_splitbrain_script == *"$previous | "* ]]; then
+            _splitbrain_stages+=('(...)')
+        fi
+        [[ -n $_splitbrain_is_strict ]] || _splitbrain_report "${@:1:$#-1}"
+        _splitbrain_stages=("$name")
+        if [[ $name = tee || $_splitbrain_script == *" | $command"* ]]; then
+            _splitbrain_stages=('(...)' "$name")
+        fi
+    fi
+    if [[ -n $_splitbrain_is_strict ]]; then
+        set +o pipefail
+        _splitbrain_is_strict=''
+    fi
+    if [[ ! -o pipefail ]] && _splitbrain_passes_on; then
+        set -o pipefail
+        _splitbrain_is_strict=1
+    fi
+}
+
+# It always ends with SIGPIPE.
+yes() { command yes "$@" || true; }
+
+set -o functrace
+# The last pipeline is reported before this command. The last argument restores `$_`.
+trap : EXIT
+trap '{ _splitbrain_step "${PIPESTATUS[@]}" "$_"; } 2>/dev/null' DEBUG
