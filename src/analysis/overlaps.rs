@@ -78,6 +78,19 @@ impl fmt::Display for Overlaps {
     }
 }
 
+/// `221 of 507 (43.6 %) aborted or rolled back`: the price of an isolation level. The history does not tell a
+/// conflict from a rollback. `None` if all committed.
+pub(super) fn aborts(history: &History) -> Option<String> {
+    let all = history.operations.iter().filter(|it| it.f.as_str() == TRANSACTION);
+    let aborted = all.clone().filter(|it| it.response().is_refusal()).count();
+    let all = aborted + all.filter(|it| it.outcome == Outcome::Ok).count();
+    (aborted > 0).then(|| {
+        let share = text::percent(aborted as f64 / all as f64);
+        let [aborted, all] = [aborted, all].map(|it| text::thousands(it as u64));
+        format!("{aborted} of {all} ({share} %) aborted or rolled back")
+    })
+}
+
 /// A warning if the data ran out before the first `fault`, as when the whole stock was sold.
 pub(super) fn exhausted(history: &History, fault: Time) -> Option<String> {
     let is_later =
@@ -125,6 +138,10 @@ mod tests {
             Overlaps { commits: 4, writing: 3, overlapping: 2, with_equal_parameter: 1 }
         );
         assert!(Overlaps { commits: 9, ..all }.warning().unwrap().starts_with("only 3 of 9"));
+        assert_eq!(aborts(&history), None);
+        let last = &mut history.operations[3];
+        (last.outcome, last.error) = (Outcome::Fail, Some("mismatch".into()));
+        assert!(aborts(&history).unwrap().starts_with("1 of 4 (25"));
         history.operations.truncate(2);
         assert!(all.warning().is_none() && Overlaps::of(&history).unwrap().warning().is_some());
     }

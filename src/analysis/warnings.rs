@@ -46,6 +46,7 @@ pub(super) fn all(data: &RunData) -> Vec<Note> {
             data.plan.workload.misses_loss().then(|| Note::warning(NO_FINAL_READS)),
         ]);
     }
+    let blind_spots = data.plan.blind_spots().filter(|_| data.outcome.status == Status::Pass);
     let isolation = data.plan.isolation_warning().filter(|_| data.outcome.status == Status::Fail);
     let of_cluster = data.plan.survey_warnings().into_iter().chain(data.plan.replica_warnings());
     all.into_iter()
@@ -57,11 +58,12 @@ pub(super) fn all(data: &RunData) -> Vec<Note> {
         .chain(outside_files::warnings(&data.outside_files, &data.plan.target))
         .chain(of_cluster.map(Note::warning))
         .chain(of_replicas(data))
+        .chain(blind_spots)
         .chain(command)
         .collect()
 }
 
-/// A corrupt value, or an invariant that reports a violation with an exit code, reaches no check.
+/// A corrupt value, or an invariant that failed because of a fault, reaches no check.
 fn unjudged_output(data: &RunData) -> Option<String> {
     let workload = &data.plan.workload;
     workload.shell.as_ref()?;

@@ -273,6 +273,10 @@ pub fn does_not_parse(source: &Arc<Source>, error: &serde_yaml::Error, what: &st
         "remove one of the two".to_string()
     } else if let Some(hint) = unquoted::indicator(&place) {
         hint
+    } else if let Some(hint) =
+        unquoted::colon(&place).filter(|_| message.starts_with("mapping values"))
+    {
+        hint
     } else if message.starts_with("only single YAML document") {
         "remove the `---`, or put each document into its own file".to_string()
     } else if message.starts_with("tabs ") {
@@ -365,6 +369,13 @@ mod tests {
                 assert!(hint.contains(&format!("`\"{value}\"`")), "{text}: {hint}");
             }
         }
+    }
+
+    #[test]
+    fn a_command_with_a_colon_is_advised_to_be_a_block() {
+        let text = "shell:\n  write: curl -H \"Accept: text/plain\" x";
+        let hint = parse(&Source::new("file", text)).expect_err(text).accepted;
+        assert!(hint.contains("`write: |`"), "{hint}");
     }
 
     #[test]

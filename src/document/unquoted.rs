@@ -71,3 +71,12 @@ pub fn indicator(place: &Place) -> Option<String> {
     let alias = if first == '*' { ", or define the anchor before its alias" } else { "" };
     Some(format!("quote a string that starts with `{first}`: `\"{value}\"`{alias}"))
 }
+
+/// The hint for a second `: ` on a line, as in a command with a header. Quotes inside a string do not protect it.
+pub fn colon(place: &Place) -> Option<String> {
+    let before = place.source.text.get(place.line_start()..place.bytes.start)?;
+    let (key, value) = before.trim_start_matches([' ', '-']).split_once(": ")?;
+    value.trim().contains(' ').then(|| {
+        format!("YAML takes `: ` for the start of a map. Write `{key}: |`, and the text indented on the next line")
+    })
+}

@@ -21,6 +21,9 @@ const OBJECTIVE: f64 = 0.9999;
 /// Of a side with more nodes, only the first is named.
 const NAMED: usize = 4;
 
+/// For reads and for writes. `None` with too few operations.
+type NodeDowntime<'a> = (&'a Name, [Option<Downtime>; 2]);
+
 /// The downtime of the nodes that a fault affected alike.
 pub(super) struct Side {
     /// `n2 n3`. Empty if it is the only side.
@@ -85,7 +88,7 @@ pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
         let serving = [Class::Read, Class::Write]
             .map(|it| serving(&data.history, &data.availability.nodes, window, it));
         let half = window.heal_commanded.since(window.began) / 2;
-        let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let mut groups: BTreeMap<_, Vec<NodeDowntime>> = BTreeMap::new();
         for &(node, ref own) in &downtimes {
             let down = [0, 1].map(|class| {
                 own[class]
@@ -98,7 +101,17 @@ pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
             let group = Reverse((window.side(node), is_stopped, is_mostly_down));
             groups.entry(group).or_default().push((node, down));
         }
-        let sides: Vec<Side> = groups.values().map(|group| Side::of(group)).collect();
+        let mut groups = Vec::from_iter(groups.into_values());
+        // A single group has no name, so it must not report one node's downtime as that of all.
+        if let [all] = &mut groups[..] {
+            let up =
+                Vec::from_iter(all.extract_if(.., |(_, down)| {
+                    down.iter().flatten().all(|it| it.total.is_zero())
+                }));
+            groups.push(up);
+            groups.retain(|group| !group.is_empty());
+        }
+        let sides: Vec<Side> = groups.iter().map(|group| Side::of(group)).collect();
         match sides.first().filter(|first| sides.iter().all(|it| it.down == first.down)) {
             Some(all) => vec![Side { nodes: String::new(), down: all.down.clone(), ..*all }],
             None => sides,
@@ -108,7 +121,7 @@ pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
 }
 
 impl Side {
-    fn of(group: &[(&Name, [Option<Downtime>; 2])]) -> Side {
+    fn of(group: &[NodeDowntime]) -> Side {
         let names: Vec<Name> = group.iter().map(|(node, _)| Name::clone(node)).collect();
         let nodes = match names.len() {
             ..=NAMED => labels::component(&names),

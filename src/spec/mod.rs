@@ -6,6 +6,7 @@
 
 pub(crate) mod admin;
 mod behaviour;
+mod blind_spots;
 mod briefing;
 pub(crate) mod built_in;
 mod cap;

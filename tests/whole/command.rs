@@ -69,13 +69,14 @@ fn run_the_manual(position: usize) -> String {
 #[test]
 #[ignore = "long: make test-all"]
 fn the_test_of_the_manual_passes_under_failover() {
-    let summary = run_the_manual(0);
+    let summary = run_the_manual(1);
+    assert!(summary.contains("reaches both sides"), "{summary}");
     assert!(summary.contains("✓ command") && summary.contains("✓ linearizable"), "{summary}");
 }
 
 #[test]
 fn the_test_of_the_manual_fails_without_its_leader() {
-    let summary = run_the_manual(1);
+    let summary = run_the_manual(0);
     assert!(summary.contains("✗ command") && summary.contains("1 failed"), "{summary}");
     assert!(
         !summary.contains("linearizable") && !summary.contains("before any fault"),

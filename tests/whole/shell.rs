@@ -1,6 +1,7 @@
 //! Shell commands as operations. The files in `$SHARED` stand in for a store.
 
 use crate::scene::{Scene, Started};
+use crate::shared::tier;
 use crate::support::{is_skipped, run_as};
 
 const TARGET: &str =
@@ -63,9 +64,11 @@ invariants:
         (
             "mkdir",
             r#"; echo >> "$SHARED/n"; if [ "$(wc -l < "$SHARED/n")" -gt 2 ] && mkdir "$SHARED/once"; then exit 1; fi"#,
-            0,
-            "decided nothing",
+            2,
+            "invariant once failed with `exit 1 without output`",
         ),
+        ("mkdir", "; echo 'WARNING slow' >&2", 0, "commands succeeded"),
+        ("mkdir", "; echo 'ERROR no table' >&2", 255, "exit 0: ERROR no table"),
         ("mkdir", fails_later, 2, "invariant once was"),
     ] {
         let scene = Scene::new();
@@ -158,4 +161,50 @@ invariants: { any: "true" }
 phases: [healthy: 1s, { pause: n1, for: 500ms }, healthy: 3s]
 expect: [errors<1%]"#;
     expect(&scene, &[&scene.file("slow.yaml", yaml)], 0, &[]);
+}
+
+#[test]
+fn a_command_without_an_effect_stops_the_run_with_its_output() {
+    let register = r#"type: register
+keys: 2
+shell:
+  read: cat "$SHARED/$KEY" 2>/dev/null || true
+  write: echo "$VALUE" > "$SHARED/$KEY"
+  cas: echo "saw $EXPECTED"; exit $REFUSED"#;
+    let cases = [
+        ("type: set\nshell: { add: echo READONLY, read: 'true' }", "| exit 0: READONLY"),
+        ("type: lock\nshell: { acquire: echo no host; exit 222, release: 'true' }", "222: no host"),
+        (register, "always refused"),
+    ];
+    for (fields, text) in tier::sample(2, cases) {
+        let scene = Scene::new();
+        expect(&scene, &[&workload(&scene, fields)], 255, &["before any fault", text]);
+    }
+}
+
+#[test]
+fn a_write_may_lag_and_the_story_quotes_one_that_is_lost() {
+    // Reads find nothing for 2 s. The workload's own writes, whose values are low, are dropped in part.
+    let fields = r#"
+type: set
+check: [durable]
+setup: touch "$SHARED/all"; echo $((EPOCHSECONDS + 2)) > "$SHARED/visible"
+shell:
+  add: if [ "$VALUE" = 2 ]; then echo READONLY; else echo "$KEY $VALUE" >> "$SHARED/all"; fi
+  read: |
+    [ "$EPOCHSECONDS" -ge "$(cat "$SHARED/visible")" ] || exit 0
+    awk -v key="$KEY" '$1 == key { print $2 }' "$SHARED/all"
+"#;
+    let scene = Scene::new();
+    expect(&scene, &[&workload(&scene, fields)], 1, &["printing \"READONLY\""]);
+}
+
+#[test]
+fn a_piped_test_fails_the_run_and_its_secrets_are_masked() {
+    let scene = Scene::new();
+    scene.file("store.yaml", TARGET);
+    scene.file("test.sh", "echo \"cannot log in with $1\"; exit 3");
+    let yaml = "target: store.yaml\nphases: [healthy: 500ms, { pause: n1, for: 500ms }, healthy: 1s]\n\
+        command: password=Hush4711; sh test.sh $password | tee /dev/null";
+    expect(&scene, &[&scene.file("piped.yaml", yaml)], 1, &["code 3", "cannot log in with ***"]);
 }

@@ -14,7 +14,7 @@ use splitbrain_checkers::queue::total::{self, AT_LEAST_ONCE, TOTAL_QUEUE};
 use splitbrain_checkers::set::{SET_FULL, full};
 use splitbrain_checkers::text::{self, TEXT};
 
-use super::{CheckDef, CheckResult, Context, models};
+use super::{CheckDef, CheckResult, Context, models, unanswered_dequeues};
 
 /// Whether a history has a violation that stays one however the history continues.
 type HasLastingViolation = fn(&History, &Options<'_>) -> bool;
@@ -43,6 +43,8 @@ fn run(
         let (history, options) = (context.history(), models::options(context));
         result.finding =
             without_final_reads(result.finding, history, &options, has_lasting_violation);
+    } else if [TOTAL_QUEUE.check, AT_LEAST_ONCE.check].contains(&def.name) {
+        result = unanswered_dequeues::explain(result, context.history());
     }
     Some(result)
 }

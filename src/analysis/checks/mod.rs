@@ -38,6 +38,7 @@ pub(crate) mod convergent;
 mod crash_free;
 pub(crate) mod durable;
 mod error_free;
+mod failed_invariant;
 mod final_state;
 pub(super) mod linearizable;
 mod models;
@@ -46,6 +47,7 @@ mod result;
 mod retained;
 #[cfg(test)]
 mod tests;
+mod unanswered_dequeues;
 
 use splitbrain_checkers::finding::{Finding, Validity};
 

@@ -11,9 +11,10 @@ use splitbrain_checkers::transactions::{Level, Model};
 
 use super::{
     CheckDef, CheckResult, Context, Evidence, Label, Listing, ModelKind, Rank, Role, contention,
-    final_state, linearizable,
+    failed_invariant, final_state, linearizable,
 };
-use crate::analysis::overlaps::Overlaps;
+use crate::analysis::overlaps::{Overlaps, aborts};
+use crate::analysis::unknown::Cause;
 use crate::analysis::{Recorded, check, invented};
 use crate::spec::{Check, RunSpec};
 
@@ -100,10 +101,22 @@ pub(super) fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<Check
 /// The counterexample of an SQL invariant lists the transactions that led up to the violation.
 fn run_invariants(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let mut result = CheckResult { starts_with_context: true, ..run(def, context)? };
+    let Recorded { plan, faults, .. } = context.recorded;
+    if result.validity.is_valid()
+        && plan.workload.shell.is_some()
+        && let Some(check) =
+            failed_invariant::find(&context.history().operations, &context.windows, faults)
+    {
+        let message =
+            format!("{} at {}, without a fault", failed_invariant::describe(check), check.invoke);
+        return Some(CheckResult::unknown(def, Cause::FailedInvariant.doubt(message)));
+    }
     if result.validity.is_valid()
         && let Some(overlaps) = Overlaps::of(&context.recorded.reading.history)
     {
         result.summary += &format!("; {overlaps}");
+        let aborts = plan.workload.sql.as_ref().and_then(|_| aborts(context.history()));
+        result.summary.extend(aborts.map(|it| format!("; {it}")));
     }
     Some(result)
 }

@@ -10,7 +10,10 @@ use splitbrain_checkers::finding::{Validity, Witness};
 use splitbrain_checkers::history::{History, Name, Operation, Time};
 use splitbrain_checkers::response::Response;
 
-use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure};
+use super::{
+    CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure,
+    failed_invariant,
+};
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::analysis::violations::end;
 use crate::analysis::{ClusterOutcome, baseline};
@@ -107,7 +110,30 @@ fn of_probes(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResul
     let doubt = damage(&context.processes.exits, &context.recorded.faults)
         .map(|reason| Cause::DamagedNode.doubt(format!("It may need an operator after {reason}")))
         .or_else(|| overloaded(recovery, plan, history, first_fault.unwrap_or(Time::MAX)));
-    check(recovery, doubt, plan.workload.data_type, &history.operations)
+    let mut result = check(recovery, doubt, plan.workload.data_type, &history.operations)?;
+    if let Some(summary) = of_invariant(recovery, context).filter(|_| result.validity.is_invalid())
+    {
+        if let Validity::Invalid { witness } = &mut result.validity {
+            witness.sentence = format!("{summary}. {}", witness.sentence);
+        }
+        result.summary = summary;
+    }
+    Some(result)
+}
+
+/// The invariants of `shell` are its only reads, so one that keeps failing looks like an outage.
+fn of_invariant(recovery: &Recovery, context: &Context<'_>) -> Option<String> {
+    context.recorded.plan.workload.shell.as_ref()?;
+    let since = recovery.outages.iter().map(|it| it.last_served).min()?;
+    let operations = &context.history().operations;
+    let later = &operations[operations.partition_point(|it| it.invoke < since)..];
+    let check = failed_invariant::find(later, &context.windows, &[])?;
+    recovery.outages.iter().all(|it| it.service == Service::Reads).then(|| {
+        format!(
+            "{}, and kept failing while the commands were served",
+            failed_invariant::describe(check)
+        )
+    })
 }
 
 /// A store that failed most requests between its successes, before any fault, may only be working off its

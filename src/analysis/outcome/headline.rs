@@ -9,6 +9,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::{Excused, Reason, Source, Status};
 use crate::analysis::checks::convergent::undone_deletes;
+use crate::analysis::requests::Retries;
 use crate::analysis::violations::Proof;
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable, story};
 use crate::spec::Check;
@@ -190,7 +191,10 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
                 .filter(|_| !result.shows_invention())
                 .map(|it| it.answers.differing_nodes());
             let summary = nodes.as_ref().unwrap_or(summary);
-            format!("{}{after}: {summary}", result.label())
+            let retries = Retries::of(data).filter(|it| it.total > 0 && result.shows_invention());
+            let retries =
+                retries.map(|it| format!(", with {}", text::count(it.total, "retry", "retries")));
+            format!("{}{after}: {summary}{}", result.label(), retries.unwrap_or_default())
         }
         // Only the workload's author can state an invariant. A data type's default check is no
         // promise that the database made.

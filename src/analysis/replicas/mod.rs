@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::{self, Agreement, Breach, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::history::Value;
 use splitbrain_checkers::history::{Function, History, Name, Outcome, Time};
 use splitbrain_checkers::response::LEADER_ONLY;
 
@@ -331,8 +332,14 @@ impl Answers {
     /// `2 values never written, 1 value of a rejected write`. `None` without such final values.
     pub fn inventions(&self, finals: &Convergence) -> Option<String> {
         let rejected = finals.phantoms.iter().filter(|it| it.failed_write.is_some()).count();
+        let too_high = finals.breaches.iter().filter(|it| excess(finals, it).is_some()).count();
         let kinds = [
-            (self.invented.saturating_sub(rejected), "value never written", "values never written"),
+            (too_high, "counter is too high", "counters are too high"),
+            (
+                self.invented.saturating_sub(rejected + too_high),
+                "value never written",
+                "values never written",
+            ),
             (rejected, "value of a rejected write", "values of rejected writes"),
         ];
         let parts = kinds
@@ -377,7 +384,24 @@ fn invented(
             "any subset of the updates of key {key} sums to between {least} and {most}, but no node's final value does"
         );
     }
+    if let Some((witness, breach)) = witness.as_mut().zip(found.breaches.first())
+        && let Some((value, most)) = excess(&found, breach)
+    {
+        let key = breach.key();
+        witness.sentence =
+            format!("key {key} is {value}, although its increments add up to at most {most}");
+        witness.instead =
+            (plan.workload.load.retries > 0).then(|| "a retried increment counts once".into());
+    }
     (found.breaches.iter().map(|it| it.key().clone()).collect(), witness)
+}
+
+/// The lowest final value of a counter and the sum of all its increments, if that value is higher.
+fn excess(finals: &Convergence, breach: &Breach) -> Option<(i64, i64)> {
+    let Breach::OutOfBounds { key, most, .. } = breach else { return None };
+    let reads = finals.keys.iter().find(|it| it.key == *key)?.last_reads();
+    let values = reads.map(|(_, last)| if let Value::Int(value) = last.value { value } else { 0 });
+    values.min().filter(|value| value > most).map(|value| (value, *most))
 }
 
 fn undecidable(history: &History, finals: &Convergence, exits: &Exits) -> Option<&'static str> {

@@ -1,11 +1,13 @@
 //! The operations of an application as its own requests, without the keys and nodes of a store.
 
 use splitbrain_checkers::history::{Operation, Outcome, Value};
+use splitbrain_checkers::invariants::TRANSACTION;
 
 use super::cluster::abbreviated;
 use super::record::Record;
 use super::values::is_removal;
 use crate::analysis::RunData;
+use crate::analysis::describe::is_read;
 use crate::analysis::replicas::written;
 use crate::support::text;
 
@@ -43,6 +45,19 @@ impl Record<'_> {
             retries => format!(" after {}", text::count(retries, "retry", "retries")),
         };
         Some(format!("{service}: {} -> {response}{retries}", self.fit(&last.request, REQUEST)))
+    }
+
+    /// `, printing "READONLY ..."`: what a `shell` command printed, unless the story shows that as its result. A
+    /// client may exit with 0 after an error, which makes the write look acknowledged.
+    pub fn printed(&self, operation: &Operation) -> Option<String> {
+        self.run.plan.workload.shell.as_ref()?;
+        let is_result = operation.outcome == Outcome::Ok
+            && operation.f.as_str() != TRANSACTION
+            && (is_read(operation)
+                || operation.output != Value::Nil && operation.output != operation.input);
+        let record = self.run.diagnosis.requests.of(operation).filter(|_| !is_result)?;
+        let (_, output) = record.exchanges.last()?.response.as_ref()?.split_once(": ")?;
+        Some(format!(", printing \"{}\"", self.fit(&output.replace('\n', " "), REQUEST)))
     }
 
     /// `api: GET /events -> 200, 71 items, but not 25`. `None` where [`exchange`](Self::exchange) is.

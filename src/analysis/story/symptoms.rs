@@ -72,7 +72,9 @@ impl Record<'_> {
             Some(it) if is_read(operation) && operation.outcome == Outcome::Ok => {
                 format!("{it}, {}", self.fit(&description.response, OPERATION))
             }
-            exchange => exchange.unwrap_or(text),
+            exchange => {
+                exchange.unwrap_or_else(|| text + &self.printed(operation).unwrap_or_default())
+            }
         };
         let time = if is_pending { operation.invoke } else { end(operation) };
         let event = Event::new(EventKind::Operations, time, text);

@@ -76,6 +76,12 @@ pub(super) fn of(cause: &Cause) -> &'static str {
             "add the `operations` or the `settle` time that the check lacks; if it reached a limit, use \
              fewer `clients` or more `keys`"
         }
+        FailedInvariant => {
+            "to report a violation, print it and exit with 0; otherwise fix that error"
+        }
+        UnansweredDequeues => {
+            "keep an item in the queue until its consumer acknowledges it, or check `at-most-once`"
+        }
         HiddenLoss => "use `type: set`, in which no write hides the loss of another",
         HiddenDivergence => "put `settle` directly after that fault, and use several `keys`",
         AllowedReordering => "remove `durable` from `check`, or check a stronger model",

@@ -86,6 +86,8 @@ pub(crate) enum Cause {
     /// The workload lacks the check with this name.
     MissingCheck(&'static str),
     UndecidedModel,
+    FailedInvariant,
+    UnansweredDequeues,
     HiddenLoss,
     HiddenDivergence,
     AllowedReordering,

@@ -71,7 +71,7 @@ impl FaultSpec {
         self.fault == LINK.name
     }
 
-    pub(super) fn spares_clients(&self) -> bool {
+    pub(crate) fn spares_clients(&self) -> bool {
         self.is_link() && self.options.value(SPARE_CLIENTS).is_some_and(|value| *value == true)
     }
 }

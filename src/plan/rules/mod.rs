@@ -337,7 +337,9 @@ fn restrictions(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Probl
     if cluster.types.is_keyless(data_type) && workload.script().is_none() {
         let name = data_type.name;
         let message = match workload.shell {
-            Some(_) => format!("the commands work on a single {name}: none mentions `$KEY`"),
+            Some(_) => format!(
+                "the commands work on a single {name}: none mentions `$KEY`, and `keys` is not set"
+            ),
             None => format!("{target} stores a single {name}: its requests have no `{{key}}`"),
         };
         if workload.keys > 1 {

@@ -87,9 +87,9 @@ fn a_workload_holds_its_command() {
     for (field, line) in [
         ("python3  test.py", "python3 test.py"),
         ("[echo, 'a b', '', 010]", "echo 'a b' '' 010"),
-        ("a | b $C", "sh -ec 'a | b $C'"),
-        ("A=1 b", "sh -ec 'A=1 b'"),
-        ("exit 1", "sh -ec 'exit 1'"),
+        ("a | b $C", "bash -ec 'a | b $C'"),
+        ("A=1 b", "bash -ec 'A=1 b'"),
+        ("exit 1", "bash -ec 'exit 1'"),
     ] {
         let command = own(field).unwrap().command.unwrap();
         assert_eq!(command.to_string(), line);
@@ -108,4 +108,18 @@ fn the_command_line_replaces_the_command_of_a_workload_and_says_so() {
     let plan = plan(&format!("{FAULTS_ONLY}command: a"), &["b"]).unwrap();
     assert!(plan.decisions.changes.iter().any(|it| it.message.contains("`command` is not")));
     assert_eq!(plan.command.map(|it| (it.program, it.directory)), Some(("b".into(), None)));
+}
+
+#[test]
+fn a_fault_between_nodes_is_said_to_miss_the_command() {
+    for (fault, is_missed) in [
+        ("partition: { isolate: n1 }", true),
+        ("link: { node: n1, delay: 9ms }", true),
+        ("partition: { between: [[clients], [n1]] }", false),
+        ("kill: n1", false),
+    ] {
+        let workload = format!("phases: [healthy: 1s, {{ {fault}, for: 1s }}, healthy: 1s]");
+        let warnings = limit_warnings(&plan(&workload, &["true"]).unwrap()).concat();
+        assert_eq!(warnings.contains("name `clients`"), is_missed, "{fault}: {warnings}");
+    }
 }

@@ -37,6 +37,7 @@ fn the_commands_decide_the_operations_and_the_keys() {
         ),
         ("type: set\nshell: { add: a $API_KEY, read: b }", "read add", 1),
         ("type: names\nshell: { claim: a $VALUE }", "claim", 3),
+        ("type: set\nkeys: 5\nshell: { add: ./add, read: ./read }", "read add", 5),
     ] {
         let workload = plan(fields).workload;
         let used = Vec::from_iter(workload.operations.keys().map(|it| it.as_str())).join(" ");
@@ -64,7 +65,7 @@ fn nothing_that_was_written_is_ignored() {
         ("type: set\nshell: { add: a, raed: b }", "unknown operation `raed`"),
         ("type: set\noperations: [add, read, remove]\nshell: { add: a, read: b }", "for `remove`"),
         ("type: set\noperations: [add, read]\nshell: { add: a, read: b, remove: c }", "never run"),
-        ("type: set\nkeys: 2\nshell: { add: a, read: b }", "none mentions `$KEY`"),
+        ("type: set\nwrites-per-key: 9\nshell: { add: a, read: b }", "none mentions `$KEY`"),
         ("type: ids\nshell: { generate: { run: a, weight: 2 } }", "just the command"),
         ("type: ids\nshell: { generate: a }\ninvariants: { x: y }", "not support `invariants`"),
         ("type: ids\nshell: { generate: a }\nworkdir: missing", "not a directory"),

@@ -99,6 +99,9 @@ impl ShellClient {
             text if text.is_empty() => status(&output),
             text => format!("{}: {text}", status(&output)),
         });
+        if let Some(latest) = &mut *self.commands.trial_output() {
+            *latest = self.describe(&output);
+        }
         Ok(output)
     }
 
@@ -131,6 +134,12 @@ impl ShellClient {
         let is_padded = self.commands.plan.workload.data.value_size.is_some();
         match f {
             TRANSACTION => Reply::Ok(printed(1, "")),
+            INVARIANT
+                if stdout.trim().is_empty()
+                    && output::has_error(&String::from_utf8_lossy(&output.stderr)) =>
+            {
+                Reply::Info(self.describe(output))
+            }
             INVARIANT => {
                 let start = String::from_iter(masked().chars().take(KEPT));
                 Reply::Ok(printed(stdout.trim().lines().count(), &start))

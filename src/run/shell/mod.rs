@@ -7,7 +7,7 @@ pub(super) mod trial;
 use std::ffi::OsString;
 use std::io;
 use std::path::{self, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name};
@@ -39,6 +39,8 @@ pub(super) struct Commands {
     cache: Mutex<Option<(u64, Environment)>>,
     /// Output is masked before it is shortened.
     secrets: Arc<Secrets>,
+    /// During the trial, the status and output of the latest command. A reply has them only for an error.
+    trial_output: Mutex<Option<String>>,
 }
 
 impl Commands {
@@ -74,7 +76,12 @@ impl Commands {
             constants,
             cache,
             secrets,
+            trial_output: Mutex::default(),
         })))
+    }
+
+    fn trial_output(&self) -> MutexGuard<'_, Option<String>> {
+        self.trial_output.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The variables that depend on neither the client nor the request.

@@ -1,7 +1,9 @@
 //! Runs the `setup`, and tries each command before the first fault.
 //!
 //! A follower may reject a command and a new cluster may have no leader yet, so one that fails is repeated at
-//! each node in turn.
+//! each node in turn. So is one that exits without an error, but is refused or has no visible effect.
+
+mod read_back;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -31,13 +33,26 @@ use crate::workload::shell::operations_of;
 
 /// How long failures are repeated if the cluster is known to be ready, and otherwise.
 const PATIENCE: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(30)];
+/// The bounds of that time for a command without an effect, which replication lag, a cache or a lease may explain.
+const LAG: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(60)];
 const PAUSE: Duration = Duration::from_millis(250);
 const SETUP_TIMEOUT: Duration = Duration::from_secs(600);
+
+const ALWAYS_REFUSED: &str = "it is always refused, although no other client is running";
+
+/// What the trial does if a command exits with `$REFUSED`.
+#[derive(Clone, Copy, PartialEq)]
+enum Refusal {
+    Accepted,
+    Repeated,
+}
 
 struct Failure<'a> {
     command: &'a Text,
     node: &'a NodeClients,
     error: String,
+    /// Whether it only had no effect.
+    may_lag: bool,
 }
 
 struct Trial<'a> {
@@ -46,8 +61,8 @@ struct Trial<'a> {
     progress: &'a Progress,
     /// The node at which the last command succeeded comes first.
     nodes: Vec<&'a NodeClients>,
-    /// Set by the first failure of a series.
-    deadline: Option<Instant>,
+    /// The first failure of a series.
+    failing_since: Option<Instant>,
     failures: Vec<Failure<'a>>,
 }
 
@@ -60,14 +75,16 @@ pub(in crate::run) async fn run(
     progress.show(&Update { phase: "trying the commands".into(), ..Update::default() });
     let nodes = group.serving().collect();
     let mut trial =
-        Trial { commands, group, progress, nodes, deadline: None, failures: Vec::new() };
+        Trial { commands, group, progress, nodes, failing_since: None, failures: Vec::new() };
+    *commands.trial_output() = Some(String::new());
     trial.set_up().await;
     if trial.failures.is_empty() {
         trial.try_commands().await;
     }
+    *commands.trial_output() = None;
     let count = text::count(trial.failures.len(), "command", "commands");
     let mut message = format!("{count} failed before any fault");
-    for Failure { command, node, error } in &trial.failures {
+    for Failure { command, node, error, .. } in &trial.failures {
         let name =
             commands.shell.all().find(|it| std::ptr::eq(it.1, *command)).map_or("", |it| it.0);
         let place =
@@ -86,7 +103,12 @@ impl<'a> Trial<'a> {
                 let (client, own) = (trial.client(node), command.clone());
                 let result =
                     execute(node, async move { within(SETUP_TIMEOUT, client.set_up(&own)).await });
-                result.await.map(drop).map_err(|error| Failure { command, node, error })
+                result.await.map(drop).map_err(|error| Failure {
+                    command,
+                    node,
+                    error,
+                    may_lag: false,
+                })
             };
             if self.failures.is_empty() {
                 self.repeat(attempt).await;
@@ -110,27 +132,51 @@ impl<'a> Trial<'a> {
         for read in &reads {
             self.repeat(async |trial, node| trial.read_initial_state(node, read).await).await;
         }
-        for command in
-            workload.script().iter().flat_map(|it| &it.transactions).filter(|it| it.weight > 0)
-        {
-            self.try_requests(|| objects.source()?.write_to(&command.name, random)).await;
+        if self.failures.is_empty() {
+            self.read_back(random).await;
+        }
+        let commands = workload.script().into_iter().flat_map(|it| &it.transactions);
+        let commands = Vec::from_iter(commands.filter(|it| it.weight > 0));
+        let mut has_succeeded = commands.is_empty();
+        for command in &commands {
+            let draw = || objects.source()?.write_to(&command.name, random);
+            has_succeeded |= self.try_requests(draw, Refusal::Accepted).await;
+        }
+        // One of them may have to wait for the effect of another, but not all.
+        if !has_succeeded && self.failures.is_empty() {
+            let mut turns = commands.iter().cycle();
+            let draw = || objects.source()?.write_to(&turns.next()?.name, random);
+            self.try_requests(draw, Refusal::Repeated).await;
         }
         for f in operations_of(workload.data_type).iter().map(|it| Function::from_name(it.name)) {
             if f != Function::Read && workload.operations.get(&f) > Some(&0) {
-                self.try_requests(|| Some(objects.request(&f, 0, random))).await;
+                // The expected value is a guess. `read_back` has tried the right one.
+                let refusal =
+                    if f == Function::Cas { Refusal::Accepted } else { Refusal::Repeated };
+                self.try_requests(|| Some(objects.request(&f, 0, random)), refusal).await;
             }
         }
         // Only a read with data shows whether its output has the right shape.
         for read in reads {
-            self.try_requests(|| Some(read.clone())).await;
+            self.try_requests(|| Some(read.clone()), Refusal::Accepted).await;
         }
     }
 
-    async fn try_requests(&mut self, mut draw: impl FnMut() -> Option<Request>) {
+    /// Returns whether a request succeeded without a refusal.
+    async fn try_requests(
+        &mut self,
+        mut draw: impl FnMut() -> Option<Request>,
+        refusal: Refusal,
+    ) -> bool {
+        let mut has_succeeded = false;
         self.repeat(async |trial, node| {
             let (client, mut next) = (ClientId::default(), draw());
             while let Some(request) = next {
                 let value = trial.send(node, client, &request).await?;
+                if value.is_none() && refusal == Refusal::Repeated {
+                    return Err(trial.without_effect(node, &request, ALWAYS_REFUSED));
+                }
+                has_succeeded |= value.is_some();
                 next = value
                     .and_then(|it| trial.objects().ended(&request, Kind::Ok, &it))
                     .map(|it| it.1);
@@ -138,6 +184,7 @@ impl<'a> Trial<'a> {
             Ok(())
         })
         .await;
+        has_succeeded
     }
 
     /// No node may return what the checks would report, such as a replica that has yet to apply the setup.
@@ -152,13 +199,11 @@ impl<'a> Trial<'a> {
                 Err(failure) if node.node == first.node => return Err(failure),
                 result => result.ok().flatten().unwrap_or_default(),
             };
-            let is_empty = [Value::Nil, Value::list([])].contains(&value)
-                || copies == Some(Counter) && value == Value::Int(0);
             let error = match value.as_pair() {
                 Some((Value::Int(1..), lines)) if read.f.as_str() == INVARIANT => {
                     format!("it is violated before any command has run:\n{lines}")
                 }
-                _ if copies.is_some() && !is_empty => format!(
+                _ if copies.is_some() && !self.is_empty(&value) => format!(
                     "it returned {value:#} before any write. Print nothing for a missing key, and \
                      use `$KEY` or clear the data in `setup`"
                 ),
@@ -167,6 +212,20 @@ impl<'a> Trial<'a> {
             return Err(self.failure(node, read, error));
         }
         Ok(())
+    }
+
+    fn is_empty(&self, value: &Value) -> bool {
+        [Value::Nil, Value::list([])].contains(value)
+            || self.commands.plan.workload.data_type.copies == Some(Counter)
+                && *value == Value::Int(0)
+    }
+
+    /// A run cannot pass if its writes take longer to appear than the whole run lasts.
+    fn longest_lag(&self) -> Duration {
+        let phases = &self.commands.plan.workload.phases;
+        let run: Duration = phases.iter().map(|it| it.length()).sum();
+        let settle = phases.iter().filter(|it| it.is_settle()).map(|it| it.length()).sum();
+        run.clamp(LAG[0], LAG[1]).max(settle)
     }
 
     /// Notes the failure if the attempt succeeds at no node.
@@ -182,7 +241,7 @@ impl<'a> Trial<'a> {
             let mut first = None;
             for _ in 0..self.nodes.len() {
                 let Err(failure) = attempt(self, self.nodes[0]).await else {
-                    self.deadline.take_if(|_| self.failures.is_empty());
+                    self.failing_since.take_if(|_| self.failures.is_empty());
                     return;
                 };
                 first.get_or_insert(failure);
@@ -190,12 +249,14 @@ impl<'a> Trial<'a> {
             }
             let Some(failure) = first else { return };
             let now = Instant::now();
-            if self.deadline.is_none() {
+            if self.failing_since.is_none() {
                 let phase =
                     format!("trying again after {}", text::plain(&text::excerpt(&failure.error)));
                 self.progress.show(&Update { phase, ..Update::default() });
             }
-            if now >= *self.deadline.get_or_insert(now + PATIENCE[usize::from(!is_ready)]) {
+            let lag = if failure.may_lag { self.longest_lag() } else { Duration::ZERO };
+            let patience = PATIENCE[usize::from(!is_ready)].max(lag);
+            if now >= *self.failing_since.get_or_insert(now) + patience {
                 if self.failures.iter().all(|it| !std::ptr::eq(it.command, failure.command)) {
                     self.failures.push(failure);
                 }
@@ -245,7 +306,13 @@ impl<'a> Trial<'a> {
 
     fn failure(&self, node: &'a NodeClients, request: &Request, error: String) -> Failure<'a> {
         let command = self.commands.shell.command_for(request).expect("the plan has every command");
-        Failure { command, node, error }
+        Failure { command, node, error, may_lag: false }
+    }
+
+    /// Quotes the latest command, which was that of `request`.
+    fn without_effect(&self, node: &'a NodeClients, request: &Request, why: &str) -> Failure<'a> {
+        let output = self.commands.trial_output().clone().unwrap_or_default();
+        Failure { may_lag: true, ..self.failure(node, request, format!("{why}\n{output}")) }
     }
 
     fn client(&self, at: &NodeClients) -> ShellClient {

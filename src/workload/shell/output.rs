@@ -66,6 +66,35 @@ pub fn parse(output: &str, answer: Answer, is_padded: bool) -> Result<Value, &'s
     }
 }
 
+/// Whether a client has printed an error, as opposed to a warning or its progress. Some exit with 0 after one, as
+/// psql does in a script.
+pub fn has_error(stderr: &str) -> bool {
+    const PHRASES: [&str; 7] = [
+        "command not found",
+        "No such file or directory",
+        "Permission denied",
+        "Could not connect",
+        "Connection refused",
+        "curl: (",
+        "Traceback (most",
+    ];
+    let is_warning = |word: &str| {
+        ["warn", "notice", "deprecat"].iter().any(|it| word.to_lowercase().contains(it))
+    };
+    let is_error = |word: &str| {
+        let labels = ["error:", "exception:", "fatal:", "panic:"];
+        ["ERR", "ERROR", "FATAL", "(error)"].contains(&word)
+            || labels.iter().any(|it| word.to_lowercase().ends_with(it))
+    };
+    // `set -x` starts its lines with a plus.
+    stderr.lines().filter(|line| !line.starts_with('+')).any(|line| {
+        match line.split_whitespace().find(|word| is_warning(word) || is_error(word)) {
+            Some(severity) => !is_warning(severity),
+            None => PHRASES.iter().any(|it| line.contains(it)),
+        }
+    })
+}
+
 fn scalar(text: &str) -> Value {
     if text.is_empty() { Value::Nil } else { text_value(text) }
 }
@@ -73,6 +102,31 @@ fn scalar(text: &str) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn errors_are_told_from_warnings() {
+        for error in [
+            "ERROR:  relation \"warnings\" does not exist",
+            "NOTICE:  skipping\npsql:<stdin>:1: ERROR:  syntax error",
+            "ERROR 1146 (42S02) at line 1: Table 'a' doesn't exist",
+            "MongoServerError: not primary",
+            "Error: etcdserver: permission denied",
+            "curl: (22) The requested URL returned 404",
+            "bash: line 1: jqq: command not found",
+        ] {
+            assert!(has_error(error), "{error}");
+        }
+        for other in [
+            "",
+            "mysql: [Warning] Using a password on the command line interface can be insecure.",
+            "WARNING: could not open the history: No such file or directory",
+            "{\"level\":\"warn\",\"error\":\"rpc error: code = Unavailable\"}",
+            "+ grep ERROR log",
+            "checked 9 rows, 0 errors",
+        ] {
+            assert!(!has_error(other), "{other}");
+        }
+    }
 
     #[test]
     fn only_output_of_the_right_shape_is_a_result() {

@@ -1,21 +1,10 @@
 //! Warnings of the limits and checks on lost writes and stale reads.
 
 use super::Case;
-use crate::spec::expect::{self, Amount, Quantity};
+use crate::spec::expect::{Amount, Quantity};
 use crate::spec::{Check, Note, RunSpec};
 use crate::support::text;
 
-/// The models that a lagging replica violates, although they do not require one copy.
-const OF_SESSIONS: [&str; 8] = [
-    "sequential",
-    "causal",
-    "causal-memory",
-    "pram",
-    "writes-follow-reads",
-    "monotonic-writes",
-    "monotonic-reads",
-    "read-your-writes",
-];
 /// The models that a lost write violates, and no verdict excuses.
 const OF_LOSS: [&str; 6] =
     ["set-full", "eventual-counter", "total-queue", "at-least-once", "log", "text"];
@@ -92,16 +81,7 @@ impl Case<'_> {
 
 /// For a workload that asks how far replicas lag.
 pub(super) fn reads_no_replica(plan: &RunSpec) -> Option<Note> {
-    let (workload, setting) = (&plan.workload, plan.target.leader_reads()?);
-    let mut checks = workload.checks.iter().map(|check| check.as_str());
-    let limits = expect::limits(&workload.expect).find(|limit| {
-        matches!(
-            limit.figure.quantity,
-            Quantity::Stale | Quantity::StaleBy | Quantity::VersionsBehind
-        )
-    });
-    let subject =
-        limits.map(|it| it.text.as_str()).or(checks.find(|it| OF_SESSIONS.contains(it)))?;
+    let (setting, subject) = (plan.target.leader_reads()?, plan.asks_about_lag()?);
     Some(Note::warning(format!(
         "`{subject}` tests no replica: with `{setting}`, every read goes to the leader. Use \
          `--set read=replica`"

@@ -27,7 +27,9 @@ pub fn warnings(plan: &RunSpec) -> Vec<Note> {
     }
     lines.extend(leader::counts_from_the_heal(&plan.workload, &hits));
     lines.extend(consistency::reads_no_replica(plan).filter(|_| plan.workload.shell.is_none()));
+    lines.extend(plan.blind_spots());
     lines.extend(requests::warnings(plan).map(Note::warning));
+    lines.extend(requests::unretried_conflicts(plan).map(Note::info));
     lines.extend(plan.isolation_warning().map(Note::warning));
     lines.extend(stretched_faults(plan));
     lines.extend(growing_objects(plan));

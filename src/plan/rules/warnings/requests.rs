@@ -24,6 +24,12 @@ pub(super) fn warnings(plan: &RunSpec) -> impl Iterator<Item = String> {
     retries(plan).into_iter().chain(stays).chain(lenient).chain(unused_variables(plan))
 }
 
+pub(super) fn unretried_conflicts(RunSpec { workload, .. }: &RunSpec) -> Option<&'static str> {
+    (workload.sql.is_some() && workload.load.retries > 0).then_some(
+        "`retries` repeats a transaction that got no definite response, but not one that a conflict aborted",
+    )
+}
+
 /// A script may read them from its environment, so this is no error.
 fn unused_variables(RunSpec { workload, .. }: &RunSpec) -> Vec<String> {
     let Some(shell) = &workload.shell else { return Vec::new() };
@@ -41,6 +47,10 @@ fn unused_variables(RunSpec { workload, .. }: &RunSpec) -> Vec<String> {
         unused.extend(
             written.parameters.iter().map(|it| &*it.name).filter(|it| !mentions(command, it)),
         );
+        let is_script = |word: &str| !word.starts_with('/') && shell.directory.join(word).is_file();
+        if !command.text.contains(['$', '{']) && command.text.split_whitespace().any(is_script) {
+            return None;
+        }
         let unused = Vec::from_iter(unused.iter().map(|it| format!("`${it}`")));
         (!unused.is_empty()).then(|| {
             format!(

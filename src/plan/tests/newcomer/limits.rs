@@ -117,9 +117,19 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
         (majority, "expect: uptime>99%", "needs a quorum", "expect: uptime>9%"),
         (KILL, "expect: uptime>99%", "`uptime(untouched)>99%`", "expect: uptime(untouched)>99%"),
         (KILL, "expect: errors<1%", "`errors(untouched)<1%`", "expect: errors<20%"),
-        ("{ kill: all, for: 8s }", "expect: uptime>60%", "stops every node for 8s", "expect: uptime(without-stopped)>60%"),
+        (
+            "{ kill: all, for: 8s }",
+            "expect: uptime>60%",
+            "stops every node for 8s",
+            "expect: uptime(without-stopped)>60%",
+        ),
         ("{ kill: all, for: 8s }", "expect: errors<40%", "stops every node", "expect: errors<60%"),
-        ("{ kill: all, for: 8s }", "expect: uptime(without-stopped)>99%", "`recovery`", "expect: uptime>40%"),
+        (
+            "{ kill: all, for: 8s }",
+            "expect: uptime(without-stopped)>99%",
+            "`recovery`",
+            "expect: uptime>40%",
+        ),
         (majority, "expect: errors<1%", "needs a quorum", "expect: errors<90%"),
         (
             "{ faults: [{ kill: n1 }, { pause: n2 }], for: 8s }",
@@ -229,7 +239,7 @@ fn failover_cannot_hold_on_a_target_without_one() {
 #[test]
 fn a_session_guarantee_needs_reads_at_a_replica() {
     let text = file(
-        "{ link: { from: leader, to: followers, delay: 500ms }, for: 9s }",
+        "{ link: { from: leader, to: followers, delay: 500ms, spare-clients: true }, for: 9s }",
         "check: read-your-writes",
     );
     let targets = [
@@ -451,5 +461,17 @@ fn plan_warns_of_objects_that_grow_without_a_size_limit() {
         let workload = format!("type: {name}\nrate: 20/s\nphases: [healthy: 3s, {phases}]");
         let found = limit_warnings(&plan(&workload, "redis", &[]).unwrap()).concat();
         assert_eq!(found.contains("`settle: 10s`"), warns, "{workload}: {found}");
+    }
+}
+
+#[test]
+fn a_link_fault_that_hides_replica_lag_is_told_to_spare_the_clients() {
+    for (option, is_hidden) in [("", true), (", spare-clients: true", false)] {
+        let link =
+            format!("{{ link: {{ from: leader, to: followers, delay: 1s{option} }}, for: 9s }}");
+        let plan =
+            planned(&link, "set: { read: replica }\ncheck: [read-your-writes]", "redis-sentinel");
+        let warnings = limit_warnings(&plan).concat();
+        assert_eq!(warnings.contains("`spare-clients: true`"), is_hidden, "{warnings}");
     }
 }

@@ -162,7 +162,9 @@ fn set_defaults(fields: &Fields, workload: &mut WorkloadSpec) {
         workload.rate = Some(RATE);
     }
     if lacks("keys") {
-        workload.keys = workload.keys.min(KEYS);
+        let is_single = workload.shell.as_ref().is_some_and(|it| !it.has_keys(workload.data_type));
+        let is_typed = !operations_of(workload.data_type).is_empty();
+        workload.keys = if is_typed && is_single { 1 } else { workload.keys.min(KEYS) };
     }
     if lacks("timeout") {
         workload.timeout = TIMEOUT;
@@ -172,7 +174,9 @@ fn set_defaults(fields: &Fields, workload: &mut WorkloadSpec) {
 /// The commands implement the data type and decide what a read sees, whatever the driver does.
 pub fn apply(workload: &WorkloadSpec, cluster: &mut Cluster, target: Option<&mut TargetSpec>) {
     let (Some(shell), data_type) = (&workload.shell, workload.data_type) else { return };
-    let is_keyless = !shell.has_keys(data_type);
+    // A script may read `$KEY` itself, which the user states with `keys`. The trial verifies that.
+    let has_stated_keys = workload.keys > 1 && !operations_of(data_type).is_empty();
+    let is_keyless = !shell.has_keys(data_type) && !has_stated_keys;
     cluster.types.0.retain(|it| it.name != data_type.name);
     cluster.types.0.push(NativeType {
         name: data_type.name.into(),
