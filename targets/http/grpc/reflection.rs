@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use hyper::header::HeaderMap;
 use prost::Message;
 use prost_reflect::DescriptorPool;
-use prost_reflect::prost_types::FileDescriptorProto;
+use prost_reflect::prost_types::{DescriptorProto, FileDescriptorProto};
 
 use super::channel::{Channel, Failure};
 use super::descriptors::{Files, link, missing_imports};
@@ -62,6 +62,7 @@ impl Server<'_> {
         loop {
             let next = missing_imports(&files).find(|name| asked.insert(name.to_string())).cloned();
             if next.is_none() {
+                restore_imports(&mut files);
                 return link(files).map_err(unusable);
             }
             let request = Request { file_by_filename: next, file_containing_symbol: None };
@@ -93,6 +94,55 @@ impl Server<'_> {
     }
 }
 
+/// grpc-js sends one file for each package, and none of them has imports.
+fn restore_imports(files: &mut Files) {
+    if files.values().any(|file| !file.dependency.is_empty()) {
+        return;
+    }
+    let packages =
+        Vec::from_iter(files.iter().map(|(name, it)| (name.clone(), it.package().to_string())));
+    for file in files.values_mut() {
+        let methods = file.service.iter().flat_map(|service| &service.method);
+        let mut types = Vec::from_iter(methods.flat_map(|it| [it.input_type(), it.output_type()]));
+        add_field_types(&file.message_type, &mut types);
+        // The longest match, since `a.b.C` is not in the package `a` if there is a package `a.b`.
+        let owner = |name: &str| {
+            let name = name.trim_start_matches('.');
+            let candidates = packages.iter().filter(|(_, it)| name.starts_with(&format!("{it}.")));
+            candidates.max_by_key(|(_, package)| package.len())
+        };
+        let others = types.into_iter().filter_map(owner).filter(|it| it.1 != file.package());
+        let imports = BTreeSet::from_iter(others.map(|it| it.0.clone()));
+        file.dependency.extend(imports);
+    }
+}
+
+fn add_field_types<'a>(messages: &'a [DescriptorProto], types: &mut Vec<&'a str>) {
+    for message in messages {
+        types.extend(message.field.iter().map(|field| field.type_name()));
+        add_field_types(&message.nested_type, types);
+    }
+}
+
 fn unusable(reason: impl std::fmt::Display) -> String {
     format!("{INVALID_TARGET}{FAILED}: {reason}")
+}
+
+#[cfg(test)]
+mod tests {
+    use protox::file::File;
+
+    use super::*;
+
+    #[test]
+    fn files_without_imports_are_linked() {
+        let sources = [("a", "message A { b.B field = 1; }"), ("b", "message B {}")];
+        let mut files = Files::from(sources.map(|(package, messages)| {
+            let text = format!("syntax = 'proto3'; package {package}; {messages}");
+            (package.to_string(), File::from_source(package, &text).unwrap().into())
+        }));
+        assert!(link(files.clone()).is_err());
+        restore_imports(&mut files);
+        assert!(link(files).is_ok());
+    }
 }
