@@ -248,6 +248,9 @@ impl Explorer<'_> {
             self.servers.iter().any(|server| server.identity.processes.contains(&it.process))
         });
         let peers = BTreeSet::from_iter(links.iter().filter_map(|it| it.peer));
+        if let Some(address) = self.new_arbitrator(&peers).filter(|_| member.is_supporting) {
+            return self.add(&self.node_at(address), Place::At(address), member, Vec::new()).await;
+        }
         let peers = peers.into_iter().filter(|it| self.is_new_server(*it));
         let is_for_clients = |address: &SocketAddrV4| {
             links.iter().all(|it| it.socket.peer.port != Some(address.port()))
@@ -258,6 +261,14 @@ impl Explorer<'_> {
         if let Some((address, members)) = self.first_response(&candidates, is_meant).await {
             self.add(&self.node_at(address), Place::At(address), member, members).await;
         }
+    }
+
+    /// The address of a Galera arbitrator among these processes that is no node yet. It cannot be asked, but it
+    /// belongs to the one cluster that it is connected to.
+    fn new_arbitrator(&self, peers: &BTreeSet<u32>) -> Option<SocketAddrV4> {
+        let (host, known) = (self.inquiry.host(), self.known_processes());
+        let is_new = |it: &u32| host.program(*it) == "garbd" && !known.contains(it);
+        peers.iter().copied().filter(is_new).find_map(|it| host.listening(it).first().copied())
     }
 
     /// The first of the addresses at which the wanted server itself responds, and its members.

@@ -76,7 +76,7 @@ impl Explorer<'_> {
         is_primary(&*driver, &drivers::cluster(self.inquiry.target), node).await
     }
 
-    fn known_processes(&self) -> BTreeSet<u32> {
+    pub(super) fn known_processes(&self) -> BTreeSet<u32> {
         self.servers.iter().flat_map(|it| &it.identity.processes).copied().collect()
     }
 
