@@ -40,6 +40,13 @@ impl Sshd {
             crate::tier::skip("this user has no login shell");
             return None;
         }
+        // As root, sshd separates privileges in this way.
+        let mut separate = Command::new("/usr/sbin/chroot");
+        separate.args(["--userspec=65534:65534", "/", "true"]);
+        if geteuid().is_root() && !separate.output().is_ok_and(|output| output.status.success()) {
+            crate::tier::skip("root cannot change its user, which sshd requires");
+            return None;
+        }
         let turn = fs::File::open(PROGRAM).unwrap();
         turn.lock().unwrap();
         let made_roots_folder = geteuid().is_root() && fs::create_dir(ROOTS_FOLDER).is_ok();
