@@ -78,14 +78,14 @@ def listed(command: list[str]) -> set[str]:
     return names() - names("--ignored")
 
 
-def select(file: Path, known: set[str]) -> dict[str, list[str]]:
+def select(file: Path, known: set[str], must_match: bool = True) -> dict[str, list[str]]:
     """The tests whose names contain the last word of a line, each with the words before it."""
     selected: dict[str, list[str]] = {}
     for number, line in enumerate(file.read_text().splitlines(), 1):
         if line and not line.startswith("#"):
             *words, part = line.split()
             names = [name for name in known if part in name]
-            if not names:
+            if must_match and not names:
                 sys.exit(f"{file}:{number}: no test matches `{part}`. Update the line.")
             selected.update(dict.fromkeys(names, words))
     return selected
@@ -129,7 +129,8 @@ def run_units(cargo: list[str], scope: str, parts: list[str], summary: Summary) 
         run([*units, *parts], summary)
         return
     known = listed(units)
-    slow = select(SLOW, known)
+    # Some of them need an optional driver.
+    slow = select(SLOW, known, must_match="--all-features" in cargo)
     omitted = set() if IS_FULL else set(slow)
     if scope == "host":
         omitted.update(name for name in known if name.startswith(PURE_MODULES))
