@@ -79,7 +79,10 @@ def listed(command: list[str]) -> set[str]:
 
 
 def select(file: Path, known: set[str], must_match: bool = True) -> dict[str, list[str]]:
-    """The tests whose names contain the last word of a line, each with the words before it."""
+    """The tests whose names contain the last word of a line, each with the words before it.
+
+    With `must_match`, a line that selects nothing is an error.
+    """
     selected: dict[str, list[str]] = {}
     for number, line in enumerate(file.read_text().splitlines(), 1):
         if line and not line.startswith("#"):

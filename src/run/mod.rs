@@ -40,7 +40,7 @@ mod tests;
 mod timeline;
 mod triggers;
 mod usage;
-mod versions;
+pub(crate) mod versions;
 
 use std::fs::File;
 use std::sync::{Arc, OnceLock};

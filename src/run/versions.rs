@@ -50,7 +50,8 @@ pub(super) async fn record_reported(run: &Run<'_>, session: &Session) -> io::Res
     Ok(())
 }
 
-fn printed(command: &str) -> Option<String> {
+/// What the recipe's `version` command prints on this host.
+pub(crate) fn printed(command: &str) -> Option<String> {
     install::first_line(&HostPath::fill_in(command).ok()?)
 }
 

@@ -36,6 +36,12 @@ struct Mode {
     explanation: &'static str,
 }
 
+impl Mode {
+    fn has_partitions(&self) -> bool {
+        self.workload != "single"
+    }
+}
+
 /// The modes in the order of the table. Without `--all` there are so many.
 const FIRST: usize = 8;
 const MODES: &[Mode] = &[
@@ -141,7 +147,7 @@ pub fn demo(arguments: &DemoArguments) -> Exit {
         Ok(modes) => modes,
         Err(what) => return refuse(what),
     };
-    if let Some(obstacle) = sandbox_obstacle(modes.iter().any(|mode| mode.workload != "single")) {
+    if let Some(obstacle) = sandbox_obstacle(modes.iter().any(|mode| mode.has_partitions())) {
         return harness_error(obstacle);
     }
     let seed = arguments.seed.unwrap_or_else(|| rand::random::<u32>().into());

@@ -5,9 +5,8 @@ use std::path::Path;
 use splitbrain_targets::tools;
 
 use super::loading::registry;
-use crate::install::first_line;
 use crate::plan::load_minimum_version;
-use crate::sandbox::HostPath;
+use crate::run::versions::printed;
 use crate::spec::versions::{MinimumVersion, Version};
 use crate::spec::{TargetRef, TargetSpec, quoted};
 use crate::support::screen;
@@ -27,8 +26,7 @@ fn examine(target: &TargetSpec, written: &TargetRef) -> Option<String> {
     }
     let minimum = load_minimum_version(written, &registry())?;
     let server = tools::find(&minimum.program)?;
-    let printed = first_line(&HostPath::fill_in(command).ok()?)?;
-    advice(&server, &printed, &minimum, &written.named())
+    advice(&server, &printed(command)?, &minimum, &written.named())
 }
 
 fn advice(server: &Path, printed: &str, minimum: &MinimumVersion, target: &str) -> Option<String> {
@@ -64,7 +62,7 @@ mod tests {
         for printed in ["7.0.0", "7.0.15", "10.0.0", "unknown"] {
             assert_eq!(advice_for("redis-sentinel", printed), None, "{printed}");
         }
-        // The package of Debian 12.
+        // Debian 12's package.
         assert_eq!(advice_for("etcd", "3.4.23"), None);
     }
 }
