@@ -81,6 +81,8 @@ pub struct RunData {
     pub(crate) unconfirmed_options: Vec<String>,
     /// The lines of configuration files for which the servers report other values.
     pub(crate) adjusted_options: Vec<crate::config::Adjusted>,
+    /// The settings of the servers and the clients that decide the verdict.
+    pub(crate) recorded_settings: crate::config::recorded::RecordedSettings,
     /// `283 of 711 acknowledged writes lost`, if the final reads show that and no check counts it.
     pub unchecked_loss: Option<String>,
     pub purpose: Purpose,

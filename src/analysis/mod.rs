@@ -80,7 +80,9 @@ use crate::faults::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
 use crate::sandbox::LinkEvent;
 use crate::spec::RunSpec;
-use crate::store::{ADJUSTED_OPTIONS, Ending, PURPOSE, RunFolder, RunRecord, UNCONFIRMED_OPTIONS};
+use crate::store::{
+    ADJUSTED_OPTIONS, Ending, PURPOSE, RunFolder, RunRecord, SETTINGS, UNCONFIRMED_OPTIONS,
+};
 use crate::support::memory::{Headroom, headroom};
 use crate::support::screen::say;
 use crate::workload::final_reads::settle_start;
@@ -142,6 +144,7 @@ pub(crate) struct Recorded {
     pub outside_files: crate::sandbox::outside::OutsideRecord,
     pub unconfirmed_options: Vec<String>,
     pub adjusted_options: Vec<crate::config::Adjusted>,
+    pub settings: crate::config::recorded::RecordedSettings,
     pub purpose: Purpose,
 }
 
@@ -263,6 +266,7 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         unconfirmed_options: folder
             .read_json_or_default(UNCONFIRMED_OPTIONS)
             .context(UNCONFIRMED_OPTIONS)?,
+        settings: folder.read_json_or_default(SETTINGS).context(SETTINGS)?,
         purpose: match folder.path().join(PURPOSE).exists() {
             true => folder.read_json(PURPOSE).context(PURPOSE)?,
             false => Purpose::Test,

@@ -56,6 +56,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         outside_files: recorded.outside_files,
         unconfirmed_options: recorded.unconfirmed_options,
         adjusted_options: recorded.adjusted_options,
+        recorded_settings: recorded.settings,
         unchecked_loss: judged.unchecked_loss,
         purpose: recorded.purpose,
         outcome: Outcome::default(),

@@ -68,6 +68,8 @@ run_files! {
     pub(crate) const UNCONFIRMED_OPTIONS = "unconfirmed-options.json";
     /// The lines of configuration files for which the servers report other values.
     pub(crate) const ADJUSTED_OPTIONS = "adjusted-options.json";
+    /// The settings of the servers and the clients that decide the verdict.
+    pub(crate) const SETTINGS = "settings.json";
     /// The errors that the server found in a workload's SQL.
     pub(crate) const SQL_ERRORS = "sql-errors.json";
     /// Describes the kept data directories.

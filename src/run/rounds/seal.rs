@@ -14,7 +14,7 @@ use crate::sandbox::LinkEvent;
 use crate::spec::TargetSpec;
 use crate::store::node_logs::{LogFile, LogSize};
 use crate::store::{
-    ADJUSTED_OPTIONS, BYPASSES, CLUSTER, LINKS, LOG, LOG_TIMES, OUTSIDE_FILES, RunFolder,
+    ADJUSTED_OPTIONS, BYPASSES, CLUSTER, LINKS, LOG, LOG_TIMES, OUTSIDE_FILES, RunFolder, SETTINGS,
     UNCONFIRMED_OPTIONS,
 };
 
@@ -58,7 +58,7 @@ impl Sealer {
             bypass.time = bypass.time - start;
             round.append_bypass(&bypass)?;
         }
-        for name in [ADJUSTED_OPTIONS, UNCONFIRMED_OPTIONS, OUTSIDE_FILES, CLUSTER] {
+        for name in [ADJUSTED_OPTIONS, UNCONFIRMED_OPTIONS, SETTINGS, OUTSIDE_FILES, CLUSTER] {
             if self.run.file(name).exists() {
                 fs::copy(self.run.file(name), round.file(name))?;
             }
