@@ -9,7 +9,7 @@ use super::result::TestResult;
 use super::terminal::{LINES, SENTENCE, STEP, checks, joined, paragraph, status_lines};
 use crate::analysis::{Outcome, Status};
 use crate::spec::{Note, PartKind, Severity};
-use crate::support::screen::{Detail, Screen, wrap_beside};
+use crate::support::screen::{Detail, Screen, wrap_command, wrap_with_command};
 use crate::support::text;
 
 /// The height of a pass.
@@ -237,20 +237,10 @@ pub(crate) fn verbatim(label: &str, value: &str) -> String {
 /// The next step for an unknown outcome, or all of them with `-v`.
 pub(crate) fn fixes(outcome: &Outcome, detail: Detail, screen: Screen) -> Vec<String> {
     let shown = if detail == Detail::Full { usize::MAX } else { 1 };
-    let lines =
-        |it| wrap_beside(&text::left("fix", LABEL), LABEL, &text::plain(it), screen.columns);
+    let lines = |it| wrap_with_command(&text::left("fix", LABEL), &text::plain(it), screen.columns);
     outcome.next_steps().into_iter().take(shown).flat_map(lines).collect()
 }
 
-/// A long command continues over several lines as in a shell.
 pub(crate) fn reproduce(command: &str, screen: Screen) -> Vec<String> {
-    let command = text::plain(command);
-    let mut lines =
-        wrap_beside(&text::left("reproduce", LABEL), LABEL, &command, screen.columns - 2);
-    // A line break inside quotes would change the command.
-    if lines.iter().any(|line| line.matches('\'').count() % 2 == 1) {
-        lines = vec![verbatim("reproduce", &command)];
-    }
-    let last = lines.pop();
-    lines.into_iter().map(|line| line + " \\").chain(last).collect()
+    wrap_command(&text::left("reproduce", LABEL), &text::plain(command), screen.columns)
 }

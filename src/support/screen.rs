@@ -123,6 +123,9 @@ pub fn shows_progress() -> bool {
     io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
 }
 
+/// The subcommands with which a message may end.
+const ADVISED_COMMANDS: [&str; 3] = ["doctor", "heal", "run"];
+
 static PROGRESS: OnceLock<WeakProgressBar> = OnceLock::new();
 
 /// Makes [`say`] print above this bar, which would otherwise draw over the message.
@@ -186,7 +189,29 @@ fn fold(line: &str, columns: usize) -> Vec<String> {
     let name = words.find("  ").filter(|_| indent > 0).map_or("", |end| &words[..end]);
     let text = words[name.len()..].trim_start();
     let head = &line[..line.len() - text.len()];
-    wrap_beside(head, display_width(head), text, columns)
+    wrap_with_command(head, text, columns)
+}
+
+/// As [`wrap_beside`]. A command at the end, as in `To include them: splitbrain run ...`, can still be pasted.
+pub(crate) fn wrap_with_command(head: &str, text: &str, columns: usize) -> Vec<String> {
+    let indent = display_width(head);
+    let lines = wrap_beside(head, indent, text, columns);
+    let starts = ADVISED_COMMANDS.iter().filter_map(|it| text.find(&format!(": splitbrain {it} ")));
+    let Some(colon) = starts.min().filter(|_| lines.len() > 1) else { return lines };
+    let (sentence, command) = text.split_at(colon + ": ".len());
+    let command = wrap_command(&" ".repeat(indent), command, columns);
+    [wrap_beside(head, indent, sentence, columns), command].concat()
+}
+
+/// A long command continues over several lines as in a shell.
+pub(crate) fn wrap_command(head: &str, command: &str, columns: usize) -> Vec<String> {
+    let mut lines = wrap_beside(head, display_width(head), command, columns - " \\".len());
+    // A line break inside quotes would change the command.
+    if lines.iter().any(|line| line.matches('\'').count() % 2 == 1) {
+        return vec![format!("{head}{command}")];
+    }
+    let last = lines.pop();
+    lines.into_iter().map(|line| line + " \\").chain(last).collect()
 }
 
 /// Lines of at most that many columns, broken at spaces. A longer word stays whole, since it may be a path
@@ -231,6 +256,17 @@ mod tests {
         assert_eq!(wrap("a bbbbbb c", 4), ["a", "bbbbbb", "c"]);
         assert_eq!(wrap_beside("head  ", 6, "aa bb", 9), ["head  aa", "      bb"]);
         assert_eq!(wrap_beside("head  ", 6, "", 9), ["head"]);
+    }
+
+    #[test]
+    fn a_wrapped_command_can_be_pasted() {
+        let text = "to repeat: splitbrain run w.yaml --rate 5";
+        assert_eq!(
+            wrap_with_command("fix ", text, 28),
+            ["fix to repeat:", "    splitbrain run w.yaml \\", "    --rate 5"]
+        );
+        assert_eq!(fold(text, 80), [text]);
+        assert_eq!(wrap_command("", "sh -c 'a b c d'", 12), ["sh -c 'a b c d'"]);
     }
 
     #[test]
