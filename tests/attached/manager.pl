@@ -35,6 +35,7 @@ while (time < $end) {
         $renewed = time;
         ask($own, 'REPLICAOF NO ONE');
     }
-    print "tick\n";
+    open(my $cgroups, '<', '/proc/self/cgroup') or die "cannot read the cgroup: $!";
+    print 'tick ', grep { /^0::/ } <$cgroups>;
     sleep 0.2;
 }

@@ -1,9 +1,10 @@
 //! Failover managers and their coordinators, runs that end before their first fault, and shards without replicas.
 
 use std::fs;
+use std::path::PathBuf;
 
 use crate::flags::Shell;
-use crate::groups::Groups;
+use crate::groups::{self, Groups};
 use crate::members::{local_replication, reasons};
 use crate::namespace::Namespace;
 use crate::scene::{Footprint, Run, light};
@@ -25,9 +26,19 @@ fn redis(namespace: &Namespace, port: &str, options: &[&str]) -> Server {
     server
 }
 
-/// A Redis primary and its replica, each with a `manager.pl`, and their coordinator.
+/// A cgroup such as systemd creates for a service.
+struct Unit(PathBuf);
+
+impl Drop for Unit {
+    fn drop(&mut self) {
+        _ = fs::remove_dir(&self.0);
+    }
+}
+
+/// A Redis primary and its replica, each with a `manager.pl` in another cgroup, and their coordinator.
 struct Managed {
     managers: [Server; 2],
+    unit: Unit,
     _servers: ([Server; 2], Server),
     shell: Shell,
     namespace: Namespace,
@@ -48,7 +59,12 @@ impl Managed {
                 .wait_until(|| fs::read(home.join("log")).is_ok_and(|it| it.starts_with(b"tick")));
             manager
         });
-        Managed { managers, _servers, shell: Shell::of(&namespace), namespace, _groups }
+        let unit = Unit(groups::mount().unwrap().join(format!("ha-{}", namespace.identity())));
+        fs::create_dir(&unit.0).unwrap();
+        for manager in &managers {
+            fs::write(unit.0.join("cgroup.procs"), manager.process().to_string()).unwrap();
+        }
+        Managed { managers, unit, _servers, shell: Shell::of(&namespace), namespace, _groups }
     }
 
     fn footprint(&self) -> Footprint {
@@ -80,6 +96,12 @@ fn a_manager_fails_over_once_its_coordinator_is_included() {
     let role = cluster.shell.succeed("redis-cli -p 6380 role");
     assert!(role.starts_with("master"), "{role}\n{}", run.story());
     assert_eq!(cluster.footprint(), before);
+    let ticks = cluster.managers[0].log();
+    assert!(
+        ticks.contains(&format!("/ha-{}/splitbrain-", cluster.namespace.identity())),
+        "{ticks}"
+    );
+    assert!(!fs::read_dir(&cluster.unit.0).unwrap().flatten().any(|it| it.path().is_dir()));
 }
 
 #[test]

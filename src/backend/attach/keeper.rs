@@ -145,27 +145,46 @@ impl Keeper {
         self.call(Verb::Beat, &[], b"").await.map(drop)
     }
 
-    /// Puts processes into a control group of their own, from which they are given back later.
-    /// Returns also which of them were not in it.
+    /// Moves each process into a cgroup of the node below its own, until the cleanup. Returns the cgroup of the
+    /// first process, and the processes that were not yet in one.
     ///
     /// # Errors
-    /// If the group cannot be made.
+    /// If a cgroup cannot be created.
     pub async fn group(
         &self,
         node: &Name,
         processes: &[u32],
     ) -> Result<(Group, Vec<u32>), KeeperError> {
+        let (mut groups, moved) = self.groups(node, processes).await?;
+        Ok((groups.swap_remove(0), moved))
+    }
+
+    /// As [`group`](Self::group), with the cgroups of all the processes.
+    pub(crate) async fn groups(
+        &self,
+        node: &Name,
+        processes: &[u32],
+    ) -> Result<(Vec<Group>, Vec<u32>), KeeperError> {
         let processes: Vec<String> = processes.iter().map(u32::to_string).collect();
         let mut arguments = vec![&**node];
         arguments.extend(processes.iter().map(String::as_str));
         let said = self.call(Verb::Group, &arguments, b"").await?;
         let mut lines = said.lines();
-        match (lines.next(), lines.next()) {
-            (Some(folder), Some(path)) => {
-                let group = Group { folder: folder.to_string(), path: path.to_string() };
-                Ok((group, lines.filter_map(|line| line.parse().ok()).collect()))
+        let mount = lines.next().unwrap_or_default();
+        let (mut groups, mut moved) = (Vec::new(), Vec::new());
+        for line in lines {
+            match line.strip_prefix('/') {
+                Some(path) => {
+                    let group = Group { folder: format!("{mount}/{path}"), path: path.into() };
+                    groups.extend((!groups.contains(&group)).then_some(group));
+                }
+                None => moved.extend(line.parse::<u32>().ok()),
             }
-            _ => Err(self.unreadable(Verb::Group, &said)),
+        }
+        if groups.is_empty() {
+            Err(self.unreadable(Verb::Group, &said))
+        } else {
+            Ok((groups, moved))
         }
     }
 

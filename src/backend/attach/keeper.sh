@@ -136,13 +136,12 @@ without_table() {
     "$1-save" -t "$2" 2>&1 | grep -v '^#' | grep -qv "^\\*$2\$\\|^:[A-Z]* ACCEPT \\|^COMMIT\$" ||
         printf '*%s\nCOMMIT\n' "$2" | "$1-restore" -w
 }
-# Moves the processes of a cgroup back to their original cgroups and removes it.
+# Moves the processes of a cgroup back to its parent and removes it.
 give_back() {
     for attempt in 1 2 3 4 5 6 7 8 9 10; do
         for process in $(cat "$1/cgroup.procs" 2>/dev/null); do
-            origin=$(sed -n "s/^$process //p" "$3" | head -n 1)
-            echo "$process" >"${origin:-$2}/cgroup.procs" 2>/dev/null &&
-                echo "moved process $process back to ${origin:-$2}"
+            echo "$process" >"${1%/*}/cgroup.procs" 2>/dev/null &&
+                echo "moved process $process back to ${1%/*}"
         done
         rmdir "$1" 2>/dev/null
         [ -d "$1" ] || return 0
@@ -219,39 +218,40 @@ guarded)
     as_owner
     first_line "$here/guard" || fail 5 "the watchdog is gone"
     ;;
-# NODE PROCESS...: moves the processes into a new cgroup below that of the first one. Prints the
-# cgroup's directory, its path for the firewall, and each process that was moved.
+# NODE PROCESS...: moves each process into a new cgroup below its own, so that it stays in its systemd
+# unit. Prints the mount point, and then the path of each cgroup and the ID of each moved process.
 group)
     as_owner
+    ours=splitbrain-${here##*/}
     node=$1
     shift
     mount=$(sed -n 's/^[^ ]* \([^ ]*\) cgroup2 .*/\1/p' /proc/mounts | head -n 1)
     [ -n "$mount" ] || fail 5 "cgroup2 is not mounted: mount -t cgroup2 none /sys/fs/cgroup"
-    group_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" | sed 's:/$::'; }
-    origin=$(group_of "$1") || fail 5 "there is no process $1"
-    own=splitbrain-${here##*/}-$node
-    # The process may already be in our cgroup, inherited from its parent.
-    origin=${origin%"/$own"}
-    group=$origin/$own
-    grep -qF "give_back '$mount$group'" "$here/journal" ||
-        echo "give_back '$mount$group' '$mount$origin' '$here/origins'" >>"$here/journal" ||
-        fail 5 "cannot write $here/journal"
-    # A supervisor may remove child cgroups when it restarts a server.
-    [ -d "$mount$group" ] || mkdir "$mount$group" || fail 5 "cannot create $mount$group"
-    moved=
+    echo "$mount"
+    last=
     for process in "$@"; do
-        was=$(group_of "$process" 2>/dev/null)
+        was=$(sed -n 's/^0:://p' "/proc/$process/cgroup" 2>/dev/null)
+        # An exited process needs no cgroup, but the node needs one.
+        case $was in '' | *' (deleted)') [ "$process" = "$1" ] || continue; was=/ ;; esac
+        # The process may already be in one of our cgroups, inherited from its parent.
+        origin=${was%/"$ours"-*}
+        group=${origin%/}/$ours-$node
+        if [ "$group" != "$last" ]; then
+            grep -qxF "give_back '$mount$group'" "$here/journal" ||
+                printf '%s\n' "give_back '$mount$group'" >>"$here/journal" ||
+                fail 5 "cannot write $here/journal"
+            # A supervisor may remove child cgroups when it restarts a server.
+            [ -d "$mount$group" ] || mkdir "$mount$group" || fail 5 "cannot create $mount$group"
+            printf '%s\n' "$group"
+            last=$group
+        fi
         [ "$was" != "$group" ] || continue
-        echo "$process $mount$was" >>"$here/origins"
         if echo "$process" >"$mount$group/cgroup.procs"; then
-            moved="$moved $process"
+            echo "$process"
         elif [ -d "/proc/$process" ]; then
             fail 5 "cannot move process $process into $mount$group"
         fi
     done
-    echo "$mount$group"
-    echo "${group#/}"
-    for process in $moved; do echo "$process"; done
     ;;
 # LINE: runs the command now and again at cleanup. It clears connection marks, which no standard
 # program can do.

@@ -8,10 +8,14 @@
 //! not tell; and on the loopback device the receiving socket is not known when INPUT is passed.)
 //! Connections that are older than the groups are listed and told by their four numbers. Marks of an
 //! earlier run would tell a lie, so [`marks`] takes them away before and afterwards.
+//!
+//! A node whose processes are in several systemd units has a cgroup below each, so that stopping one unit does
+//! not kill the processes of another.
 
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use async_trait::async_trait;
 use splitbrain_checkers::partition::Link;
@@ -29,11 +33,12 @@ pub use rules::MASK;
 /// Times to look for processes that were started meanwhile.
 const LOOKS: usize = 5;
 
-/// A node and its group.
+/// A node and its cgroups.
 #[derive(Debug, Clone)]
 struct Member {
     server: Server,
-    group: Group,
+    /// Not empty. The first is the server's.
+    groups: Vec<Group>,
     plan: NodeSpec,
 }
 
@@ -87,7 +92,7 @@ impl LocalFilter {
         for _ in 0..LOOKS {
             groups.clear();
             for server in &servers {
-                groups.push(keeper.group(&server.name, &server.processes).await?.0);
+                groups.push(keeper.groups(&server.name, &server.processes).await?.0);
             }
             let again = find(nodes, keeper).await?;
             if again == servers {
@@ -97,7 +102,7 @@ impl LocalFilter {
         }
         let members = servers.into_iter().zip(groups).zip(nodes);
         let members =
-            members.map(|((server, group), plan)| Member { server, group, plan: plan.clone() });
+            members.map(|((server, groups), plan)| Member { server, groups, plan: plan.clone() });
         let mut filter = LocalFilter::of(members.collect(), keeper.families().to_vec());
         filter.clean_ports(keeper).await?;
         let sockets = keeper.sockets().await?;
@@ -138,7 +143,11 @@ impl LocalFilter {
             let end = plan.port.map(|port| End { ip: Some(plan.ip.into()), port: Some(port) });
             let listeners = end.map(|end| (Protocol::Tcp, end)).into_iter().collect();
             let server = Server { name: plan.name.clone(), processes: Vec::new(), listeners };
-            Member { server, group: Group { folder: path.clone(), path }, plan: plan.clone() }
+            Member {
+                server,
+                groups: vec![Group { folder: path.clone(), path }],
+                plan: plan.clone(),
+            }
         };
         LocalFilter::of(nodes.iter().map(member).collect(), vec![Family::Ipv4])
     }
@@ -208,7 +217,7 @@ impl Filter for LocalFilter {
                 link: self.link(from, to),
                 ip: goal.ip,
                 port: self.tested_port(to),
-                group: Some(self.members[from].group.folder.clone()),
+                group: Some(self.members[from].groups[0].folder.clone()),
             }
         };
         vec![self.pairs().map(attempt).collect()]
@@ -237,9 +246,11 @@ impl Filter for LocalFilter {
             }
             let Some(server) = member.now(&sockets, &parents) else { continue };
             let known = &member.server.processes;
-            if server.processes.iter().any(|process| !known.contains(process)) {
-                let (group, moved) = keeper.group(&server.name, &server.processes).await?;
-                member.group = group;
+            // systemd removes our cgroup with a stopped daemon's, and a rule cannot name a missing one.
+            let is_stale = member.groups.iter().any(|it| !Path::new(&it.folder).exists());
+            if is_stale || server.processes.iter().any(|process| !known.contains(process)) {
+                let (groups, moved) = keeper.groups(&server.name, &server.processes).await?;
+                member.groups = groups;
                 // Those that were started by one in the group are in it.
                 restarts.extend(moved.first().map(|is| Restart {
                     node: server.name.clone(),
@@ -284,7 +295,7 @@ mod tests {
             let path = format!("user.slice/a\\x2d/splitbrain-{name}");
             Member {
                 server: Server { name: name.clone(), processes, listeners: listeners.collect() },
-                group: Group { folder: format!("/sys/fs/cgroup/{path}"), path },
+                groups: vec![Group { folder: format!("/sys/fs/cgroup/{path}"), path }],
                 plan: NodeSpec::database(
                     name,
                     [127, 0, 0, 1].into(),
@@ -321,6 +332,18 @@ mod tests {
         ];
         assert_eq!(drops, expected.map(|rule| format!("-A SPLITBRAIN {rule}")));
         assert_eq!(rules[0].ipv6, "", "no family that the machine does not have");
+    }
+
+    #[test]
+    fn each_cgroup_of_a_node_is_marked_and_blocked() {
+        let mut filter = filter();
+        let path = "ha.service/splitbrain-n1";
+        filter.members[0].groups.push(Group { folder: String::new(), path: path.into() });
+        let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
+        let text = filter.rules(&Ruleset::dropping(&links)).remove(0).ipv4;
+        for action in ["-j CONNMARK", "-j DROP"] {
+            assert!(text.lines().any(|it| it.contains(path) && it.contains(action)), "{text}");
+        }
     }
 
     #[test]

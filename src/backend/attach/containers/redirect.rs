@@ -33,8 +33,8 @@ struct State {
     applied: Moves,
     /// The keeper of this host, and its heartbeat.
     host: Option<(Arc<Vec<Keeper>>, JoinHandle<()>)>,
-    /// The path of the command's cgroup, once the jumps are in place.
-    cgroup: Option<String>,
+    /// The paths of the command's cgroups, once the jumps are in place.
+    cgroups: Vec<String>,
 }
 
 impl Redirect {
@@ -79,16 +79,16 @@ impl Redirect {
                 if processes.is_empty() {
                     break;
                 }
-                let (group, moved) = keeper.group(&"command".into(), &processes).await?;
-                state.cgroup = Some(group.path);
+                let (groups, moved) = keeper.groups(&"command".into(), &processes).await?;
+                state.cgroups = groups.into_iter().map(|it| it.path).collect();
                 if moved.is_empty() {
                     break;
                 }
             }
         }
-        match (&state.host, &state.cgroup) {
-            (Some((keepers, _)), Some(cgroup)) => {
-                keepers[0].apply(&ipv4(rules(&state.applied, cgroup))).await
+        match &state.host {
+            Some((keepers, _)) if !state.cgroups.is_empty() => {
+                keepers[0].apply(&ipv4(rules(&state.applied, &state.cgroups))).await
             }
             _ => Ok(()),
         }
@@ -120,14 +120,17 @@ fn jumps() -> String {
 }
 
 /// The old address of a container that is down may belong to another one.
-fn rules(moves: &Moves, cgroup: &str) -> String {
-    let (command, mut translations, mut rejections) = (of_cgroup(cgroup), Vec::new(), Vec::new());
-    for (old, current) in moves.iter() {
-        match current {
-            Some(new) => translations
-                .push(format!("-A {CHAIN} {command} -d {old} -j DNAT --to-destination {new}")),
-            None => rejections
-                .push(format!("{command} -m conntrack --ctstate NEW --ctorigdst {old} -j REJECT")),
+fn rules(moves: &Moves, cgroups: &[String]) -> String {
+    let (mut translations, mut rejections) = (Vec::new(), Vec::new());
+    for command in cgroups.iter().map(|it| of_cgroup(it)) {
+        for (old, current) in moves.iter() {
+            match current {
+                Some(new) => translations
+                    .push(format!("-A {CHAIN} {command} -d {old} -j DNAT --to-destination {new}")),
+                None => rejections.push(format!(
+                    "{command} -m conntrack --ctstate NEW --ctorigdst {old} -j REJECT"
+                )),
+            }
         }
     }
     chain(&rejections) + &nat(translations)
@@ -147,7 +150,10 @@ mod tests {
     #[test]
     fn every_rule_applies_to_the_command_alone() {
         let ip = |host: u8| IpAddr::from([10, 0, 0, host]);
-        let text = rules(&[(ip(2), None), (ip(3), Some(ip(2)))].into_iter().collect(), "a/command");
+        let text = rules(
+            &[(ip(2), None), (ip(3), Some(ip(2)))].into_iter().collect(),
+            &["a/command".into()],
+        );
         let expected = [
             "-A SPLITBRAIN -m cgroup --path \"a/command\" -m conntrack --ctstate NEW --ctorigdst \
              10.0.0.2 -j REJECT",

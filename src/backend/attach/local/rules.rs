@@ -84,14 +84,18 @@ impl LocalFilter {
 
     /// What goes to a port of `to` on a connection that `from` opened.
     fn opened(&self, from: usize, to: usize, family: Family, hook: Hook) -> Vec<Selector> {
-        let opener = match hook {
-            Hook::Output => of_cgroup(&self.members[from].group.path),
-            Hook::Input => format!("-m connmark --mark {}", self.mark(from, to)),
+        let openers = match hook {
+            Hook::Output => {
+                self.members[from].groups.iter().map(|it| of_cgroup(&it.path)).collect()
+            }
+            Hook::Input => vec![format!("-m connmark --mark {}", self.mark(from, to))],
         };
-        let rule = |ports: Ports| {
-            hook.selector(ports.protocol, &format!("{opener} {}", ports.as_destination()))
-        };
-        self.ports(to, family).into_iter().map(rule).collect()
+        let mut selectors = Vec::new();
+        for ports in self.ports(to, family) {
+            let matches = openers.iter().map(|it| format!("{it} {}", ports.as_destination()));
+            selectors.extend(matches.map(|it| hook.selector(ports.protocol, &it)));
+        }
+        selectors
     }
 
     /// What comes from a port of `from` on a connection that `to` opened to it.
