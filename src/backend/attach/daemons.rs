@@ -1,9 +1,9 @@
 //! Which daemons of this host are tied to exactly one server, so that they belong to its node.
 //!
 //! - A **supervisor** is an ancestor of the server that has started nothing else, as pg_autoctl is.
-//! - A **manager** runs once per server, as the server's user, and each instance's connections show which
-//!   server is its own. Patroni and repmgrd are such programs. They also connect to something else, which
-//!   distinguishes them from a metrics exporter. A supervisor that does so is a manager too.
+//! - A **manager** runs once per server, and each instance's connections show which server is its own. Patroni
+//!   and repmgrd are such programs. They also connect to something else, which distinguishes them from a
+//!   metrics exporter. A supervisor that does so is a manager too.
 //!
 //! A daemon that is missed may still be reported as a [bypass](super::outsiders).
 
@@ -100,16 +100,21 @@ struct Pair {
 struct Search<'a> {
     observation: &'a Observation,
     host: &'a Host,
+    nodes: &'a [u32],
     servers: BTreeSet<u32>,
     applications: &'a [String],
 }
 
 impl<'a> Search<'a> {
-    fn new(observation: &'a Observation, nodes: &[u32], applications: &'a [String]) -> Search<'a> {
+    fn new(
+        observation: &'a Observation,
+        nodes: &'a [u32],
+        applications: &'a [String],
+    ) -> Search<'a> {
         let host = &observation.host;
         let mut servers = host.servers();
         servers.retain(|it| nodes.iter().any(|node| host.identity(*node) == host.identity(*it)));
-        Search { observation, host, servers, applications }
+        Search { observation, host, nodes, servers, applications }
     }
 
     fn tree(&self, process: u32) -> Vec<u32> {
@@ -152,7 +157,7 @@ impl<'a> Search<'a> {
     fn clients(&self) -> BTreeMap<u32, BTreeSet<u32>> {
         let mut clients = BTreeMap::<u32, BTreeSet<u32>>::new();
         for (client, server) in self.observation.local_connections() {
-            if self.servers.contains(&server) && self.observation.has_same_user(client, server) {
+            if self.servers.contains(&server) {
                 clients.entry(self.eldest(client)).or_default().insert(server);
             }
         }
@@ -168,15 +173,24 @@ impl<'a> Search<'a> {
         for (client, servers) in self.clients() {
             programs.entry(self.host.identity(client)).or_default().insert(client, servers);
         }
-        let has_service_account = |pair: &Pair| {
-            self.observation.user(pair.daemon).is_some_and(|it| SERVICE_ACCOUNTS.contains(&it))
-        };
-        // A single instance could be any application that uses two stores.
         let is_manager = |pairs: &Vec<Pair>| {
-            (pairs.len() > 1 || pairs.iter().all(has_service_account))
+            self.runs_per_server(pairs)
                 && pairs.iter().any(|it| self.other_peers(it).next().is_some())
         };
         programs.into_values().filter_map(one_server_each).filter(is_manager).flatten().collect()
+    }
+
+    /// Whether the instances of a program are more than an application that happens to use these servers.
+    fn runs_per_server(&self, pairs: &[Pair]) -> bool {
+        let has_same_user = |it: &Pair| self.observation.has_same_user(it.daemon, it.server);
+        let has_instance = |node: &u32| pairs.iter().any(|it| it.server == *node);
+        match pairs {
+            [only] => {
+                let user = self.observation.user(only.daemon);
+                has_same_user(only) && user.is_some_and(|it| SERVICE_ACCOUNTS.contains(&it))
+            }
+            _ => pairs.iter().all(has_same_user) || self.nodes.iter().all(has_instance),
+        }
     }
 
     fn supervisors(&self, managers: &[Pair]) -> Vec<Pair> {

@@ -68,7 +68,7 @@ impl Scene {
             let role = if daemon.is_manager { "m" } else { "" };
             format!("{server}:{}{role}{}", daemon.process, String::from_iter(coordinators))
         };
-        let ties = ties(&observation, &[10], &self.applications);
+        let ties = ties(&observation, &[10, 20, 30], &self.applications);
         Vec::from_iter(BTreeSet::from_iter(ties.iter().map(text))).join(" ")
     }
 }
@@ -107,7 +107,6 @@ fn exporters_proxies_sentinels_and_applications_are_not_tied() {
     for program in ["pgbouncer", "redis-sentinel", "db", "bash"] {
         assert_eq!(like_managers(program).ties(), "", "{program}");
     }
-    assert_eq!(like_managers("shop").run_as(1000, &[11, 21, 31]).ties(), "");
     assert_eq!(Scene { applications: vec!["shop".into()], ..like_managers("shop") }.ties(), "");
 
     let shop = || Scene::with_instances("shop").connect(&COORDINATOR);
@@ -116,6 +115,18 @@ fn exporters_proxies_sentinels_and_applications_are_not_tied() {
     assert_eq!(shop().connect(&everywhere).ties(), "");
     let workers = [(11, 1, "shop"), (21, 11, "shop"), (31, 11, "shop")];
     assert_eq!(Scene::new([1; 3], &workers).connect(&OWN_SERVERS).ties(), "");
+}
+
+#[test]
+fn a_manager_of_another_user_needs_an_instance_for_every_node() {
+    let scene = |instances: usize| {
+        let scene = Scene::with_instances("ha").run_as(1000, &[11, 21, 31]);
+        scene.connect(&OWN_SERVERS[..instances]).connect(&COORDINATOR)
+    };
+    assert_eq!(scene(3).ties(), "10:11m>90 20:21m>90 30:31m>90");
+    assert_eq!(scene(2).ties(), "");
+    assert_eq!(scene(2).run_as(1000, &[10, 20]).ties(), "10:11m>90 20:21m>90");
+    assert_eq!(scene(1).run_as(POSTGRES, &[11]).ties(), "");
 }
 
 #[test]
