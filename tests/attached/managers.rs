@@ -171,6 +171,11 @@ fn repmgrd_requires_its_own_consent() {
         cluster.shell.output("splitbrain run w.yaml --attach postgres://localhost --yes --force");
     let printed = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{printed}");
+    cluster.shell.write("rows.yaml", "driver: postgres\nmatrix: [{ expect: CP }]");
+    let matrix =
+        cluster.shell.output("splitbrain matrix rows.yaml --attach 127.0.0.1:5432,127.0.0.1:5433");
+    let rejection = String::from_utf8_lossy(&matrix.stderr);
+    assert!(matrix.status.code() == Some(2) && rejection.contains("two primaries"), "{rejection}");
     cluster.shell.succeed("test ! -e results");
     let (_, command) = printed.trim().rsplit_once("To accept that: ").expect(&printed);
     cluster.shell.succeed(&format!("{command}; test -s results/*/latest/partitions.jsonl"));

@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use splitbrain_checkers::history::Name;
 use tokio::runtime::Runtime;
 
+pub(super) use self::managers::reject_unfenced;
 use super::{refuse, runtime};
 use crate::backend::attach::{self, discovery};
 use crate::drivers;

@@ -8,7 +8,7 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::{is_left_out, left_out};
 
 use super::loading::{missing_programs, registry, with_registry};
-use super::{harness_error, now, print_plan, refuse, unwritable};
+use super::{consent, harness_error, now, print_plan, refuse, unwritable};
 use crate::analysis::cost;
 use crate::campaign::child_runs::{ChildRun, Outcome, REPEATS, RunError};
 use crate::campaign::interrupt::Interrupt;
@@ -54,6 +54,13 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
     }
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
         return refuse(format!("--collect: {} is not a directory", folder.display()));
+    }
+    let plans =
+        systems.iter().filter(|it| measures && it.missing.is_empty()).filter_map(System::plan);
+    if let Err(exit) =
+        plans.filter(|it| it.target.is_attached()).try_for_each(consent::reject_unfenced)
+    {
+        return exit;
     }
     let results = match std::fs::create_dir_all(&arguments.results)
         .and_then(|()| arguments.results.canonicalize())

@@ -22,4 +22,5 @@ pub(crate) use explore::{Discovered, Obstacle, Place, discover};
 pub(crate) use health::{health, primaries};
 pub(crate) use inquiry::responds;
 pub(crate) use listener::listener;
+pub(crate) use managers::unfenced as unfenced_manager;
 pub(crate) use survey::survey;

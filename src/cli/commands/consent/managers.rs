@@ -4,7 +4,8 @@
 use std::io::{self, IsTerminal};
 
 use super::{Faults, answer};
-use crate::cli::commands::{refuse, replay};
+use crate::backend::attach::discovery::unfenced_manager;
+use crate::cli::commands::{refuse, replay, runtime};
 use crate::spec::{RunSpec, TargetSource};
 use crate::support::exit::Exit;
 use crate::support::screen::{say, warn};
@@ -60,10 +61,7 @@ pub fn require_consent(plan: &mut RunSpec, faults: Faults) -> Result<(), Exit> {
     let consent = plan.request.overrides.consent;
     let ends_early = plan.missing_voters().is_some() && !consent.force && faults == Faults::Planned;
     let Some(manager) = plan.two_primaries_risk() else { return Ok(()) };
-    let risk = format!(
-        "{manager} does not demote a primary that it replaces, so the faults can leave two primaries that \
-         both accept writes. You would have to rejoin the old one by hand"
-    );
+    let risk = two_primaries(manager);
     if consent.allow_two_primaries || ends_early {
         warn(format!("{risk}."));
         return Ok(());
@@ -84,6 +82,22 @@ pub fn require_consent(plan: &mut RunSpec, faults: Faults) -> Result<(), Exit> {
         _ => "To accept that, add `--allow-two-primaries`".into(),
     };
     Err(stop(&format!("{risk}. {step}")))
+}
+
+/// For `matrix`, which has no confirmation, and whose later runs would begin with the two primaries.
+pub fn reject_unfenced(plan: &RunSpec) -> Result<(), Exit> {
+    let Some(manager) = runtime()?.block_on(unfenced_manager(&plan.target)) else { return Ok(()) };
+    Err(stop(&format!(
+        "{}. To accept that, test each row with `splitbrain run` and `--allow-two-primaries`",
+        two_primaries(&manager)
+    )))
+}
+
+fn two_primaries(manager: &str) -> String {
+    format!(
+        "{manager} does not demote a primary that it replaces, so the faults can leave two primaries that \
+         both accept writes. You would have to rejoin the old one by hand"
+    )
 }
 
 fn stop(reason: &str) -> Exit {
