@@ -43,7 +43,7 @@ pub async fn set_up(
     cluster: &Cluster,
     is_attached: bool,
 ) -> Result<(), SetupError> {
-    let node = create_schema(driver, cluster).await.map_err(SetupError::Database)?;
+    let node = create_schema(driver, cluster, is_attached).await.map_err(SetupError::Database)?;
     let session = session(&*driver.database, cluster, node, Some(&driver.schema));
     let mut setup = Setup {
         driver,
@@ -62,11 +62,22 @@ pub async fn set_up(
 }
 
 /// Tries one node after the other. Returns the one that succeeded.
-async fn create_schema<'c>(driver: &SqlDriver, cluster: &'c Cluster) -> Result<&'c Node, String> {
+async fn create_schema<'c>(
+    driver: &SqlDriver,
+    cluster: &'c Cluster,
+    is_attached: bool,
+) -> Result<&'c Node, String> {
     let deadline = Instant::now() + READY_WITHIN;
     // An earlier attempt may have succeeded without a response.
     let create = format!("CREATE SCHEMA IF NOT EXISTS {}", driver.schema);
     for node in cluster.nodes.iter().cycle() {
+        // The preflight misses the nodes that were down, or that only the clients can reach.
+        if is_attached {
+            let checked = timeout(TIMEOUT, driver.database.check(cluster)).await;
+            checked.map_err(|_| {
+                format!("cannot check replication: {}", timed_out(TIMEOUT).message)
+            })??;
+        }
         let mut session = session(&*driver.database, cluster, node, None)?;
         let Err(error) = within(TIMEOUT, session.execute(&create)).await else { return Ok(node) };
         let message = format!("cannot create the schema `{}`: {}", driver.schema, error.message);
