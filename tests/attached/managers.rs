@@ -152,6 +152,23 @@ fn a_cluster_that_fails_requests_gets_no_fault() {
     assert!(reasons(&run).contains("no usable response"), "{}", run.story());
 }
 
+#[test]
+#[ignore = "long: make test-all"]
+fn failing_writes_stop_only_a_run_that_requires_a_verdict() {
+    let (_groups, namespace) = (Groups::new(), Namespace::new());
+    let (_servers, shell) = (local_replication(&namespace, "127.0.0.1"), Shell::of(&namespace));
+    // One of the five keys is writable.
+    shell.succeed("redis-cli -p 6379 acl setuser default resetkeys '%R~*' '%W~*k1'");
+    let nodes = "nodes: { n1: '127.0.0.1:6379', n2: '127.0.0.1:6380' }";
+    shell.write("cluster.yaml", &format!("driver: redis-replication\naccess: local\n{nodes}"));
+    let phases = ["healthy: 3s", "{ partition: { isolate: n2 }, for: 8s }", "healthy: 1s"];
+    let workload = light(&phases) + "writes-per-key: 100000\n";
+    let run = shell.run(&workload, "-t cluster.yaml --expect CP");
+    assert_eq!((run.exit, run.partitions().len()), (2, 0), "{}", run.story());
+    assert!(reasons(&run).contains("writes got no usable response"), "{}", run.story());
+    shell.run(&workload, "-t cluster.yaml").assert_cuts(1);
+}
+
 #[cfg(feature = "postgres")]
 #[test]
 fn repmgrd_requires_its_own_consent() {

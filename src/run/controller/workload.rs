@@ -209,10 +209,14 @@ impl<'a> WorkloadControl<'a> {
 
     /// Whether the first fault can begin: the rate is found, and every node serves.
     pub fn is_well(&self) -> bool {
-        let is_usual = |error: &str| self.group.shared.duties.reads.is_usual_refusal(error);
         self.control.as_ref().is_none_or(RateControl::is_found)
-            && health::is_well(&self.log.operations, self.now() - self.latency_bound(), is_usual)
+            && self.are_nodes_serving()
             && self.rejected_writes().is_none()
+    }
+
+    fn are_nodes_serving(&self) -> bool {
+        let is_usual = |error: &str| self.group.shared.duties.reads.is_usual_refusal(error);
+        health::is_well(&self.log.operations, self.now() - self.latency_bound(), is_usual)
     }
 
     /// A run with a command has a result even if its clients cannot write.
@@ -228,10 +232,15 @@ impl<'a> WorkloadControl<'a> {
         Some(self.plan.attributed(&format!("every `{}` failed before any fault: {error}", write.f)))
     }
 
-    /// Why the run cannot pass, if too few operations have had a usable response so far.
+    /// Why the run cannot pass, if too few operations have had a usable response so far. A CAP verdict needs
+    /// more of them, because it must not blame a partition for the errors of a cluster that already fails.
     pub fn baseline_failure(&self) -> Option<String> {
         let baseline = baseline::within(&self.log.operations, self.lowered_at..self.now());
-        let reason = baseline.unusable().filter(|_| self.plan.command.is_none())?;
+        let needs_verdict = self.plan.asks_about_cap() && self.plan.workload.has_partitions();
+        let unhealthy =
+            || baseline.warning().filter(|_| needs_verdict && !self.are_nodes_serving());
+        let reason =
+            baseline.unusable().or_else(unhealthy).filter(|_| self.plan.command.is_none())?;
         Some(self.plan.attributed(&self.group.shared.recorder.mask_error(&reason)))
     }
 
