@@ -214,4 +214,5 @@ fn shards_without_replicas_pass_as_a_single_copy() {
     let printed =
         shell.succeed("splitbrain run register --attach redis://127.0.0.1:7001 --yes 2>&1");
     assert!(printed.contains("single copy") && !printed.contains("follower"), "{printed}");
+    assert!(printed.contains("✓ convergent"), "{printed}");
 }

@@ -26,8 +26,6 @@ pub struct Excuses<'d> {
     is_ap: bool,
     /// The observed verdict, if it was expected.
     confirmed: Option<Kind>,
-    /// Whether the cluster has no replicas by design, and behaved so.
-    is_single_copy: bool,
     /// `AP was expected`, if a verdict without linearizability is expected or assumed.
     weak: Option<String>,
 }
@@ -46,9 +44,7 @@ impl<'d> Excuses<'d> {
         let is_ap = weak.or(assumed.map(Assumed::kind)) == Some(Kind::AP);
         let weak = weak.map(|kind| format!("{kind} was expected"));
         let weak = weak.or(assumed.map(|it| format!("{} is assumed", it.kind())));
-        let is_single_copy =
-            observed == Kind::SingleCopy && data.plan.target.has_shards_without_replicas();
-        Excuses { data, is_ap, confirmed, is_single_copy, weak }
+        Excuses { data, is_ap, confirmed, weak }
     }
 
     /// For a result that is violated or unknown.
@@ -126,8 +122,8 @@ impl<'d> Excuses<'d> {
                 Ok(Some(self.by_design().ok_or_else(|| self.reason(result))?))
             }
             Validity::Unknown { reason } => {
-                let has_verdict = self.weak.is_some()
-                    || (self.confirmed.is_some() || self.is_single_copy) && self.data.is_sharded();
+                let has_verdict =
+                    self.weak.is_some() || self.confirmed.is_some() && self.data.is_sharded();
                 let undecidable = replicas.undecidable.filter(|_| has_verdict).map(String::from);
                 undecidable.or_else(|| self.by_design()).map(Some).ok_or(reason)
             }

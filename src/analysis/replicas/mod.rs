@@ -12,11 +12,13 @@ mod loss_example;
 mod losses;
 mod polls;
 mod read_repair;
+mod single_copy;
 #[cfg(test)]
 mod tests;
 mod timing;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -96,8 +98,12 @@ pub fn compare(plan: &RunSpec, history: &History) -> Option<(Convergence, Findin
     let limit = limit.or_else(|| plan.settle_limit());
     let data_type = plan.workload.data_type;
     let settings = convergence::Settings { limit, data: data_type.copies?, ..Default::default() };
-    let (mut finals, mut finding) =
-        checker(plan)(&with_final_polls(history), &plan.target.nodes.replicas(), &settings);
+    let check = |history: &History, nodes: &[Name]| checker(plan)(history, nodes, &settings);
+    let polled = with_final_polls(history);
+    let (mut finals, mut finding) = check(&polled, &plan.target.nodes.replicas());
+    if plan.decisions.tracks_loss {
+        unreplicated::add_losses(&polled, (&mut finals, &mut finding), check);
+    }
     // The checker would complain about the writes after the last heal.
     if settle_start(history) == Time::MAX {
         let reason = String::from("the final reads are missing");
@@ -183,7 +189,9 @@ impl Replicas {
         let invented = finals.phantoms.len() + impossible.len();
         let mut losses = losses::of(data_type.copies.unwrap_or_default(), &polls, finals, events);
         losses.retain(|loss| !impossible.contains(&loss.key));
-        let are_compared = plan.target.nodes.replicas().len() > 1 && !leader_only;
+        let are_compared = plan.target.nodes.replicas().len() > 1
+            && !leader_only
+            && !plan.target.has_shards_without_replicas();
         let replicated = if are_compared { windows } else { &[] };
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let earlier = earlier_heals::judge(plan, history, &polls, replicated, finals);
@@ -321,6 +329,10 @@ impl Answers {
         }
         if self.leader_only {
             return Some(format!("only the leader was read, on {keys}"));
+        }
+        let holders = single_copy::holders(finals).unwrap_or_default();
+        if BTreeSet::from_iter(holders.values()).len() > 1 {
+            return Some(format!("each of {keys} is on one node, which served its final reads"));
         }
         let sample = self.sampled_keys.map(|it| format!(" ({it} timed)")).unwrap_or_default();
         let time = self.time().map(|(_, most)| format!(" within {}{sample}", text::duration(most)));

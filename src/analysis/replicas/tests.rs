@@ -35,12 +35,7 @@ fn steady_leader() -> [LeaderSpan; 1] {
     [LeaderSpan { node: "n1".into(), from: Time(0), to: Time(SETTLE) }]
 }
 
-fn compared_with(
-    data_type: &str,
-    lines: &str,
-    faults: &[FaultRecord],
-    leaders: &[LeaderSpan],
-) -> (Replicas, (Convergence, Finding)) {
+fn recorded(data_type: &str, lines: &str) -> (RunSpec, History, Partition) {
     static BASE: std::sync::LazyLock<(RunSpec, Partition)> = std::sync::LazyLock::new(|| {
         let mut data = synthetic::consistent();
         (data.plan, data.partitions.remove(0))
@@ -77,6 +72,16 @@ fn compared_with(
         ..synthetic::mark(WATCH_MARK, Time(HEAL))
     });
     history.nemesis.sort_by_key(|it| it.time);
+    (plan, history, window)
+}
+
+fn compared_with(
+    data_type: &str,
+    lines: &str,
+    faults: &[FaultRecord],
+    leaders: &[LeaderSpan],
+) -> (Replicas, (Convergence, Finding)) {
+    let (plan, history, window) = recorded(data_type, lines);
     let mut finals = compare(&plan, &history).unwrap();
     let later = faults.iter().filter(|it| it.commanded > Time(HEAL)).map(|it| it.stretch(&[]));
     let windows = Vec::from_iter([window].into_iter().chain(later));
@@ -379,4 +384,22 @@ fn a_run_that_ended_before_settle_lacks_its_final_reads() {
         finals.agreement,
         Agreement::Unknown { reason: "the final reads are missing".into() }
     );
+}
+
+#[test]
+fn shards_without_replicas_are_checked_at_the_node_of_each_key() {
+    let check = |reads: String| {
+        let lines = "1 write@k 1 10..11\n1 write@k 2 20..21\n".to_string() + &reads;
+        let (plan, history, _) = recorded("register", &lines);
+        let holders = single_copy::holders(&compare(&plan, &history).unwrap().0)?;
+        Some(single_copy::check(convergence::check, history, &holders, &Default::default()))
+    };
+    let at_n2 = |value| check(finals("k", [ELSEWHERE, value, ELSEWHERE])).unwrap();
+    let (kept, finding) = at_n2(2);
+    assert!(finding.validity.is_valid() && kept.keys[0].cells[0].node.as_str() == "n2");
+    assert_eq!(at_n2(1).0.lost.len(), 1);
+    assert_eq!(at_n2(9).0.phantoms[0].node.as_str(), "n2");
+    let once = check(poll("k", SETTLE + 10, [ELSEWHERE, 2, ELSEWHERE])).unwrap();
+    assert!(!once.1.validity.is_valid());
+    assert!(check(finals("k", [2, 2, ELSEWHERE])).is_none());
 }
