@@ -26,5 +26,6 @@ phases:                               # the longest delay matters most, so it ru
   - link: { delay: 20ms }
     for: 10s
   - healthy: 5s
+  - settle: 10s
 
 check: [linearizable]

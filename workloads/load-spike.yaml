@@ -10,5 +10,6 @@ phases:
   - healthy: 3s
   - { healthy: 3s, rate: 40/s }
   - healthy: 10s
+  - settle: 10s
 check: [linearizable]
 expect: [outage<6s]                   # the spike, and 3 s to recover

@@ -19,5 +19,6 @@ phases:
   - link: { regions: [frankfurt, virginia, tokyo] }   # n1, n2, n3
     for: 50s
   - healthy: 3s
+  - settle: 10s
 
 check: [linearizable]

@@ -105,9 +105,7 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, gaps: &Gaps) -> (Verdict, O
 /// it then does not matter that availability could not be rated.
 fn is_single_copy(recorded: &Recorded, inputs: &Inputs, verdict: &Verdict) -> bool {
     let is_on_one_node = inputs.convergence.is_some_and(|(finals, finding)| {
-        !finding.validity.is_invalid()
-            && !finals.keys.is_empty()
-            && finals.keys.iter().all(|key| key.cells.len() == 1)
+        !finding.validity.is_invalid() && super::replicas::is_spread(finals)
     });
     let has_leak = verdict
         .partitions

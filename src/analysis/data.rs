@@ -108,9 +108,7 @@ impl RunData {
 
     /// Whether the final reads found each key on one node only.
     pub(crate) fn is_sharded(&self) -> bool {
-        self.convergence.as_ref().is_some_and(|replicas| {
-            !replicas.keys.is_empty() && replicas.keys.iter().all(|key| key.cells.len() == 1)
-        })
+        self.convergence.as_ref().is_some_and(super::replicas::is_spread)
     }
 
     /// Whether a limit on one of these quantities is violated.

@@ -4,15 +4,15 @@
 //! Each [check](super::checks) lists the [`Evidence`] that it needs, and a run needs that of all its checks.
 //! A check can have further requirements of its own, and is unknown without them.
 
-use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Function, History, Operation, Outcome, Value};
-use splitbrain_checkers::response::{MISSING, Response};
+use splitbrain_checkers::response::Response;
 
 use super::checks::CheckDef;
+use super::checks::durable::stored;
 use super::error_counts::ErrorCounts;
 use super::unknown::{Cause, Doubt};
 use super::{CheckResult, Reason, Recorded, Role, RunData, Source, baseline};
@@ -266,9 +266,8 @@ pub(super) fn missing_work(
     let mut required = Evidence::ALL.iter().filter(|evidence| evidence.is_required(checks));
     required.find_map(|evidence| match evidence {
         Evidence::CompleteRun | Evidence::VerifiedFaults => None,
-        Evidence::Responses => missing_registers(workload, history)
+        Evidence::Responses => stored::missing_key(workload, history)
             .or_else(|| too_few_responses(&history.operations, faults))
-            .or_else(|| no_move(workload, history))
             .map(|summary| MissingWork { summary, details: None }),
         Evidence::AcknowledgedWrites => (workload.plainest(Class::Write))
             .and_then(|_| no_acknowledged_write(history))
@@ -285,26 +284,6 @@ fn why_failing(operations: &[Operation]) -> Cause {
         true => Cause::HighLoad,
         false => Cause::FailingRequests,
     }
-}
-
-/// An emulated object rejects every write once its register is gone, which violates no model and is no outage.
-/// Only the final reads can distinguish that loss from a lagging replica.
-fn missing_registers(workload: &WorkloadSpec, history: &History) -> Option<Doubt> {
-    if !workload.data_type.stores_data() || workload.is_durable_by_default() {
-        return None;
-    }
-    let mut missing = BTreeSet::new();
-    for operation in &history.operations {
-        if operation.error.as_deref() == Some(MISSING) {
-            missing.insert(&operation.key);
-        } else if operation.outcome == Outcome::Ok && adds_data(operation) {
-            missing.remove(&operation.key);
-        }
-    }
-    (!missing.is_empty()).then(|| {
-        let keys = text::count(missing.len(), "key", "keys");
-        Cause::NoSettle.doubt(format!("{keys} disappeared and accepted no further write"))
-    })
 }
 
 fn too_few_responses(operations: &[Operation], faults: &[FaultRecord]) -> Option<Doubt> {
@@ -327,17 +306,6 @@ fn too_few_responses(operations: &[Operation], faults: &[FaultRecord]) -> Option
     (!answers().any(later)).then(|| {
         Cause::ShortRecovery.doubt(format!("no operation succeeded after \"{}\"", last.name))
     })
-}
-
-/// Clients that were to move and did not have shown no more than sticky ones.
-fn no_move(workload: &WorkloadSpec, history: &History) -> Option<Doubt> {
-    let routing = Some(workload.load.routing).filter(|it| it.moves())?;
-    let mut first_nodes = HashMap::new();
-    let has_moved =
-        |it: &Operation| *first_nodes.entry(it.process).or_insert(it.node.clone()) != it.node;
-    let moved = history.operations.iter().any(has_moved);
-    let message = format!("no client moved to another node with `routing: {}`", routing.word());
-    (!moved).then(|| Cause::StickyClients.doubt(message))
 }
 
 /// The operations before the `settle` phase. No fault can reach later ones.
@@ -379,7 +347,7 @@ fn all_failed<'h>(
     Some(MissingWork { summary: cause.doubt(format!("no {noun} was acknowledged")), details })
 }
 
-fn adds_data(Operation { f, input, .. }: &Operation) -> bool {
+pub(super) fn adds_data(Operation { f, input, .. }: &Operation) -> bool {
     Class::of(f) == Some(Class::Write)
         && !is_read_only_transaction(f, input)
         && !matches!(f.as_str(), "dequeue" | "remove" | "delete")

@@ -1,6 +1,8 @@
 //! What a reader should know about a run although it does not change the outcome. Anything that leaves a
 //! run without evidence is in [`evidence`](super::evidence) instead.
 
+use std::collections::HashMap;
+
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
@@ -12,15 +14,15 @@ use super::replicas::{Cause, Replicas};
 use super::requests::Retries;
 use super::restart_loops::restart_loops;
 use super::window::invoked_in;
-use super::{RandomFaults, RunData, Status, baseline, durable, outside_files, rejected_writes};
+use super::{
+    RandomFaults, Role, RunData, Status, baseline, durable, outside_files, rejected_writes,
+};
 use crate::drivers::errors::is_not_leader;
 use crate::faults::fault_names;
 use crate::spec::Note;
 use crate::spec::NoteKind::{self, Errors, RejectedWrites, UncheckedLoss, Untested};
 use crate::support::text;
 use crate::workload::shell::UNREADABLE;
-
-const NO_FINAL_READS: &str = "without a `settle` phase, no final reads looked for lost writes.";
 
 pub(super) fn all(data: &RunData) -> Vec<Note> {
     let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
@@ -37,13 +39,13 @@ pub(super) fn all(data: &RunData) -> Vec<Note> {
         let serial = Overlaps::of(&data.history).and_then(|it| it.warning());
         all.extend([
             baseline::lasting_errors(data).map(|it| Errors.about("lasting", it)),
-            undecided_loss(data).map(|it| Untested.about("loss", it)),
+            possible_loss(data).map(|it| Untested.about("loss", it)),
             serial.map(|it| Untested.about("races", it)),
             unjudged_output(data).map(|it| Untested.about("output", it)),
             used_up.map(|it| Untested.about("writes", it)),
             untested_failover(data).map(|it| Untested.about("failover", it)),
             unexplained_loss(data).map(Note::warning),
-            data.plan.workload.misses_loss().then(|| Note::warning(NO_FINAL_READS)),
+            unmoved_clients(data).map(|it| Untested.about("routing", it)),
         ]);
     }
     let blind_spots = data.plan.blind_spots().filter(|_| data.outcome.status == Status::Pass);
@@ -226,9 +228,31 @@ fn unjudged_heals(data: &RunData, faults: &[usize]) -> Option<String> {
     ))
 }
 
-fn undecided_loss(data: &RunData) -> Option<String> {
-    let durable = data.findings.iter().find(|finding| durable::is_advisory(&data.plan, finding))?;
-    let Validity::Unknown { reason } = &durable.validity else { return None };
-    let step = durable.cause().next_step(Some(&data.plan));
-    Some(format!("it is unknown whether acknowledged writes were lost: {reason} ({step})."))
+/// The loss that a pass does not rule out.
+fn possible_loss(data: &RunData) -> Option<String> {
+    let plan = &data.plan;
+    if let Some(durable) = data.result(Role::Durability)
+        && let Validity::Unknown { reason } = &durable.validity
+    {
+        let step = durable.cause().next_step(Some(plan));
+        return Some(format!(
+            "it is unknown whether acknowledged writes were lost: {reason} ({step})."
+        ));
+    }
+    let hidden = plan.hidden_loss().map(|it| format!("the run cannot rule out {it}."));
+    hidden.or_else(|| durable::stored::caveat(plan))
+}
+
+/// With `routing: failover`, a client moves only after an error.
+fn unmoved_clients(data: &RunData) -> Option<String> {
+    let routing = Some(data.plan.workload.load.routing).filter(|it| it.moves())?;
+    let (mut homes, mut operations) = (HashMap::new(), data.history.operations.iter());
+    let has_moved = operations.any(|it| *homes.entry(it.process).or_insert(&it.node) != &it.node);
+    (!has_moved).then(|| {
+        format!(
+            "no client moved to another node with `routing: {}`. Add a fault that fails requests, or use \
+             `routing: per-request`.",
+            routing.word()
+        )
+    })
 }

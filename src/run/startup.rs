@@ -30,6 +30,7 @@ use crate::workload::canaries::{self, Canaries};
 use crate::workload::padding::with_value_size;
 use crate::workload::preload::Preloader;
 use crate::workload::setup::{Announce, Prepared, Setup, SetupFailure, unique_prefix};
+use crate::workload::write_once::{self, WriteOnce};
 
 /// How long all clients may take until each has had one answer.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);
@@ -159,6 +160,8 @@ impl<'a> Startup<'a> {
         let canaries = write.map(|f| {
             Canaries::new(plan.workload.data_type, (f, delete), cluster.nodes.len(), plan.seed)
         });
+        let writer = (plan.workload.plainest(Class::Write).zip(plan.write_once_share()))
+            .map(|(f, share)| WriteOnce::new(plan.workload.data_type, f, share, plan.seed));
         Ok(Arc::new(ClientContext {
             driver: with_value_size(driver, plan.workload.data.value_size),
             registers: database,
@@ -169,14 +172,14 @@ impl<'a> Startup<'a> {
             clock,
             objects: objects
                 .with_canaries(canaries)
-                .writing_once(plan.decisions.writes_once)
+                .with_write_once(writer)
                 .with_targeting(plan.workload.load.key_choice.is_targeted())
                 .into(),
             warm_up_objects: warm_up_objects.into(),
             recorder: recorder.into(),
             tally: Default::default(),
             sessions: Default::default(),
-            duties: NodeDuties::of(&plan.target),
+            duties: NodeDuties::of(plan),
             faults,
             next_process: Default::default(),
         }))
@@ -289,13 +292,18 @@ impl<'a> Startup<'a> {
     async fn set_up(&self, cluster: &Cluster) -> Result<Prepared, HarnessFault> {
         let RunSpec { workload, target, .. } = &self.plan;
         let data_type = workload.data_type;
+        let canary_keys = match self.plan.has_canaries() {
+            true => canaries::keys_for(workload.injections(), cluster.nodes.len()),
+            false => 0,
+        };
+        let write_once_keys = match self.plan.write_once_share() {
+            Some(_) => write_once::keys_for(workload.injections(), cluster.nodes.len()),
+            None => 0,
+        };
         let setup = Setup {
             data_type,
             keys: workload.keys,
-            spare_keys: match self.plan.has_canaries() {
-                true => canaries::keys_for(workload.injections(), cluster.nodes.len()),
-                false => 0,
-            },
+            spare_keys: canary_keys + write_once_keys,
             operations: workload.most_operations(cluster.nodes.len()),
             retires_by_size: self.plan.retires_by_size(),
             writes_per_key: workload.writes_per_key,

@@ -193,6 +193,9 @@ impl<'a> Timeline<'a> {
             match phase {
                 PhaseSpec::Healthy { length, .. } => {
                     self.session.mark("healthy", Value::Nil)?;
+                    if self.phases.get(number + 1).is_some_and(PhaseSpec::is_fault) {
+                        self.session.write_once().for_each(|mut it| it.expect_fault(*length));
+                    }
                     self.resume();
                     if !is_after_fault {
                         let is_last = first_cut == Some(number + 1);

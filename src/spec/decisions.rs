@@ -7,14 +7,14 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::transactions::Model;
 
-use super::{Check, Note, RunSpec};
+use super::{Note, RunSpec};
 use crate::support::text;
 
 /// The default is that of a workload without `adapt`, run without flags.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Decisions {
-    /// Only `adapt` asks for `durable`, so an undecided result is a warning.
+    /// Only `adapt` asks for `durable`, so an undecided result is a warning. Only in the plans up to 0.3.0.
     #[serde(skip_serializing_if = "Not::not")]
     pub advisory_durable: bool,
     /// `available` is only a default check, so the run passes without a CAP verdict.
@@ -44,10 +44,17 @@ pub(crate) struct Decisions {
     /// The run continues until it has the evidence for each claim. False in the plans up to 37b4dee.
     #[serde(skip_serializing_if = "Not::not")]
     pub awaits_evidence: bool,
+    /// The run was planned with a check or limit on lost writes, and has the write-once keys that its type needs.
+    /// False in the plans up to 0.3.0.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub tracks_loss: bool,
+    /// Ordinary reads replace replica reads, which an external driver must know only for a check of agreement.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub ordinary_final_reads: bool,
     /// The target does not declare `primary: false`. False in the plans up to cf0bbec.
     #[serde(skip_serializing_if = "Not::not")]
     pub expects_leader: bool,
-    /// Each `write` of a register takes a new key, so that a limit on lost writes can be decided.
+    /// Each `write` of a register takes a write-once key, so that a limit can allow some lost writes.
     #[serde(skip_serializing_if = "Not::not")]
     pub writes_once: bool,
     /// The next fault does not wait for the replicas to agree.
@@ -108,14 +115,15 @@ pub(crate) enum Adaptation {
     SingleNode,
 }
 
-impl RunSpec {
-    /// Whether the run is about durability, so that `durable` must be decided: it is the only check, or a
-    /// fault ends nodes and the check is not advisory.
-    pub fn tests_durability(&self) -> bool {
-        self.workload.checks == [Check::Durable]
-            || self.workload.ends_nodes() && !self.decisions.advisory_durable
+impl Decisions {
+    /// Those that remain in a session, which has no schedule.
+    pub fn of_session(&self) -> Decisions {
+        let Decisions { tracks_loss, ordinary_final_reads, .. } = *self;
+        Decisions { tracks_loss, ordinary_final_reads, ..Decisions::default() }
     }
+}
 
+impl RunSpec {
     /// One line that says how the workload was adapted to the target; `None` if it was not.
     pub fn adaptation(&self) -> Option<String> {
         let (target, workload) = (&self.target.name, &self.workload.name);

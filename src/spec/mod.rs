@@ -25,6 +25,7 @@ mod isolation;
 mod kube;
 mod lifecycle;
 mod load;
+mod loss;
 mod managers;
 mod members;
 mod native_types;

@@ -176,19 +176,17 @@ impl WorkloadSpec {
         self.checks.iter().any(|check| check.is_of_agreement())
     }
 
-    pub fn checks_loss(&self) -> bool {
-        self.checks.iter().any(|check| matches!(check, Check::Convergent | Check::Durable))
-    }
-
     /// Whether the final reads wait for missing data. They need not if a read that misses it violates
     /// `linearizable`, unless that is excused and data loss is not.
     pub fn patience(&self) -> Patience {
+        if self.allows_eviction() {
+            return Patience::None;
+        }
         if !self.checks.contains(&Check::Linearizable) {
             return Patience::AllWrites;
         }
-        let limits_loss = expect::limits(&self.expect).any(|it| it.figure.quantity.is_loss());
         match self.weak_verdict() {
-            Some(_) if limits_loss => Patience::AllWrites,
+            Some(_) if self.limits_loss() => Patience::AllWrites,
             Some(Kind::AP) => Patience::ExceptConflicts,
             Some(_) if self.ends_nodes() => Patience::AllWrites,
             Some(_) if self.checks_loss() => Patience::ExceptConflicts,
@@ -268,7 +266,6 @@ impl RunSpec {
     /// Whether the run writes [canary keys](crate::workload::canaries) during its faults.
     pub fn has_canaries(&self) -> bool {
         let RunSpec { workload, target, decisions, .. } = self;
-        let is_single_object = target.warm_up.is_zero() && workload.keys == 1;
         // Only a key with a single writer shows a loss that no conflict explains.
         let excuses_losses = workload.checks_loss()
             && workload.weak_verdict().is_some()
@@ -277,13 +274,13 @@ impl RunSpec {
             && (workload.checks_agreement() || excuses_losses)
             && workload.faults().next().is_some()
             && target.nodes.replicas().len() > 1
-            && !target.types.is_keyless(workload.data_type)
-            && !is_single_object
+            && !self.may_have_one_object()
     }
 
     /// False if replica reads are ordinary reads, which a node may forward.
     pub fn inspects_replicas(&self) -> bool {
-        self.target.has_replica_reads(self.workload.data_type.name)
+        !self.decisions.ordinary_final_reads
+            && self.target.has_replica_reads(self.workload.data_type.name)
     }
 }
 

@@ -56,7 +56,7 @@ impl RunSpec {
 
     /// Whether a key retires when its object is full, even without a `writes-per-key`.
     pub fn retires_by_size(&self) -> bool {
-        !self.may_have_one_object() && !self.workload.keeps_full_keys()
+        !self.may_have_one_object()
     }
 
     /// The hosts of its sandbox.

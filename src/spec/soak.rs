@@ -71,7 +71,7 @@ impl RunSpec {
                 workload.data_type.name
             )
         } else if self.settle_limit().is_none() {
-            "the workload has no `settle` phase".into()
+            "the stored plan has no final reads".into()
         } else if !workload.checks_loss() && !is_linearizable {
             "the workload does not check `durable`".into()
         } else {

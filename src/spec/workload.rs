@@ -152,35 +152,23 @@ impl WorkloadSpec {
         self.data_type.functions().find(|f| is_used(f) && Class::of(f) == Some(class))
     }
 
-    /// Whether `durable` is a default check: clients store data, and a `settle` phase reads what is left.
-    pub fn is_durable_by_default(&self) -> bool {
-        self.data_type.stores_data()
-            && self.clients > 0
-            && self.phases.iter().any(PhaseSpec::is_settle)
+    /// Whether it has clients that store data.
+    pub fn stores_data(&self) -> bool {
+        self.data_type.stores_data() && self.clients > 0
     }
 
-    /// Whether a fault can lose data that no final read looks for.
-    pub fn misses_loss(&self) -> bool {
-        self.data_type.stores_data()
-            && self.clients > 0
-            && (self.ends_nodes() || self.size_limit_hides_loss() && self.writes_per_key.is_some())
-            && !self.is_durable_by_default()
-    }
-
-    /// Whether keys stay in use past their size limit, so that the clients can see what a fault has lost.
-    pub fn keeps_full_keys(&self) -> bool {
-        self.size_limit_hides_loss() && self.writes_per_key.is_none()
-    }
-
-    /// All keys can reach the limit during one outage, and only the final reads return to a retired key.
-    fn size_limit_hides_loss(&self) -> bool {
-        self.data_type.grows() && self.faults().next().is_some() && !self.is_durable_by_default()
+    /// Whether its clients observe the state before the final reads.
+    pub fn has_reads(&self) -> bool {
+        let is_used =
+            |name: &&str| self.operations.get(&Function::from_name(name)).is_some_and(|it| *it > 0);
+        self.data_type.needed.iter().skip(1).all(is_used)
+            && self.data_type.is_observed_by(&self.operations)
     }
 
     /// Its checks, without those whose phases a hunt has removed.
     pub fn supported_checks(&self) -> Vec<Check> {
         let is_supported = |check: &Check| match check {
-            Check::Durable => self.is_durable_by_default(),
+            Check::Durable => self.stores_data(),
             Check::Available => !super::cap_phases(&self.phases).is_empty(),
             _ => true,
         };

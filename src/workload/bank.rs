@@ -22,7 +22,6 @@ pub static BANK: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: true,
     },
     audit: Some(sums::bank),

@@ -2,12 +2,13 @@
 //!
 //! | key | written | read |
 //! | --- | --- | --- |
-//! | replicated | once, before the fault | at every replica until the fault, so that no rollback explains its loss |
-//! | unread, per node | once | only in the `settle` phase, because reads can repair |
 //! | early, per node | before the fault, and once at its start | at every replica from the heal on |
 //! | own, per node | until the heal | likewise |
 //! | shared | until the heal, by all nodes in turn | likewise |
 //! | deleted, per node | before the fault, and deleted in it, if the workload deletes | before the next fault |
+//!
+//! A few [write-once keys](super::write_once) are also read at every replica until the fault, so that no rollback
+//! explains their loss. The others stay unread until the `settle` phase, because reads can repair.
 //!
 //! A canary write follows an acknowledged write of the workload, so a node that is unavailable gets none. If no node
 //! gets one, the keys that the workload wrote last before the fault are watched instead.
@@ -33,7 +34,7 @@ pub const WATCH_MARK: &str = "watch-replicas";
 /// The nemesis event that ends a fault for which an emulated type had too few keys left.
 pub const EXHAUSTED_MARK: &str = "canaries-exhausted";
 
-/// The replicated keys before the first fault, which should reach every shard, and before each later one.
+/// The write-once keys that are read before the first fault, which should reach every shard, and before each later one.
 const REPLICATED: (usize, usize) = (12, 1);
 /// How many of the workload's last keys stand in for the canaries.
 const RECENT: usize = 8;
@@ -41,9 +42,8 @@ const RECENT: usize = 8;
 const MOST_WATCHED: usize = 32;
 /// The most other keys that are compared before the next fault.
 const MOST_COMPARED: usize = 500;
-/// Attempts to write a node's unread key. Each takes a new key, which may belong to another shard.
-const ATTEMPTS: usize = 8;
-const ATTEMPT_PAUSE: Duration = Duration::from_millis(50);
+/// The pause after a node's first write of its own key in a fault, which may be short, and after each later write.
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const WRITE_PAUSE: Duration = Duration::from_millis(250);
 /// How long an unacknowledged write of the shared key delays the next. Some stores reject concurrent writes, which
 /// would count against their availability.
@@ -54,7 +54,7 @@ const READ_PAUSE: (Duration, Duration) = (Duration::from_millis(15), Duration::f
 /// How many keys to create in advance, for a type whose keys must exist before their first write.
 pub fn keys_for(injections: usize, nodes: usize) -> usize {
     // Each node has an early, an own and a deleted key. Two of them are also written after the last fault.
-    injections * ((ATTEMPTS + 3) * nodes + 1 + REPLICATED.1) + 2 * nodes + REPLICATED.0
+    injections * (3 * nodes + 1 + REPLICATED.1) + 2 * nodes + REPLICATED.0
 }
 
 pub struct Canaries {
@@ -108,9 +108,6 @@ struct FaultKeys {
 
 #[derive(Default)]
 struct Writer {
-    /// The candidates for the unread key.
-    attempts: Vec<Name>,
-    has_unread: bool,
     early: Option<Keys>,
     own: Option<Keys>,
     /// Of the own and the shared key.
@@ -156,8 +153,7 @@ impl Canaries {
         self.nodes = nodes;
     }
 
-    /// Call when a fault has taken effect, or has healed while others remain. The sides may have changed, so
-    /// every node needs a new unread key.
+    /// Call when a fault has taken effect, or has healed while others remain.
     pub fn faults_changed(&mut self) {
         (self.to_replicate, self.replicated) = (self.to_replicate.max(REPLICATED.1), Vec::new());
         for writer in self.fault.get_or_insert_default().writers.values_mut() {
@@ -218,26 +214,21 @@ impl Canaries {
                     return Some(request(&self.write, &mut entry.insert((new_keys()?, false)).0));
                 }
             }
-            self.to_replicate = self.to_replicate.checked_sub(1)?;
-            let write = request(&self.write, &mut new_keys()?);
-            self.replicated.push(Watched::new(write.key.clone()));
-            return Some(write);
+            return None;
         };
         let (writer, now) = (writers.entry(node.clone()).or_default(), Instant::now());
         if writer.not_before.is_some_and(|time| now < time) {
             return None;
         }
-        let is_attempt = !writer.has_unread && writer.attempts.len() < ATTEMPTS;
-        if !is_attempt && let Some((mut keys, true)) = self.to_delete.remove(node) {
+        if let Some((mut keys, true)) = self.to_delete.remove(node) {
             self.untouched.insert(keys.name(0));
             return Some(request(self.delete.as_ref()?, &mut keys));
         }
-        if !is_attempt && writer.early.is_none() {
+        if writer.early.is_none() {
             let keys = self.to_overwrite.remove(node).or_else(new_keys)?;
             return Some(request(&self.write, writer.early.insert(keys)));
         }
         let keys = match writer.writes % 2 {
-            _ if is_attempt => &mut None,
             _ if self.writes_once && writer.own.is_some() => return None,
             0 => &mut writer.own,
             _ if turn_ends.is_some_and(|time| now < time) => return None,
@@ -250,11 +241,8 @@ impl Canaries {
             *keys = new_keys();
         }
         let request = request(&self.write, keys.as_mut()?);
-        match is_attempt {
-            true => writer.attempts.push(request.key.clone()),
-            false => writer.writes += 1,
-        }
-        writer.not_before = Some(now + if writer.writes < 2 { ATTEMPT_PAUSE } else { WRITE_PAUSE });
+        writer.writes += 1;
+        writer.not_before = Some(now + if writer.writes < 2 { FIRST_PAUSE } else { WRITE_PAUSE });
         Some(request)
     }
 
@@ -262,12 +250,22 @@ impl Canaries {
         if let Some((keys, is_written)) = self.to_delete.get_mut(node) {
             *is_written |= keys.name(0) == *key;
         }
-        let Some(FaultKeys { shared, turn_ends, writers }) = &mut self.fault else { return };
+        let Some(FaultKeys { shared, turn_ends, .. }) = &mut self.fault else { return };
         if shared.as_ref().is_some_and(|it| it.name(0) == *key) {
             *turn_ends = None;
         }
-        if let Some(writer) = writers.get_mut(node) {
-            writer.has_unread |= writer.attempts.contains(key);
+    }
+
+    /// Whether the next fault lacks write-once keys that are read at every replica.
+    pub fn lacks_replicated(&self) -> bool {
+        self.fault.is_none() && self.to_replicate > 0
+    }
+
+    /// Call before the write of each write-once key.
+    pub fn writing_once(&mut self, key: &Name) {
+        if self.lacks_replicated() {
+            self.to_replicate -= 1;
+            self.replicated.push(Watched::new(key.clone()));
         }
     }
 
@@ -382,7 +380,7 @@ mod tests {
         let functions = (Function::Write, Some(Function::from_name("delete")));
         let mut canaries = Canaries::new(&REGISTER_TYPE, functions, 2, 1);
         let mut sent = Vec::new();
-        for step in 0..7 {
+        for step in 0..6 {
             if step == 3 {
                 canaries.faults_changed();
             }
@@ -392,18 +390,15 @@ mod tests {
             }
             tokio::time::advance(WRITE_PAUSE).await;
         }
-        assert_eq!(
-            sent,
-            ["write k1", "write k2", "write k3", "write k4", "delete k2", "write k1", "write k5"]
-        );
+        assert_eq!(sent, ["write k1", "write k2", "delete k2", "write k1", "write k3"]);
 
         for key in ["kept", "rewritten"] {
             canaries.writing(&key.into());
         }
         canaries.heal();
         canaries.writing(&"rewritten".into());
-        let expected = [["k1", "k5"], ["k2", "kept"]].map(|keys| keys.map(Name::from).to_vec());
-        assert_eq!(canaries.keys_to_compare(), expected, "k4 stays unread");
+        let expected = [["k1", "k3"], ["k2", "kept"]].map(|keys| keys.map(Name::from).to_vec());
+        assert_eq!(canaries.keys_to_compare(), expected);
     }
 
     #[tokio::test]
@@ -421,8 +416,8 @@ mod tests {
         let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 2, 1);
         let (nodes, mut keys) = (["n1", "n2"].map(Name::from), Keys::new("k", 0, None, None));
         canaries.faults_changed();
-        // The unread, the early and the own key.
-        for node in nodes.iter().cycle().take(6) {
+        // The early and the own key.
+        for node in nodes.iter().cycle().take(4) {
             let request = canaries.next_write(node, || keys.extra()).unwrap();
             canaries.acknowledged(node, &request.key);
             tokio::time::advance(WRITE_PAUSE).await;
@@ -438,11 +433,10 @@ mod tests {
         let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 2, 1);
         canaries.faults_changed();
         let [first, second] = fault(&mut canaries).await;
-        assert_eq!(first.len(), 11, "four writes at the start, then four a second");
+        assert_eq!(first.len(), 10, "three writes at the start, then four a second");
         let watched = canaries.heal();
-        let unread = |keys: &[Name]| keys.iter().filter(|key| !watched.contains(key)).count();
-        assert_eq!((watched.len(), unread(&first), unread(&second)), (5, 1, ATTEMPTS));
-        canaries.to_replicate = 0;
+        assert_eq!(watched.len(), 5);
+        assert!(first.iter().chain(&second).all(|key| watched.contains(key)));
         assert_eq!(fault(&mut canaries).await.concat().len(), 2, "the next early keys");
 
         tokio::time::advance(Duration::from_secs(1)).await;
@@ -462,11 +456,11 @@ mod tests {
     async fn the_keys_created_in_advance_suffice_for_the_planned_faults_and_no_more() {
         let mut canaries = Canaries::new(&REGISTER_TYPE, (Function::Write, None), 1, 1);
         let mut keys = (0..keys_for(100, 1)).map(|number| Name::from(number.to_string()));
-        for (faults, is_exhausted) in [(100, false), (30, true)] {
+        for (faults, is_exhausted) in [(100, false), (80, true)] {
             for _ in 0..faults {
                 while canaries.next_write(&"n1".into(), || keys.next()).is_some() {}
                 canaries.faults_changed();
-                for _ in 0..2 * ATTEMPTS {
+                for _ in 0..16 {
                     canaries.next_write(&"n1".into(), || keys.next());
                     tokio::time::advance(WRITE_PAUSE).await;
                 }

@@ -42,7 +42,6 @@ impl WorkloadType for Echo {
             can_be_padded: false,
             is_held: false,
             has_user_constraints: false,
-            needs_settle: false,
             spans_run: false,
         }
     }

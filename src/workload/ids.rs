@@ -20,7 +20,6 @@ pub static IDS: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: true,
     },
     audit: Some(grants::ids),

@@ -21,7 +21,6 @@ pub static LIST_APPEND: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(appends::list),

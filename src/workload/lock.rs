@@ -29,7 +29,6 @@ pub static LOCK: Table = Table {
         can_be_padded: false,
         is_held: true,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: None,

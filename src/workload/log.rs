@@ -57,7 +57,6 @@ impl WorkloadType for Log {
             can_be_padded: true,
             is_held: false,
             has_user_constraints: false,
-            needs_settle: false,
             spans_run: false,
         }
     }

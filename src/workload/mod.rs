@@ -48,6 +48,7 @@ mod tests;
 mod text;
 mod watch;
 mod workload_type;
+pub(crate) mod write_once;
 
 use std::fmt;
 use std::sync::Arc;

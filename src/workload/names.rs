@@ -22,7 +22,6 @@ pub static NAMES: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(grants::names),

@@ -12,6 +12,7 @@ use splitbrain_targets::driver::Request;
 
 use super::canaries::Canaries;
 use super::targeting::{Target, Targeting};
+use super::write_once::{Share, WriteOnce};
 use super::{Asked, DataType, HOLD, Keys, Transaction, WorkloadType};
 
 /// With `writes-per-key: auto`, a key whose writes replace each other also retires after this many, so
@@ -48,6 +49,7 @@ pub struct Objects {
     keys: Mutex<Keys>,
     source: Option<Box<dyn RequestSource>>,
     canaries: Option<Mutex<Canaries>>,
+    write_once: Option<Mutex<WriteOnce>>,
     targeting: Option<Mutex<Targeting>>,
     /// The keys on which the live check has found a violation.
     violated: Mutex<Vec<Name>>,
@@ -75,6 +77,7 @@ impl Objects {
             keys: Mutex::new(keys),
             source: None,
             canaries: None,
+            write_once: None,
             targeting: None,
             violated: Mutex::default(),
             tracked: OnceLock::new(),
@@ -102,13 +105,32 @@ impl Objects {
         Some(self.canaries.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// If so, no write overwrites another, so that the final reads show every loss.
-    pub(crate) fn writing_once(self, writes_once: bool) -> Objects {
-        if writes_once {
+    /// Call after [`Objects::with_canaries`].
+    pub(crate) fn with_write_once(self, writer: Option<WriteOnce>) -> Objects {
+        if writer.as_ref().is_some_and(|it| it.share == Share::All) {
             self.lock().write_once();
             self.canaries().into_iter().for_each(|mut it| it.write_once());
         }
-        self
+        Objects { write_once: writer.map(Mutex::new), ..self }
+    }
+
+    pub(crate) fn write_once(&self) -> Option<MutexGuard<'_, WriteOnce>> {
+        Some(self.write_once.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// The write of a write-once key that is due at a node that has just acknowledged a write.
+    pub(crate) fn write_to_new_key(&self, node: &Name) -> Option<Request> {
+        let new_key = || {
+            let mut keys = self.lock();
+            let key = keys.extra()?;
+            (self.data_type.parts)(&key).iter().for_each(|part| keys.tell_of(part));
+            Some(key)
+        };
+        let mut canaries = self.canaries();
+        let is_urgent = canaries.as_ref().is_some_and(|it| it.lacks_replicated());
+        let request = self.write_once()?.next_write(node, is_urgent, new_key)?;
+        canaries.iter_mut().for_each(|it| it.writing_once(&request.key));
+        Some(self.announced(request))
     }
 
     /// For `key-choice: targeted`.

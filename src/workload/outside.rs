@@ -49,7 +49,6 @@ pub(crate) fn properties_of(info: &DataType) -> Properties {
         can_be_padded: overwrites,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: true,
     }
 }

@@ -27,7 +27,6 @@ pub static PRIORITY_QUEUE: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(queues::audit),

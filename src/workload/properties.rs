@@ -22,8 +22,6 @@ pub struct Properties {
     pub is_held: bool,
     /// The user's own constraints can make a correct store refuse every write permanently.
     pub has_user_constraints: bool,
-    /// The type's own check cannot pass without a `settle` phase.
-    pub needs_settle: bool,
     /// Its check relates the operations of the whole run, so `--soak` cannot use rounds.
     pub spans_run: bool,
 }
@@ -125,9 +123,5 @@ impl dyn WorkloadType {
     /// Whether its stored objects grow with the number of writes.
     pub fn grows(&self) -> bool {
         self.stores_data() && !self.has_bounded_size()
-    }
-
-    pub fn needs_settle(&self) -> bool {
-        self.properties().needs_settle
     }
 }

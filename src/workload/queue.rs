@@ -19,7 +19,6 @@ pub static QUEUE: Table = Table {
         can_be_padded: true,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(queues::audit),

@@ -18,7 +18,6 @@ pub static RW_REGISTER: Table = Table {
         can_be_padded: true,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(registers::audit),

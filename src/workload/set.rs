@@ -29,7 +29,6 @@ pub(super) const PROPERTIES: Properties = Properties {
     can_be_padded: false,
     is_held: false,
     has_user_constraints: false,
-    needs_settle: false,
     spans_run: false,
 };
 

@@ -23,7 +23,7 @@ pub type Announce = Arc<dyn Fn(&Name) + Send + Sync>;
 pub struct Setup<'a> {
     pub data_type: &'static dyn WorkloadType,
     pub keys: usize,
-    /// How many further keys an emulated type creates, for canaries.
+    /// How many further keys an emulated type creates, for canaries and write-once keys.
     pub spare_keys: usize,
     /// An upper estimate of the workload's operations.
     pub operations: u64,

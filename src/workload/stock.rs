@@ -24,7 +24,6 @@ pub static STOCK: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(grants::stock),

@@ -39,7 +39,7 @@ impl WorkloadType for Text {
     }
 
     fn properties(&self) -> &Properties {
-        &Properties { needs_settle: true, ..super::set::PROPERTIES }
+        &super::set::PROPERTIES
     }
 
     /// `convergent` accounts for every character.

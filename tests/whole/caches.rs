@@ -56,7 +56,7 @@ fn config_overrides_the_ttl_at_the_resolvers() {
     let scene = Scene::new();
     let workload = scene.file(
         "resolvers.yaml",
-        "target: unbound\nset: { record-ttl: 1 }\nconfig: { cache-min-ttl: 60 }\n\
+        "target: unbound\nset: { record-ttl: 1 }\nconfig: { cache-min-ttl: 10 }\n\
          type: register\nkeys: 2\nrate: 5/s\nphases: [healthy: 5s]\n",
     );
     let run = run_as(&scene.results(), [workload]);

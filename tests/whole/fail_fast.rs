@@ -16,7 +16,7 @@ fn has_mark(events: &[Value], f: &str) -> bool {
 fn the_first_stale_read_stops_the_run_and_the_final_check_fails_it() {
     let scene = Scene::new();
     // Replication is asynchronous, so without a first phase the stale read comes in the partition.
-    let phases = ["{ partition: { isolate: n3 }, for: 10m }", "settle: 5s"];
+    let phases = ["healthy: 0s", "{ partition: { isolate: n3 }, for: 10m }", "settle: 5s"];
     let run = run(scene.path(), &scene.workload(&phases), "reference", &STALE);
     assert_eq!((run.exit, &*run.finding("linearizable")), (1, "invalid"), "{}", run.story());
     let events = events(&run.folder);

@@ -19,4 +19,5 @@ phases:
           - { admin: transfer-leader, from: 1s }
         for: 3s
       - healthy: 1s
+  - settle: 10s
 check: [linearizable]

@@ -13,3 +13,4 @@ timeout: 5s
 
 phases:
   - healthy: 8s
+  - settle: 10s

@@ -10,4 +10,5 @@ phases:
   - partition: { bridge: n2 }
     for: 10s
   - healthy: 4s
+  - settle: 10s
 check: [writes-follow-reads]

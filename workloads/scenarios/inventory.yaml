@@ -9,4 +9,5 @@ phases:
   - partition: { isolate: leader }
     for: 10s
   - healthy: 4s
+  - settle: 10s
 check: [stock]

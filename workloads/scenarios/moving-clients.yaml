@@ -15,4 +15,5 @@ phases:
   - link: { delay: 50ms }             # replication lags
     for: 5s
   - healthy: 2s
+  - settle: 10s
 check: [read-your-writes, monotonic-reads]

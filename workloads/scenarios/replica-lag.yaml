@@ -15,4 +15,5 @@ phases:
   - link: { node: leader, one-way: true, delay: 100ms, spare-clients: true }
     for: 6s
   - healthy: 1s
+  - settle: 10s
 check: [read-your-writes]

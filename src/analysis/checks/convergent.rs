@@ -1,5 +1,5 @@
-//! `eventual`: after the faults all replicas agree, on values that were written. `convergent` also requires
-//! that no acknowledged write was discarded.
+//! `eventual`: after the faults all replicas agree, on values that were written. `convergent` is
+//! `eventual` and [`durable`] together.
 
 use splitbrain_checkers::convergence::{Breach, Convergence, DataType};
 use splitbrain_checkers::finding::Validity;
@@ -90,6 +90,12 @@ fn convergent(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
     }
     if all.validity.is_invalid() && !result.validity.is_invalid() {
         result.validity = all.validity.clone();
+    }
+    if context.recorded.plan.decisions.tracks_loss
+        && result.validity.is_valid()
+        && let Some(doubt) = durable::assess(&durable::Run::of(context), Some(finals)).open
+    {
+        return Some(CheckResult::unknown(def, doubt));
     }
     (result.violations, result.keys) = (all.violations, all.keys.clone());
     Some(CheckResult {

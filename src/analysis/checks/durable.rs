@@ -3,19 +3,20 @@
 //! Registers and sets take their losses from [`replicas::compare`], so both checks report the same number.
 //! The other types take them from their [`audit`].
 //!
-//! Finding no loss is not enough to pass. Where later operations can hide a loss, each fault needs
-//! evidence that data written before it survived; see [`blind_spot`].
+//! Finding no loss is not enough to pass: the final reads must be complete, and the faults must have found
+//! [write-once keys](crate::workload::write_once) to lose. [`stored`] judges older runs, which have none.
 
+pub(crate) mod stored;
 #[cfg(test)]
 mod tests;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::{self, Agreement, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
-use splitbrain_checkers::history::{History, Name, Outcome, Time};
+use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Model;
 
@@ -23,11 +24,12 @@ use super::convergent::lost_updates;
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
 use crate::analysis::replicas;
 use crate::analysis::unknown::{Cause, Doubt};
-use crate::faults::{self, FaultRecord, NodeState};
-use crate::spec::{Check, RunSpec, WorkloadSpec};
+use crate::faults::FaultRecord;
+use crate::spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
 use crate::support::text;
-use crate::workload::AUTO_WRITES_PER_KEY;
-use crate::workload::audit::{self, Audit, Span};
+use crate::workload::audit::{self, Audit, Trail};
+use crate::workload::final_reads::{Expected, Patience, settle_start};
+use crate::workload::is_read_only_transaction;
 
 pub(crate) static DURABLE: CheckDef = CheckDef {
     name: "durable",
@@ -58,7 +60,7 @@ pub struct Run<'r> {
 }
 
 impl<'r> Run<'r> {
-    fn of(context: &'r Context<'_>) -> Run<'r> {
+    pub(super) fn of(context: &'r Context<'_>) -> Run<'r> {
         Run {
             plan: &context.recorded.plan,
             history: context.history(),
@@ -121,20 +123,27 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
             counterexample: lossy().next().and_then(|(_, audit)| audit.counterexample.clone()),
         },
     };
+    let tracks_loss = run.plan.decisions.tracks_loss;
     let unread = match replicas {
-        _ if !diverged.is_empty() => Some(Cause::Anomaly.doubt("the replicas of a counter differ")),
+        _ if contested(run, diverged.iter().copied()) > 0 => {
+            Some(Cause::Anomaly.doubt("the replicas of a counter differ"))
+        }
+        Some(replicas) if tracks_loss => unread_replicas(run, replicas),
         Some(replicas) => unsettled(replicas),
         None => unread(&audits),
     };
-    let complete: Vec<&Audit> =
-        audits.iter().map(|(_, audit)| audit).filter(|audit| audit.is_complete).collect();
+    if tracks_loss && replicas.is_some() {
+        // The comparison counts only the keys that every replica returned.
+        let all = trails.iter().flat_map(writes);
+        found.acknowledged = all.filter(|it| it.outcome == Outcome::Ok).count();
+    }
     found.open = unread
         .or_else(|| {
             (found.acknowledged == 0)
                 .then(|| Cause::FailingRequests.doubt("no write was acknowledged"))
         })
-        .or_else(|| untested(run))
-        .or_else(|| windows(run).find_map(|window| blind_spot(run, &window, &complete)));
+        .or_else(|| missing_baseline(run, &trails))
+        .or_else(|| (!tracks_loss).then(|| stored::hidden_loss(run, &trails)).flatten());
     found
 }
 
@@ -149,22 +158,21 @@ fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> CheckRe
             let has_lost = |key: &&Name| lossy.contains(key);
             found.keys = convergent.keys.iter().filter(has_lost).cloned().collect();
         }
-        if let Agreement::Refuted { keys } = &replicas.agreement {
-            let keys = text::count(keys.len(), "key", "keys");
+        if let Agreement::Refuted { keys } = &replicas.agreement
+            && let keys @ 1.. = contested(run, keys.iter())
+        {
+            let keys = text::count(keys, "key", "keys");
             found.open = Some(
                 Cause::Anomaly.doubt(format!("the nodes disagree on the final value of {keys}")),
             );
         }
     }
+    let mut writes = text::count(found.acknowledged, "write", "writes");
     if found.lost > 0 && found.lost == found.reordered && allows_reordering(&run.plan.workload) {
-        let writes = text::count(found.lost, "write was", "writes were");
-        let open = format!("{writes} replaced by an earlier one, which the checked model allows");
-        found = Durability {
-            open: Some(Cause::AllowedReordering.doubt(open)),
-            ..Durability::default()
-        };
+        let reordered = text::thousands(found.lost as u64);
+        writes += &format!("; {reordered} reordered, as the checked model allows");
+        found = Durability { open: found.open, ..Durability::default() };
     }
-    let writes = text::count(found.acknowledged, "write", "writes");
     let (cause, open) = found.open.map(|it| (it.cause, it.message)).unzip();
     let (validity, summary) = match (found.counterexample, open) {
         (Some(witness), _) => (
@@ -200,7 +208,9 @@ pub(super) fn loss_in_words(plan: &RunSpec, lost: usize, acknowledged: usize) ->
 pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> Option<String> {
     let is_shown =
         results.iter().any(|it| it.role() == Role::Durability) || context.replicas.is_some();
-    if is_shown || !context.recorded.plan.workload.is_durable_by_default() {
+    let workload = &context.recorded.plan.workload;
+    let has_final_reads = workload.stores_data() && context.recorded.plan.settle_limit().is_some();
+    if is_shown || !has_final_reads || workload.allows_eviction() {
         return None;
     }
     let found = assess(&Run::of(context), None);
@@ -212,14 +222,6 @@ pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> 
             text::thousands(found.lost as u64)
         )
     })
-}
-
-/// Whether this is an undecided durability check that only causes a warning, as the run is about
-/// something else.
-pub fn is_advisory(plan: &RunSpec, result: &CheckResult) -> bool {
-    result.role() == Role::Durability
-        && matches!(result.validity, Validity::Unknown { .. })
-        && !plan.tests_durability()
 }
 
 /// Whether a correct store may order two writes against real time, as last-write-wins replication does.
@@ -256,100 +258,91 @@ fn unread(audits: &[(&Name, Audit)]) -> Option<Doubt> {
     )
 }
 
-/// Faults that found no data to destroy say nothing about durability.
-fn untested(run: &Run<'_>) -> Option<Doubt> {
-    let last = windows(run).max_by_key(|window| window.end)?;
-    let mut writes = run.history.operations.iter().filter(|operation| {
-        operation.outcome == Outcome::Ok && Class::of(&operation.f) == Some(Class::Write)
-    });
-    let is_tested = writes.any(|write| write.complete.is_some_and(|time| time < last.end));
-    let message = format!("no write was acknowledged before the end of `{}`", last.name);
-    (!is_tested).then(|| Cause::ShortBaseline.doubt(message))
+/// Replicas that cannot be compared leave a loss open, unless a node that responded has all writes of the key.
+fn unread_replicas(run: &Run<'_>, replicas: &Convergence) -> Option<Doubt> {
+    let (doubt, reads) = (unsettled(replicas)?, FinalReads::of(run));
+    let mut open =
+        replicas.keys.iter().filter(|it| matches!(it.status, KeyStatus::Unsettled { .. }));
+    let are_kept = open.all(|it| reads.results(&it.key).any(|(_, is_complete)| is_complete));
+    (replicas.keys.is_empty() || !are_kept).then_some(doubt)
 }
 
-struct Window<'r> {
-    name: &'r str,
-    start: Time,
-    end: Time,
-    ends_nodes: bool,
-    /// Whether all data could vanish at one instant: most replicas or voters restart, one is wiped, or a command runs.
-    can_wipe: bool,
-}
-
-/// Each node fault by itself, then the windows that contain a partition.
-fn windows<'r>(run: &Run<'r>) -> impl Iterator<Item = Window<'r>> + use<'r> {
-    let topology = run.plan.target.nodes.topology();
-    let quorums = [topology.replicas(), topology.selectable_voters()];
-    let faults = run.faults;
-    let ends_nodes = |fault: &FaultRecord| {
-        faults::fault(&fault.fault).is_some_and(|it| it.leaves == NodeState::Ended)
-    };
-    let of_nodes = faults.iter().map(move |fault| {
-        let overlaps = |other: &&FaultRecord| {
-            other.commanded <= fault.heal_commanded && fault.commanded <= other.heal_commanded
-        };
-        let concurrent = faults.iter().filter(overlaps).filter(|other| ends_nodes(other));
-        let down: BTreeSet<&Name> = concurrent.flat_map(|other| &other.nodes).collect();
-        let is_mostly_down = |nodes: &Vec<Name>| {
-            2 * nodes.iter().filter(|it| down.contains(it)).count() > nodes.len()
-        };
-        Window {
-            name: &fault.name,
-            start: fault.commanded,
-            end: fault.heal_commanded,
-            ends_nodes: ends_nodes(fault),
-            can_wipe: fault.fault == "run"
-                || faults::wipe::is_requested(&fault.options)
-                || (ends_nodes(fault) && quorums.iter().any(is_mostly_down)),
-        }
-    });
-    let partitions = run.windows.iter().filter(|window| !window.cut.is_empty());
-    of_nodes.chain(partitions.map(|window| Window {
-        name: &window.name,
-        start: window.commanded,
-        end: window.heal_commanded,
-        ends_nodes: false,
-        can_wipe: false,
-    }))
-}
-
-/// Why a loss in this window could have gone unnoticed, if it could.
-///
-/// The usual evidence is data from before the fault that the final reads found. If all such data was
-/// overwritten, the workload's own reads count instead: none may have missed a write since the fault
-/// began, and some must have succeeded after it. If the fault can wipe the store, one of them must have
-/// returned a value from before its end, as an emptied store that was written again looks the same otherwise.
-fn blind_spot(run: &Run<'_>, window: &Window<'_>, audits: &[&Audit]) -> Option<Doubt> {
-    let is_auto = run.plan.workload.writes_per_key == Some(AUTO_WRITES_PER_KEY);
-    let misses = || audits.iter().flat_map(|audit| &audit.misses);
-    // Without `auto`, the last writes before a crash are the first to be overwritten.
-    let rolled_back = misses().filter(|miss| {
-        miss.span.contains(window.end) && miss.last_seen.is_none_or(|seen| seen < window.end)
-    });
-    if window.ends_nodes && !is_auto && rolled_back.count() > 0 {
-        return Some(Cause::HiddenLoss.doubt(format!(
-            "reads after `{}` missed acknowledged writes that were then overwritten",
-            window.name
-        )));
+/// Of these keys on which the replicas differ, how many lack a write for some client. A quorum store serves every
+/// write although its replicas differ.
+fn contested<'k>(run: &Run<'_>, keys: impl ExactSizeIterator<Item = &'k Name>) -> usize {
+    if keys.len() == 0 || !run.plan.decisions.tracks_loss {
+        return keys.len();
     }
-    let can_hide = audits.iter().any(|it| it.hidden_since.is_some_and(|time| time < window.start));
-    // A value that was dequeued while the fault was being injected did not survive a wipe.
-    let queued = audits.iter().flat_map(|audit| &audit.queued);
-    let queued = queued.filter(|span| !window.can_wipe || span.read >= window.end);
-    let mut verified = audits.iter().flat_map(|audit| &audit.verified).chain(queued);
-    let mut is_verified = || verified.any(|span| span.contains(window.start));
-    let is_evidence = |span: &Span| match window.can_wipe {
-        true => span.contains(window.end),
-        false => span.read >= window.end,
+    let reads = FinalReads::of(run);
+    let is_served = |key: &Name| {
+        let mut of_clients = reads.results(key).filter(|(f, _)| **f == Function::Read).peekable();
+        of_clients.peek().is_some() && of_clients.all(|(_, is_complete)| is_complete)
     };
-    let is_observed = || {
-        audits.iter().flat_map(|audit| &audit.observed).any(is_evidence)
-            && misses().all(|miss| miss.span.read < window.start)
+    keys.filter(|key| !is_served(key)).count()
+}
+
+/// By key: the last successful final read of each kind at each node.
+struct FinalReads<'h> {
+    latest: BTreeMap<&'h Name, Vec<&'h Operation>>,
+    expected: Expected,
+}
+
+impl<'h> FinalReads<'h> {
+    fn of(run: &Run<'h>) -> FinalReads<'h> {
+        let settle = settle_start(run.history);
+        let mut latest: BTreeMap<&Name, Vec<&Operation>> = BTreeMap::new();
+        for read in run.history.operations.iter().filter(|it| it.invoke >= settle) {
+            if let (Some(key), Outcome::Ok) = (&read.key, read.outcome) {
+                let reads = latest.entry(key).or_default();
+                reads.retain(|it| (&it.node, &it.f) != (&read.node, &read.f));
+                reads.push(read);
+            }
+        }
+        let data_type = run.plan.workload.data_type;
+        FinalReads {
+            latest,
+            expected: Expected::of(data_type, run.history.clone(), Patience::AllWrites),
+        }
+    }
+
+    /// The kind of each read of the key, and whether it reflects all acknowledged writes.
+    fn results<'s>(&'s self, key: &'s Name) -> impl Iterator<Item = (&'s Function, bool)> {
+        let reads = self.latest.get(key).into_iter().flatten();
+        reads.map(move |read| (&read.f, self.expected.is_met(key, &read.output)))
+    }
+}
+
+/// The writes of a key that may have taken effect.
+fn writes<'t>(trail: &'t Trail<'_>) -> impl Iterator<Item = &'t Operation> {
+    let all = trail.workload.iter().copied().filter(|it| it.outcome != Outcome::Fail);
+    all.filter(|it| it.class() == Some(Class::Write) && !is_read_only_transaction(&it.f, &it.input))
+}
+
+/// The faults must find data to lose, and the first that does must also find a write whose loss nothing can hide.
+/// That write then covers every later fault. A schedule that begins with a fault is about an empty cluster.
+fn missing_baseline(run: &Run<'_>, trails: &[Trail<'_>]) -> Option<Doubt> {
+    let first_write = |is_counted: &dyn Fn(&Trail<'_>) -> bool| {
+        let all = trails.iter().filter(|it| is_counted(it)).flat_map(writes);
+        all.filter(|it| it.outcome == Outcome::Ok).filter_map(|it| it.complete).min()
     };
-    (can_hide && !is_verified() && !is_observed()).then(|| {
-        Cause::HiddenLoss.doubt(format!(
-            "later operations hide whether data from before `{}` survived",
-            window.name
-        ))
-    })
+    let is_written_once = |trail: &Trail<'_>| {
+        let mut all = writes(trail);
+        all.next().is_some_and(|it| !it.is_delete() && it.f.as_str() != "dequeue")
+            && all.next().is_none()
+    };
+    let has_keys = run.plan.decisions.tracks_loss && run.plan.write_once_share().is_some();
+    let any = first_write(&|_| true).unwrap_or(Time::MAX);
+    let visible = if has_keys { first_write(&is_written_once).unwrap_or(Time::MAX) } else { any };
+    let mut ends = Vec::from_iter(run.windows.iter().map(|it| (it.heal_commanded, &*it.name)));
+    ends.extend(run.faults.iter().map(|it| (it.heal_commanded, &*it.name)));
+    ends.sort_unstable();
+    let (missing, name) = match ends.iter().find(|(end, _)| any < *end) {
+        Some((end, _)) if visible < *end => return None,
+        Some((_, name)) => ("no write-once key", name),
+        None => ("no write", &ends.last()?.1),
+    };
+    let starts_empty = run.plan.decisions.tracks_loss
+        && run.plan.workload.phases.first().is_some_and(PhaseSpec::is_fault);
+    let message = format!("{missing} was acknowledged before the end of `{name}`");
+    (!starts_empty).then(|| Cause::ShortBaseline.doubt(message))
 }

@@ -10,7 +10,7 @@ use super::measure::{Answer, Measured, final_count};
 use crate::analysis::RunData;
 use crate::analysis::durable::{self, Durability};
 use crate::analysis::evidence::missing_work;
-use crate::analysis::unknown::Cause;
+use crate::analysis::unknown::{Cause, Doubt};
 use crate::spec::expect::Amount;
 use crate::support::text;
 use crate::workload::audit;
@@ -33,6 +33,11 @@ fn assess(run: &RunData) -> Durability {
 /// The indices of the lost writes that can be identified.
 pub(crate) fn lost_writes(run: &RunData) -> Vec<u64> {
     assess(run).lost_writes
+}
+
+/// Why the final reads cannot rule out a loss, if they cannot.
+pub(crate) fn undecided_loss(run: &RunData) -> Option<Doubt> {
+    assess(run).open
 }
 
 pub(super) fn lost(run: &RunData) -> Answer {

@@ -26,7 +26,7 @@ use super::unknown::{Cause, Doubt};
 use crate::spec::expect::{Amount, LatencyWindow, Limit, Quantity};
 use crate::support::text;
 use delays::Delays;
-pub(crate) use loss::lost_writes;
+pub(crate) use loss::{lost_writes, undecided_loss};
 pub use measure::{Measured, measure};
 use measure::{bounds, doubt, measure_in};
 pub(crate) use memory::NodeMemory;

@@ -9,7 +9,7 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Reason, Source, headline};
-use crate::analysis::limits::lost_writes;
+use crate::analysis::limits::{lost_writes, undecided_loss};
 use crate::analysis::replicas::{Cause, Events};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::spec::{Assumed, Check, WEAK_VERDICTS};
@@ -61,13 +61,8 @@ impl<'d> Excuses<'d> {
                 Some(INFORMATIONAL.into())
             }
             Role::Availability => self.weak.clone(),
-            Role::Durability if durable::is_advisory(&data.plan, result) => {
-                Some(INFORMATIONAL.into())
-            }
             Role::Durability if is_violated => return self.of_loss(result),
-            Role::Durability => {
-                self.weak.clone().or_else(|| self.by_design().filter(|_| self.has_diverged()))
-            }
+            Role::Durability => self.of_undecided_loss(),
             Role::Model(_) => {
                 let is_implied = result.def.request.is_some_and(Check::needs_coordination);
                 self.weak.clone().filter(|_| is_implied && result.anomaly.is_none())
@@ -78,13 +73,22 @@ impl<'d> Excuses<'d> {
         excuse.or(undecided.map(|kind| format!("{kind} was expected"))).ok_or(reason)
     }
 
+    /// Only replicas that are allowed to differ excuse an undecided loss.
+    fn of_undecided_loss(&self) -> Option<String> {
+        if durable::stored::tolerates_undecided(&self.data.plan) {
+            return Some(self.weak.clone().unwrap_or(INFORMATIONAL.into()));
+        }
+        self.weak.clone().or_else(|| self.by_design()).filter(|_| self.has_diverged())
+    }
+
     /// Conflicts and rollbacks are excused. AP assumes no rollback where it can identify conflicts. In a run that
     /// ends nodes, a rollback cannot be distinguished from a loss in a crash.
     fn of_loss(&self, result: &CheckResult) -> Ruling {
         let mut reason = self.reason(&CheckResult { anomaly: None, ..result.clone() });
         let Some(weak) = self.weak.clone() else { return Err(reason) };
-        let tests_crashes =
-            result.role() == Role::Durability && self.data.plan.workload.ends_nodes();
+        let plan = &self.data.plan;
+        let tests_crashes = plan.workload.ends_nodes()
+            && (plan.decisions.tracks_loss || result.role() == Role::Durability);
         let knows_conflicts = self.is_ap && self.data.replicas.is_some();
         match self.data.worst_loss() {
             Some(Cause::Resurrection) => Err(reason),
@@ -128,10 +132,22 @@ impl<'d> Excuses<'d> {
                 undecidable.or_else(|| self.by_design()).map(Some).ok_or(reason)
             }
         };
-        let counts_loss =
-            replicas.answers.discarded > 0 && result.def.request == Some(Check::Convergent);
+        let includes_durable = result.def.request == Some(Check::Convergent);
+        let counts_loss = includes_durable && replicas.answers.discarded > 0;
         let loss = counts_loss.then(|| self.of_loss(result)).transpose()?;
         let agreement = agreement.map_err(|why| self.unknown(result, why))?;
+        let needs_evidence =
+            includes_durable && !counts_loss && self.data.plan.decisions.tracks_loss;
+        if let Some(doubt) = needs_evidence.then(|| undecided_loss(self.data)).flatten()
+            && self.of_undecided_loss().is_none()
+        {
+            return Err(Reason::unknown(
+                Source::Check,
+                &result.check,
+                doubt,
+                Some(&self.data.plan),
+            ));
+        }
         let excuses = agreement.into_iter().chain(loss);
         excuses.reduce(|all, one| format!("{all}; {one}")).ok_or_else(|| self.reason(result))
     }

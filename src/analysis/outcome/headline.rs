@@ -113,7 +113,7 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
     let is_expected = |result: &CheckResult| {
         excused.iter().any(|excused| excused.check == result.check)
             && result.role() != Role::Availability
-            && !durable::is_advisory(&data.plan, result)
+            && (result.role() != Role::Durability || result.validity.is_invalid())
     };
     let is_excused = data.findings.iter().any(is_expected);
     let (text, names_verdict) = match (cap, &data.plan.workload.promise) {
@@ -122,6 +122,7 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
         }
         _ if is_excused => (format!("{}, as expected", data.verdict.kind), true),
         (_, Some(invariant)) => (format!("invariant holds: {invariant}"), false),
+        (_, None) if data.unchecked_loss.is_some() => (format!("the checks hold{extent}"), false),
         (Some(cap), None) => (format!("{cap}, no violations{extent}"), true),
         (None, None) if data.plan.workload.clients == 0 => {
             ("no crash or outage; the run had no clients, so no data was checked".into(), false)
@@ -132,6 +133,10 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
         data.findings.iter().filter(|result| is_expected(result) && counts_loss(result));
     let text = match excused_losses.map(|it| it.lost_writes).max().and_then(|it| loss(data, it)) {
         Some(loss) => format!("{text}; excused: {loss}"),
+        None => text,
+    };
+    let text = match &data.unchecked_loss {
+        Some(loss) => format!("{text}; not checked: {loss}"),
         None => text,
     };
     let command =

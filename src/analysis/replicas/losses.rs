@@ -74,7 +74,7 @@ pub fn of(
         };
         match data_type {
             // The replicas of a diverged counter may have all updates between them.
-            DataType::Counter if state.status != KeyStatus::Agreed => {}
+            DataType::Counter if matches!(state.status, KeyStatus::Disagrees { .. }) => {}
             DataType::Counter => losses.push(loss(None, counters::cause(log, state, events))),
             DataType::Set => {
                 let set = SetLog::new(log, state, gone);

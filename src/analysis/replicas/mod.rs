@@ -12,10 +12,10 @@ mod loss_example;
 mod losses;
 mod polls;
 mod read_repair;
-mod single_copy;
 #[cfg(test)]
 mod tests;
 mod timing;
+mod unreplicated;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -42,6 +42,7 @@ pub(super) use divergence::members;
 pub use losses::{Cause, Events, Loss};
 pub use polls::Polls;
 pub use timing::Heal;
+pub(super) use unreplicated::is_spread;
 
 /// `replicas` in `summary.json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -100,9 +101,12 @@ pub fn compare(plan: &RunSpec, history: &History) -> Option<(Convergence, Findin
     let settings = convergence::Settings { limit, data: data_type.copies?, ..Default::default() };
     let check = |history: &History, nodes: &[Name]| checker(plan)(history, nodes, &settings);
     let polled = with_final_polls(history);
+    let check = |history: &History, nodes: &[Name]| checker(plan)(history, nodes, &settings);
+    let polled = with_final_polls(history);
     let (mut finals, mut finding) = check(&polled, &plan.target.nodes.replicas());
-    if plan.decisions.tracks_loss {
-        unreplicated::add_losses(&polled, (&mut finals, &mut finding), check);
+    let is_single_copy = plan.target.has_shards_without_replicas();
+    if plan.decisions.tracks_loss || is_single_copy {
+        unreplicated::check_alone(&polled, (&mut finals, &mut finding), is_single_copy, check);
     }
     // The checker would complain about the writes after the last heal.
     if settle_start(history) == Time::MAX {
@@ -330,8 +334,8 @@ impl Answers {
         if self.leader_only {
             return Some(format!("only the leader was read, on {keys}"));
         }
-        let holders = single_copy::holders(finals).unwrap_or_default();
-        if BTreeSet::from_iter(holders.values()).len() > 1 {
+        let holders = finals.keys.iter().flat_map(|key| &key.cells).map(|cell| &cell.node);
+        if is_spread(finals) && BTreeSet::from_iter(holders).len() > 1 {
             return Some(format!("each of {keys} is on one node, which served its final reads"));
         }
         let sample = self.sampled_keys.map(|it| format!(" ({it} timed)")).unwrap_or_default();

@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 
 use super::*;
-use crate::analysis::{self, LeaderSpan, Status, synthetic};
+use crate::analysis::{self, LeaderSpan, Status, durable, synthetic};
 use crate::faults::FaultRecord;
 use crate::spec::expect::Expectation;
 use crate::spec::{Diverges, PhaseSpec};
@@ -388,18 +388,46 @@ fn a_run_that_ended_before_settle_lacks_its_final_reads() {
 
 #[test]
 fn shards_without_replicas_are_checked_at_the_node_of_each_key() {
-    let check = |reads: String| {
+    let agrees = |is_single_copy: bool, reads: String| {
         let lines = "1 write@k 1 10..11\n1 write@k 2 20..21\n".to_string() + &reads;
         let (plan, history, _) = recorded("register", &lines);
-        let holders = single_copy::holders(&compare(&plan, &history).unwrap().0)?;
-        Some(single_copy::check(convergence::check, history, &holders, &Default::default()))
+        let check = |history: &History, nodes: &[Name]| {
+            convergence::check(history, nodes, &Default::default())
+        };
+        let (mut finals, mut finding) = check(&history, &plan.target.nodes.replicas());
+        unreplicated::check_alone(&history, (&mut finals, &mut finding), is_single_copy, check);
+        (matches!(finals.agreement, Agreement::Agreed { .. }), finding.validity.is_valid())
     };
-    let at_n2 = |value| check(finals("k", [ELSEWHERE, value, ELSEWHERE])).unwrap();
-    let (kept, finding) = at_n2(2);
-    assert!(finding.validity.is_valid() && kept.keys[0].cells[0].node.as_str() == "n2");
-    assert_eq!(at_n2(1).0.lost.len(), 1);
-    assert_eq!(at_n2(9).0.phantoms[0].node.as_str(), "n2");
-    let once = check(poll("k", SETTLE + 10, [ELSEWHERE, 2, ELSEWHERE])).unwrap();
-    assert!(!once.1.validity.is_valid());
-    assert!(check(finals("k", [2, 2, ELSEWHERE])).is_none());
+    let at_n2 = |value| finals("k", [ELSEWHERE, value, ELSEWHERE]);
+    assert_eq!(agrees(true, at_n2(2)), (true, true));
+    assert_eq!(agrees(false, at_n2(2)), (false, false));
+    assert_eq!(agrees(true, at_n2(1)), (true, false), "a lost write");
+    assert_eq!(agrees(true, at_n2(9)), (true, false), "an invented value");
+    assert_eq!(agrees(true, poll("k", SETTLE + 10, [ELSEWHERE, 2, ELSEWHERE])), (false, false));
+}
+
+#[test]
+fn a_shard_without_replicas_decides_whether_it_lost_a_write() {
+    for (data_type, write, kept, gone) in [
+        ("register", "write", "1", "nil"),
+        ("set", "add", "[1]", "[]"),
+        ("counter", "add", "1", "0"),
+    ] {
+        for (state, lost) in [(kept, 0), (gone, 1)] {
+            let mut lines = format!("1 {write}@k 1 10..11");
+            for time in [1001, 1011, 1021] {
+                for (node, state) in [(1, state), (2, "-1"), (3, "-1")] {
+                    lines += &format!("\n{node} replica-read@k -> {state} {time}..{}", time + 1);
+                }
+            }
+            let (mut plan, history, _) = recorded(data_type, &lines);
+            plan.decisions.tracks_loss = true;
+            let (windows, faults) = (&[], &[]);
+            let run =
+                durable::Run { plan: &plan, history: &history, windows, faults, is_complete: true };
+            let found = durable::assess(&run, None);
+            assert_eq!((found.acknowledged, found.lost), (1, lost), "{lines}");
+            assert!(lost > 0 || found.open.is_none(), "{lines}: {:?}", found.open);
+        }
+    }
 }

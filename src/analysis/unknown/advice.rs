@@ -44,7 +44,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         ShortFault => "lengthen the fault",
         ShortRest => "add a longer `healthy` phase between the faults",
         ShortRecovery => "add a longer `healthy` phase after the last fault",
-        NoSettle => "end the workload's `phases` with `settle: 10s`",
+        StoredPlan => "run the workload itself again, with `durable` among its checks",
         ShortSettle => "end the workload's `phases` with a longer `settle`",
         FewOperations { .. } => "lengthen the phases, or raise `--rate`",
         NoFault => "add a fault to `phases`",
@@ -63,7 +63,6 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         MissingOperations => {
             "use a `type` and `operations` with the reads and writes that it needs"
         }
-        StickyClients => "add a fault that fails requests, so that clients move to another node",
         MovingClients => "run again with `--routing sticky`",
         Timeouts => "raise the workload's `timeout` above the limit",
         HighLoad => "run again with a lower `--rate`",
@@ -84,7 +83,6 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         }
         HiddenLoss => "use `type: set`, in which no write hides the loss of another",
         HiddenDivergence => "put `settle` directly after that fault, and use several `keys`",
-        AllowedReordering => "remove `durable` from `check`, or check a stronger model",
         Anomaly => "check `linearizable` and `convergent`, and fix what they find first",
         NoReplicas => "give the target a `replica-read`, or check `durable` instead of agreement",
         FailedFinalReads => {

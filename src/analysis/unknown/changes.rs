@@ -42,9 +42,6 @@ pub(super) fn of(cause: &Cause, plan: &RunSpec) -> Option<String> {
         }
         Cause::HighLoad => Some(format!("{}; if it recurs, suspect a bug", with_rate(0.5)?)),
         Cause::SparseRequests => Some(format!("{}, or use fewer `keys`", with_rate(4.0)?)),
-        Cause::StickyClients if plan.target.nodes.serving().len() > 1 => {
-            Some(format!("{}, or add a fault that fails requests", flag("--routing per-request")))
-        }
         Cause::HiddenLoss
             if workload.writes_per_key != Some(AUTO_WRITES_PER_KEY) && !plan.is_emulated() =>
         {

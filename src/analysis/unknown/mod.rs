@@ -50,7 +50,7 @@ pub(crate) enum Cause {
     ShortRest,
     /// The healthy phase after the last fault was too short.
     ShortRecovery,
-    NoSettle,
+    StoredPlan,
     ShortSettle,
     FewOperations {
         found: usize,
@@ -74,7 +74,6 @@ pub(crate) enum Cause {
     NoContention,
     LargeObjects,
     MissingOperations,
-    StickyClients,
     MovingClients,
     Timeouts,
     HighLoad,
@@ -90,7 +89,6 @@ pub(crate) enum Cause {
     UnansweredDequeues,
     HiddenLoss,
     HiddenDivergence,
-    AllowedReordering,
     /// The data has an anomaly that another check is about.
     Anomaly,
     NoReplicas,

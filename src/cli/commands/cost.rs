@@ -9,7 +9,7 @@ use crate::analysis::{Purpose, RunData, Status, regions};
 pub use crate::cli::compat::commands::cost;
 use crate::cli::{CostArgs, RunOptions, Selection, TargetUse};
 use crate::report;
-use crate::spec::RunRequest;
+use crate::spec::{Check, RunRequest};
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -33,7 +33,10 @@ fn measure(arguments: &CostArgs, verbose: u8) -> Result<Exit, Exit> {
     let (seed, json) = (arguments.seed, arguments.json);
     let request =
         RunRequest { workload: workload.into(), target, set, fault, seed, ..RunRequest::default() };
-    let planned = loading::planned_with(&request, &RunOptions::default())?;
+    let mut planned = loading::planned_with(&request, &RunOptions::default())?;
+    // Write-once keys would add to the load that is measured.
+    planned.plan.workload.checks.retain(|check| *check != Check::Durable);
+    planned.plan.decisions.tracks_loss = false;
     let settings = RunSettings::new(&arguments.results, json, verbose);
     let data = play(planned, &settings, Purpose::Measure, None)?.workloads.into_worst();
     Ok(if workload == REGIONS { say_regions(&data, json) } else { say_cost(&data, json) })

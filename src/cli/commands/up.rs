@@ -105,7 +105,7 @@ fn run_command(
     workload.phases.insert(0, LEAD_IN);
     workload.load.policy = RatePolicy::Kept;
     workload.checks.retain(|check| *check != Check::Available);
-    plan.decisions = Default::default();
+    plan.decisions = plan.decisions.of_session();
     let console = command::console(&mut plan)?;
     // No workload describes this run, so it is reproduced from its directory.
     (plan.request.workload, plan.request.fault) = (PLAN.into(), Vec::new());

@@ -76,7 +76,10 @@ fn features(workload: &str) -> Option<Vec<Feature>> {
 }
 
 pub(super) fn decisions(plan: &RunSpec) -> Decisions {
-    decide(plan, features(&plan.request.workload).as_deref(), features)
+    let written = features(&plan.request.workload);
+    let advisory_durable =
+        plan.request.fault.is_empty() && written.as_ref().is_some_and(|it| !it.contains(&Durable));
+    Decisions { advisory_durable, ..decide(plan, written.as_deref(), features) }
 }
 
 pub(super) fn rate_policy(workload: &str) -> RatePolicy {

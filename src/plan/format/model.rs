@@ -157,7 +157,8 @@ impl Workload {
 
     /// Whether `durable` is a default check: clients store data, and a `settle` phase reads what is left.
     pub fn is_durable_by_default(&self) -> bool {
-        WorkloadSpec::from(self).is_durable_by_default()
+        let workload = WorkloadSpec::from(self);
+        workload.stores_data() && workload.phases.iter().any(|it| it.is_settle())
     }
 
     /// Whether a fault kills or stops a node or cuts its power.

@@ -33,7 +33,7 @@ fn a_stored_plan_does_not_depend_on_the_name_of_its_workload() {
     for name in names.into_iter().chain([file]) {
         let mut spec = planned(name, "reference", &[]).unwrap();
         let mut stored: serde_json::Value = serde_yaml::from_str(&encode(&spec).unwrap()).unwrap();
-        let results = |it: &RunSpec| (it.adapts_rate(), it.tests_durability(), it.adaptation());
+        let results = |it: &RunSpec| (it.adapts_rate(), it.decisions.tracks_loss, it.adaptation());
         let expected = results(&spec);
         for other in names.into_iter().chain([file]) {
             stored["request"]["workload"] = other.into();

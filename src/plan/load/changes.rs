@@ -1,5 +1,6 @@
 //! Lists the fields of a workload file that planning or a flag has changed, by comparing the file with the plan.
 
+use crate::plan::workload::implied::Implied;
 use crate::plan::workload::{Draft, running_time};
 use crate::spec::{Adaptation, Check, Note, NoteKind, RunSpec, WorkloadSpec};
 use crate::support::duration::format as time;
@@ -47,6 +48,7 @@ pub struct Original {
     fields: Vec<String>,
     /// Those that it names.
     checks: Vec<Check>,
+    implied: Implied,
     seed: Option<u64>,
     nodes: Option<u64>,
 }
@@ -59,6 +61,7 @@ impl Original {
             workload: draft.workload.clone(),
             fields: draft.entries.iter().map(|it| it.key.clone()).collect(),
             checks,
+            implied: draft.implied,
             seed: draft.entry("seed").and_then(|it| it.value.to_json().as_u64()),
             nodes: draft.nodes.as_ref().map(|it| it.0),
         }
@@ -104,6 +107,9 @@ impl Original {
         if !self.has("phases") {
             return changes;
         }
+        // For other types, `settle` is nothing that the user would notice or miss.
+        let settle = self.implied.settle && plan.workload.stores_data();
+        changes.extend(Implied { settle, ..self.implied }.changes());
         let both = [&self.workload, &plan.workload];
         let [old, new] = both.map(|it| it.phases.iter().filter(|it| it.is_fault()).count());
         if !plan.request.fault.is_empty() {

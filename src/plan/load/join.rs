@@ -58,7 +58,6 @@ fn unused_setting(all: &[Loaded]) -> Option<(String, String)> {
 
 /// The message and the hint, if two workloads cannot run together.
 fn conflict(one: &RunSpec, other: &RunSpec) -> Option<(String, String)> {
-    let settles = |it: &RunSpec| it.workload.phases.iter().any(PhaseSpec::is_settle);
     let (problem, accepted) = if one.workload.data_type == other.workload.data_type
         && [one, other].iter().all(|it| it.workload.script().is_none())
         && one.may_have_one_object()
@@ -68,8 +67,6 @@ fn conflict(one: &RunSpec, other: &RunSpec) -> Option<(String, String)> {
             "need separate keys, but the target may store a single object",
             "use separate runs, or `keys: 2` if the target has keys",
         )
-    } else if settles(one) != settles(other) {
-        ("share one schedule, and one of them requires final reads", "add a `settle` phase")
     } else if outline(one) == outline(other) {
         return None;
     } else if one.workload.phases.len() == other.workload.phases.len()

@@ -65,6 +65,10 @@ pub fn resolve(
     plan.decisions = decisions::decide(&plan, features.as_deref(), built_in);
     plan.decisions.watches_replicas = true;
     plan.decisions.awaits_evidence = true;
+    plan.decisions.tracks_loss = plan.workload.checks_loss() || plan.workload.limits_loss();
+    plan.decisions.ordinary_final_reads = plan.target.has_driver("external")
+        && plan.target.replication.replica_reads.is_none()
+        && !plan.workload.checks_agreement();
     plan.decisions.expects_leader =
         unasked.is_some_and(|(recipe, settings)| !recipe.is_leaderless(&settings));
     plan.decisions.writes_once = decisions::writes_once(&plan, is_built_in);

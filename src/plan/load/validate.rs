@@ -34,6 +34,8 @@ pub fn validate(
     if let Some((recipe, target)) = recipe.zip(configured.target.as_mut()) {
         problems.extend(fault_options::render(&mut draft.workload, recipe, target));
     }
+    let target = configured.target.as_ref();
+    problems.extend(target.and_then(|it| rules::retried_transactions(&draft.workload, it)));
     report_at_flags(context, &mut problems, fault_flags);
     suggest_alternatives(context, &mut problems, &draft.workload, configured);
     for problem in problems {

@@ -60,6 +60,9 @@ pub fn workload_yaml(
         text += &crate::config::as_field(config);
     }
     let mut schedule = "\nphases:\n".to_string();
+    if phases.first().is_some_and(PhaseSpec::is_fault) {
+        schedule += "  - healthy: 0s\n";
+    }
     // `leader` would select a service of that name.
     schedule.extend(phases.iter().map(|phase| written_phase(phase, Spelling::Stored, &[])));
     let mut options = String::new();
@@ -253,7 +256,8 @@ mod tests {
     fn what_was_drawn_stays_when_others_are_left_out() {
         let nodes: Vec<Name> = ["n1", "n2", "n3"].map(Name::from).to_vec();
         let mut phases = read(
-            "  - { partition: { isolate: one }, for: 1s }
+            "  - healthy: 0s
+  - { partition: { isolate: one }, for: 1s }
   - { partition: { halves: random }, for: 1s }
   - { kill: minority, for: 1s }
   - { pause: replica, for: 1s }

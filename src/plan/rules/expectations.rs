@@ -87,11 +87,7 @@ pub fn problems(
             "this type does not track acknowledged writes",
             "use another `type`, or remove the limit",
         ),
-        Needs::Convergent if is_loss => (
-            unclear.phases || workload.phases.iter().any(PhaseSpec::is_settle),
-            "there are no final reads without a `settle` phase",
-            "add `- settle: 10s` as the last phase",
-        ),
+        Needs::Convergent if is_loss => return problems,
         Needs::Convergent => (
             unclear.checks || workload.checks_agreement(),
             "the workload does not check `convergent`",

@@ -1,7 +1,9 @@
 //! Validates the rates of phases, `key-choice`, `long-timeout`, `retries`, moving clients and paused clients.
 
-use super::{Cluster, Problems, Subject};
-use crate::spec::{Check, WorkloadSpec};
+use splitbrain_targets::transaction;
+
+use super::{Cluster, Problem, Problems, Subject};
+use crate::spec::{Check, TargetSpec, WorkloadSpec};
 use crate::workload::shell::MOST_PROCESSES;
 
 pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut Problems) {
@@ -68,4 +70,22 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
         let accepted = "remove the check, or use a limit such as `uptime>=99%`";
         problems.add(Subject::Check(Check::Available), message, accepted);
     }
+}
+
+/// A retry of a target's `transaction` reads again, and commits another body under the same request ID. A store that
+/// drops that duplicate would appear to have committed the second attempt's reads.
+pub fn retried_transactions(workload: &WorkloadSpec, target: &TargetSpec) -> Option<Problem> {
+    let (name, section) = (workload.data_type.name, &target.driver_config);
+    let has_several_requests = transaction::TYPES.contains(&name)
+        && workload.shell.is_none()
+        && target.has_request_templates()
+        && section["types"].get(name).is_none();
+    (workload.load.retries > 0 && has_several_requests).then(|| Problem {
+        subject: Subject::Retries,
+        message: format!(
+            "`retries` cannot repeat a transaction of {}, which consists of several requests",
+            target.name
+        ),
+        accepted: "remove `retries`, or use a `type` whose writes are single requests".into(),
+    })
 }

@@ -18,6 +18,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Function, Name};
 
 pub use faults::instead_of_fault;
+pub use load::retried_transactions;
 
 use crate::spec::NativeTypes;
 use crate::spec::{Check, PhaseSpec, Topology, WorkloadSpec, cap_phases};
@@ -374,15 +375,6 @@ fn sequence(workload: &WorkloadSpec, problems: &mut Problems) {
                 message,
                 "move it to the end, and use `healthy: 3s` between faults",
             );
-        } else if number + 1 == phases.len() && phase.is_fault() {
-            problems.add(
-                subject,
-                match phase.has_partition() {
-                    false => "the run ends during a fault",
-                    true => "the run ends during a partition",
-                },
-                "add a phase for recovery: `- settle: 10s` or `- healthy: 3s`",
-            );
         }
     }
 }
@@ -390,10 +382,11 @@ fn sequence(workload: &WorkloadSpec, problems: &mut Problems) {
 /// Whether each check can come to a verdict that means something.
 fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
     let weight = |function| workload.operations.get(&function).copied().unwrap_or(0);
+    // Each type lists its write first. The final reads replace the other operations.
     let needed = workload.data_type.needed.iter();
+    let needed = needed.take(if workload.data_type.stores_data() { 1 } else { usize::MAX });
     let missing: Vec<&str> =
         needed.filter(|name| weight(Function::from_name(name)) == 0).copied().collect();
-    let observes = workload.data_type.is_observed_by(&workload.operations);
     for &check in &workload.checks {
         let mut needs = |met: bool, message: &str, accepted: &str| {
             if !met {
@@ -410,23 +403,12 @@ fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
                 needs(false, &message, &format!("add a weight for `{name}`"));
             }
         }
-        match check {
-            Check::Linearizable if !unclear.operations => needs(
-                observes,
-                "cannot detect anything without reads",
-                "add a weight for `read` or `cas`",
-            ),
-            Check::Convergent | Check::EVENTUAL | Check::Durable if !unclear.phases => needs(
-                workload.phases.iter().any(PhaseSpec::is_settle),
-                "requires a `settle` phase for its final reads",
-                "add `- settle: 10s` as the last phase",
-            ),
-            Check::Available if !unclear.phases => needs(
+        if check == Check::Available && !unclear.phases {
+            needs(
                 workload.has_partitions(),
                 "requires a partition",
                 "add `- { partition: { isolate: one }, for: 8s }`, or remove the check",
-            ),
-            _ => {}
+            );
         }
         if check == Check::Available
             && workload.has_partitions()

@@ -147,20 +147,18 @@ fn plan_text(workload: &str, faults: &[&str], registry: &Registry) -> Result<Run
 #[test]
 fn loss_is_looked_for_unless_a_file_lists_its_checks_or_a_built_in_has_a_promise() {
     let default = with(WORKLOAD, "check: [linearizable, convergent, available]\n", "");
-    // Whether `durable` is checked, and whether it must be decided.
     for (workload, fault, expected) in [
-        ("register", "power-cut: all", (true, true)),
-        ("register", "pause: one", (true, false)),
-        ("kill", "pause: one", (true, false)),
-        ("session", "pause: one", (false, false)),
-        ("session", "kill: one", (true, true)),
-        (&default, "power-cut: all", (true, true)),
-        (&default, "pause: one", (true, false)),
-        (WORKLOAD, "power-cut: all", (false, false)),
+        ("register", "power-cut: all", true),
+        ("register", "pause: one", true),
+        ("kill", "pause: one", true),
+        ("session", "pause: one", false),
+        ("session", "kill: one", true),
+        (&default, "power-cut: all", true),
+        (&default, "pause: one", true),
+        (WORKLOAD, "power-cut: all", false),
     ] {
         let plan = plan_text(workload, &[fault], &registry(&[("store", TARGET)])).unwrap();
-        let is_checked = plan.workload.checks.contains(&Check::Durable);
-        let found = (is_checked, is_checked && plan.tests_durability());
+        let found = plan.workload.checks.contains(&Check::Durable);
         assert_eq!(found, expected, "{workload} {fault}");
     }
 }

@@ -21,6 +21,7 @@ fn written(values: &BTreeMap<&str, String>) -> String {
          operations: {{ read: {}, write: {}, cas: {} }}\n\
          keys: 10\nclients: {}\nrate: {}\ntimeout: {}\n\
          phases:\n\
+         - healthy: 0s\n\
          - partition: {{ isolate: one }}\n  for: {}\n\
          - healthy: 1s\n\
          check: [linearizable, available]\n",

@@ -198,3 +198,16 @@ fn targeted_keys_require_registers_and_the_long_timeout_must_be_longer() {
         assert_rejected(load_texts(&text(fields), TARGET, &[], None), message);
     }
 }
+
+#[test]
+fn retries_cannot_repeat_a_transaction_of_several_requests() {
+    let RunSpec { mut workload, target, .. } = good(WORKLOAD, TARGET, &[], None);
+    for (name, retries, is_rejected) in
+        [("register", 1, false), ("bank", 0, false), ("bank", 1, true), ("list-append", 1, true)]
+    {
+        (workload.data_type, workload.load.retries) =
+            (crate::workload::find(name).unwrap(), retries);
+        let problem = crate::plan::rules::retried_transactions(&workload, &target);
+        assert_eq!(problem.is_some(), is_rejected, "{name}, {retries}");
+    }
+}

@@ -11,6 +11,7 @@ mod enough;
 mod extends;
 mod flags;
 mod good;
+mod implied;
 mod load;
 mod members;
 mod network;

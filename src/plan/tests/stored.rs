@@ -113,6 +113,7 @@ fn records_are_not_given_to_the_wrong_phase() {
     let record = |name: &str| partition::Partition { name: name.into(), ..recorded[0].clone() };
     let phases = "type: register
 phases:
+  - healthy: 0s
   - { partition: { isolate: one, port: 80 }, for: 8s }
   - { partition: { isolate: one }, for: 8s }
   - faults: [{ partition: { isolate: one } }, { partition: { isolate: one }, when: { log: x } }]

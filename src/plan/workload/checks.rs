@@ -10,7 +10,7 @@ use crate::plan::rules::Subject;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::spec::expect::{Expectation, SIGNS, availability};
-use crate::spec::{Check, PhaseSpec, cap_phases};
+use crate::spec::{Check, cap_phases};
 use crate::support::names::{canonical, instead_of, misspelt};
 use crate::workload::REGISTRY;
 
@@ -101,19 +101,19 @@ fn own_check(draft: &Draft) -> String {
 
 /// Everything that can be judged with these phases.
 fn usual_checks(draft: &mut Draft) {
-    let is_durable = draft.workload.is_durable_by_default();
     let data_type = draft.workload.data_type;
     let phases = &draft.workload.phases;
-    let settles = phases.iter().any(PhaseSpec::is_settle);
     // With other faults, a partition that is too short to judge must not make the run unknown.
     let faults = phases.iter().filter(|phase| phase.is_fault()).count();
     let has_cap_result = faults > 0 && cap_phases(phases).len() == faults;
     // A workload that only writes is checked by its final reads.
-    let only_writes =
-        !draft.unclear.operations && !data_type.is_observed_by(&draft.workload.operations);
+    let only_writes = !draft.unclear.operations && !draft.workload.has_reads();
+    let is_durable = draft.workload.stores_data();
     let is_usual = |check: &Check| match check {
         Check::Linearizable => !(only_writes && is_durable),
-        Check::Convergent => settles,
+        // Besides its time, this is all that a listed `settle` decides. Released files with it must still fail on
+        // diverged replicas, and those without it must still pass on a quorum store.
+        Check::Convergent => !draft.implied.settle,
         Check::Available => has_cap_result && !only_writes,
         Check::Model(name) => *name == data_type.model,
         Check::Durable => is_durable,

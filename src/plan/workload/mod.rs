@@ -12,6 +12,7 @@ pub mod draw;
 pub mod expectations;
 mod fault;
 pub mod fault_flag;
+pub mod implied;
 pub mod known_failure;
 pub mod load;
 pub mod maelstrom;
@@ -161,6 +162,7 @@ pub struct Draft {
     pub is_untyped: bool,
     /// The phases as they were written, if every node takes the place of an unknown leader.
     pub unrotated: Option<Vec<PhaseSpec>>,
+    pub implied: implied::Implied,
     /// Of random schedules.
     pub seed: u64,
 }
@@ -212,6 +214,7 @@ impl Draft {
             unclear: Unclear { operations: true, phases: true, checks: true },
             is_untyped: false,
             unrotated: None,
+            implied: Default::default(),
             seed,
         }
     }
@@ -307,16 +310,18 @@ pub fn read_for(reader: &Reader, root: &Node, name: &str, seed: u64, soak: Durat
         transaction(reader, entry, &mut draft);
     }
     if let Some(entry) = fields.require("phases") {
-        phases::read(reader, entry, &mut draft);
-        repeat::for_soak(soak, &mut draft, |draft| phases::read(reader, entry, draft));
-        script::add_final_checks(&mut draft);
+        implied::read_phases(reader, entry, soak, &mut draft);
     }
     if draft.adapts() {
         // It was written for any target, so its `leader` is never a service of that name.
         draft.resolve_selectors(Topology::default());
     }
-    if fields.get("keys").is_none() && fields.get("writes-per-key").is_none() {
-        default_retirement(&mut draft.workload);
+    if draft.workload.data_type.can_hide_loss()
+        && draft.workload.clients > 0
+        && fields.get("keys").is_none()
+        && fields.get("writes-per-key").is_none()
+    {
+        draft.workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
     }
     checks::read(reader, &fields, &mut draft);
     draft.workload.await_recovery =
@@ -454,13 +459,6 @@ fn transaction(reader: &Reader, entry: &Entry, draft: &mut Draft) {
         && let Some(alone) = reader.word(&entry.value, "appends", &APPENDS)
     {
         *appends_alone = alone;
-    }
-}
-
-/// Retires keys where later operations could hide data loss from the final reads.
-fn default_retirement(workload: &mut WorkloadSpec) {
-    if workload.data_type.can_hide_loss() && workload.phases.iter().any(PhaseSpec::is_settle) {
-        workload.writes_per_key = Some(AUTO_WRITES_PER_KEY);
     }
 }
 

@@ -10,7 +10,7 @@ use splitbrain_targets::driver::Node;
 
 use self::reads::Reads;
 use super::ClientContext;
-use crate::spec::{TargetSpec, Topology};
+use crate::spec::{RunSpec, Topology};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Duties {
@@ -30,11 +30,12 @@ pub(crate) struct NodeDuties {
 }
 
 impl NodeDuties {
-    pub fn of(target: &TargetSpec) -> NodeDuties {
+    pub fn of(plan: &RunSpec) -> NodeDuties {
+        let target = &plan.target;
         let is_external = target.has_driver("external");
         NodeDuties {
             by_node: RwLock::default(),
-            reads: Reads::of(target),
+            reads: Reads::of(plan),
             listed: is_external.then(|| target.operations.clone()),
             may_lack_registers: is_external && !target.warm_up.is_zero(),
         }

@@ -117,6 +117,7 @@ impl Beside {
         }
         if is_write && kind == Kind::Ok {
             self.shared.objects.acknowledged(&request.key);
+            self.write_new_key(&mut process).await;
             self.write_canary(&mut process).await;
         }
         if let Some(own) = own {
@@ -124,6 +125,14 @@ impl Beside {
         }
         self.give_back(process);
         kind
+    }
+
+    async fn write_new_key(&self, process: &mut LogicalProcess) {
+        let objects = &self.shared.objects;
+        let Some(request) = objects.write_to_new_key(&self.node.name) else { return };
+        if self.carry_out(process, &request, None, Mode::Recorded, None).await.kind == Kind::Ok {
+            objects.write_once().into_iter().for_each(|mut it| it.acknowledged());
+        }
     }
 
     async fn write_canary(&self, process: &mut LogicalProcess) {

@@ -239,12 +239,12 @@ impl<'a> Service<'a> {
         workload.phases = replay::phases(&faults, self.start, now + RECOVERY);
         workload.phases.extend(settle);
         workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
-        if workload.is_durable_by_default() {
+        if workload.stores_data() {
             workload.checks.push(Check::Durable);
         }
         plan.request.workload = folder.path().join(WORKLOAD_FILE).to_string_lossy().into();
         plan.request.fault.clear();
-        plan.decisions = Default::default();
+        plan.decisions = plan.decisions.of_session();
         let yaml =
             plan_file::to_yaml(&plan).map_err(|error| HarnessFault::History(error.to_string()))?;
         folder.write(PLAN, yaml.as_bytes()).map_err(HarnessFault::unwritten)?;

@@ -27,7 +27,7 @@ pub use self::snapshot::allowance;
 use super::clients::{ClientGroup, NodeClients, Probe, ServiceProbe};
 use super::session::{ReadySign, Session};
 use crate::analysis::recovery::{Goal, STEADY, Standing};
-use crate::spec::{PhaseSpec, STABLE_UPTIME};
+use crate::spec::STABLE_UPTIME;
 use crate::store::PROBES;
 use crate::store::probes::{Fact, Sample};
 use crate::store::processes::{ExitStatus, Observed};
@@ -83,14 +83,10 @@ impl Prober<'_> {
             self.record(&(node.clone(), Service::Ready), now..now, Ok(()));
         }
         let compares_replicas = workload.data_type.copies.is_some() && workload.clients > 0;
-        let has_settle = workload.phases.iter().any(PhaseSpec::is_settle);
-        if compares_replicas && has_settle && topology.replicas().len() > 1 {
+        if compares_replicas && topology.replicas().len() > 1 {
             self.group.shared.duties.reads.probe_replicas(self.group).await;
         }
-        // An external driver needs to know replica reads only for `settle`.
-        let is_supported = !self.group.target.is_attached()
-            && (!self.group.target.has_driver("external") || has_settle);
-        if has_faults && is_supported && compares_replicas {
+        if has_faults && compares_replicas && !self.group.target.is_attached() {
             let each = topology.replicas().into_iter().map(|node| (node, Service::ReplicaReads));
             self.probe(each.collect(), None).await;
         }

@@ -87,6 +87,10 @@ impl ShardCase {
         let claim = match self.store.lag.is_zero() && self.store.flaw.is_none() {
             _ if self.verdict().is_some() => "check: [linearizable, available]",
             true => "check: [linearizable, convergent]",
+            // No verdict excuses `convergent` from the loss of the writes that a crashed leader had not replicated.
+            false if self.store.flaw.is_none() && self.fault.starts_with("kill") => {
+                "check: [linearizable, eventual]\nassume: neither"
+            }
             false => "check: [linearizable, convergent]\nassume: neither",
         };
         let limit = if self.limits_loss { "expect: [lost<10000]" } else { "" };

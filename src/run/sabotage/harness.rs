@@ -51,8 +51,9 @@ pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> RunSpec {
     plan
 }
 
-/// Removes the final reads and the checks that need them.
+/// The plan that 0.3.0 stored for a workload without `settle`.
 pub fn without_settle(mut plan: RunSpec) -> RunSpec {
+    plan.decisions.tracks_loss = false;
     plan.workload.phases.retain(|it| !it.is_settle());
     plan.workload.checks.retain(|it| ![Check::Durable, Check::Convergent].contains(it));
     plan

@@ -147,34 +147,6 @@ fn growing_types() -> impl Iterator<Item = (&'static DataType, &'static DataType
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_final_reads_a_full_key_outlives_the_fault_or_the_pass_has_a_caveat() {
-    // A text always has final reads.
-    for (data_type, native) in growing_types().filter(|(it, _)| it.name != "text") {
-        for (fault, more, stays, has_caveat) in [
-            (Fault::Pause, "", true, false),
-            (Fault::Pause, "writes-per-key: 250", false, true),
-            (Fault::None, "", false, false),
-        ] {
-            let mut plan =
-                harness::without_settle(plan(data_type, fault, &format!("keys: 1\n{more}")));
-            plan.workload.phases[0] = PhaseSpec::healthy(Duration::from_secs(30));
-            let data = run(&plan, native, Nothing).await;
-            let case = format!("{data_type:?}, {fault:?}, {more}: {:?}", data.outcome);
-            assert_eq!(data.outcome.status, Status::Pass, "{case}");
-            let mut load = data.history.operations.iter().filter(|it| it.intended.is_some());
-            let first = load.next().unwrap();
-            assert_eq!(load.all(|it| it.key == first.key), stays, "{case}");
-            let mentions_settle = warnings(&data).iter().any(|it| it.contains("`settle`"));
-            assert_eq!(mentions_settle, has_caveat, "{case}");
-            if stays {
-                let outcome = run(&plan, native, LosesTail).await.outcome;
-                assert_eq!(outcome.status, Status::Fail, "{data_type:?}: {outcome:?}");
-            }
-        }
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn growing_objects_retire_and_their_loss_is_still_found() {
     for (data_type, native) in growing_types() {
         let mut plan = plan(data_type, Fault::Kill, "keys: 1");

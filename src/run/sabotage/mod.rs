@@ -27,6 +27,7 @@ mod stories;
 mod verdicts;
 mod workloads;
 
+use std::collections::BTreeSet;
 use std::fs;
 
 use futures::stream::{self, StreamExt};
@@ -257,11 +258,13 @@ async fn loss_is_a_warning_beside_the_users_own_checks() {
     let data = run(&plan, registers, LosesEverything).await;
     assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
     assert!(warnings(&data)[0].contains("acknowledged writes lost"), "{:?}", warnings(&data));
+    let headline = &data.outcome.headline;
+    assert!(headline.ends_with("writes lost") && !headline.contains("no violations"), "{headline}");
     assert!(warnings(&run(&plan, registers, Nothing).await).is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn undecided_loss_is_a_warning_unless_a_fault_ended_nodes() {
+async fn undecided_loss_is_unknown_except_as_a_warning_in_a_stored_run() {
     let bank = DataType::find("bank").unwrap();
     let remove_final_reads = |folder: &crate::store::RunFolder| {
         let history = fs::read_to_string(folder.history()).unwrap();
@@ -269,8 +272,14 @@ async fn undecided_loss_is_a_warning_unless_a_fault_ended_nodes() {
         let lines: Vec<&str> = before.chain(history.lines().last()).collect();
         fs::write(folder.history(), lines.join("\n") + "\n").unwrap();
     };
-    for (fault, status) in [(Fault::Pause, Status::Pass), (Fault::Kill, Status::Unknown)] {
-        let data = run_and(&plan(bank, fault, ""), bank, Nothing, remove_final_reads).await;
+    for (fault, tracks_loss, status) in [
+        (Fault::Pause, true, Status::Unknown),
+        (Fault::Pause, false, Status::Pass),
+        (Fault::Kill, false, Status::Unknown),
+    ] {
+        let mut plan = plan(bank, fault, "");
+        plan.decisions.tracks_loss = tracks_loss;
+        let data = run_and(&plan, bank, Nothing, remove_final_reads).await;
         assert_eq!(data.outcome.status, status, "{:?}", data.outcome);
         assert_eq!(warnings(&data).len(), usize::from(status == Status::Pass));
         assert!(!data.outcome.headline.contains("as expected"), "{:?}", data.outcome);
@@ -328,14 +337,49 @@ async fn a_history_that_ends_before_its_run_is_unknown() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn fixed_keys_stay_fixed_and_a_loss_that_they_hide_does_not_pass() {
-    let plan = plan(&REGISTER, Fault::Kill, "keys: 3\ncheck: [durable]\nexpect: [lost=0]");
-    for sabotage in [LosesEverything, LosesTail] {
-        let data = run(&plan, &REGISTER, sabotage).await;
-        assert_eq!(data.convergence.as_ref().unwrap().keys.len(), 3);
-        assert_eq!((data.outcome.status, lost(&data)), (Status::Unknown, None), "{sabotage:?}");
-        assert!(data.outcome.next_steps().iter().all(|it| it.ends_with("`writes-per-key: auto`")));
+async fn fixed_keys_stay_fixed_and_hide_no_loss() {
+    for check in ["check: [durable]", "check: [convergent]", "assume: AP"] {
+        let plan = plan(&REGISTER, Fault::Kill, &format!("keys: 3\n{check}"));
+        for sabotage in [LosesEverything, LosesTail] {
+            let data = run(&plan, &REGISTER, sabotage).await;
+            let load = data.history.operations.iter().filter(|it| it.intended.is_some());
+            assert_eq!(BTreeSet::from_iter(load.map(|it| &it.key)).len(), 3);
+            assert_eq!(data.outcome.status, Status::Fail, "{check}, {sabotage:?}");
+        }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn convergent_needs_the_evidence_of_durable() {
+    // Without its write-once keys, the history has no write whose loss would show.
+    let only_own_keys = |folder: &crate::store::RunFolder| {
+        let history = fs::read_to_string(folder.history()).unwrap();
+        let is_kept =
+            |line: &&str| !line.contains("\"key\":\"k") || line.contains("\"key\":\"k1\"");
+        let renumber = |(index, line): (usize, &str)| {
+            let mut event: serde_json::Value = serde_json::from_str(line).unwrap();
+            event["index"] = index.into();
+            format!("{event}\n")
+        };
+        let lines: String = history.lines().filter(is_kept).enumerate().map(renumber).collect();
+        fs::write(folder.history(), lines).unwrap();
+    };
+    for check in ["[durable]", "[convergent]", "[convergent]\nassume: AP"] {
+        let plan = plan(&REGISTER, Fault::Kill, &format!("keys: 1\ncheck: {check}"));
+        let outcome = run_and(&plan, &REGISTER, Nothing, only_own_keys).await.outcome;
+        assert_eq!(outcome.status, Status::Unknown, "{check}: {outcome:?}");
+        assert!(outcome.headline.contains("no write-once key"), "{check}: {outcome:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_pass_on_a_single_object_states_its_limit() {
+    let mut plan = plan(&REGISTER, Fault::Kill, "keys: 1\ncheck: [durable]");
+    plan.target.warm_up = Default::default();
+    let data = run(&plan, &REGISTER, Nothing).await;
+    assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
+    assert_eq!(data.convergence.as_ref().unwrap().keys.len(), 1);
+    assert!(warnings(&data)[0].contains("single object"), "{:?}", warnings(&data));
 }
 
 #[tokio::test(start_paused = true)]

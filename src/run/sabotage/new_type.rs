@@ -13,7 +13,7 @@ use crate::analysis::checks::{
     self, CheckDef, CheckResult, Context, Evidence, Label, Listing, ModelKind, Rank, Role,
 };
 use crate::analysis::{RunData, Status, judge_run_with};
-use crate::workload::audit::{Audit, Span, Trail};
+use crate::workload::audit::{Audit, Trail};
 use crate::workload::{DataType, Effect, Last, OnCas, Properties, Table};
 
 /// A high-water mark: `add` raises it to a value, and `read` returns it.
@@ -28,7 +28,6 @@ static MAXIMUM: Table = Table {
         can_be_padded: false,
         is_held: false,
         has_user_constraints: false,
-        needs_settle: false,
         spans_run: false,
     },
     audit: Some(audit),
@@ -87,12 +86,10 @@ fn audit(trail: &Trail<'_>) -> Audit {
     let audit = Audit { acknowledged: adds.len(), ..Audit::default() };
     let Some(read) = trail.finals.iter().copied().rfind(is_ok) else { return audit };
     let lost: Vec<_> = adds.iter().filter(|add| add.input > read.output).collect();
-    let survived = |acknowledged| Span { acknowledged, read: read.invoke };
     Audit {
         is_complete: true,
         lost: lost.len(),
         counterexample: lost.first().map(|add| counterexample(add, read)),
-        verified: adds.last().and_then(|add| add.complete).map(survived).into_iter().collect(),
         ..audit
     }
 }

@@ -11,7 +11,7 @@ use super::gossip::{Gossip, GossipStore};
 use super::process::{Host, Lifecycle, Processes};
 use super::verdicts::{SANDBOX, record};
 use super::{Fault, Sabotage, harness};
-use crate::analysis::{Outcome, Status, warnings};
+use crate::analysis::{Outcome, Status, judge_run, warnings};
 use crate::spec::{RunRequest, Soak};
 use crate::store::Ending;
 use crate::workload::{DataType, REGISTER};
@@ -70,7 +70,6 @@ impl Scenario {
         let field = match name {
             "--time" => time,
             "--rate" => &mut overrides.rate,
-            "--routing" => &mut overrides.routing,
             "--max-partition" => &mut overrides.max_partition,
             "--failover" => return overrides.cluster.failover = value.parse().ok(),
             _ => panic!("{flag}"),
@@ -178,10 +177,14 @@ async fn too_few_operations_get_more_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn clients_that_never_moved_get_another_routing() {
-    Scenario::new(&[], &format!("{LIGHT}\nrouting: failover"))
-        .assert_fixed_by("`--routing per-request`")
-        .await;
+async fn clients_that_never_moved_are_a_warning() {
+    let file = format!("{LIGHT}\nrouting: failover\nphases: [healthy: 3s]");
+    let scenario = Scenario::new(&[], "");
+    let plan = backend::load(&file, SANDBOX, true, 1);
+    let recording = record(&plan, scenario.design, None, Host::Idle).await.unwrap();
+    let (data, _) = judge_run(&recording.folder, plan).unwrap();
+    assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
+    assert!(warnings(&data).iter().any(|it| it.starts_with("no client moved")));
 }
 
 #[tokio::test(start_paused = true)]
@@ -195,15 +198,14 @@ async fn an_overloaded_store_gets_a_lower_rate() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn retired_keys_show_the_loss_that_fixed_ones_hide() {
-    let run = async |field: &str| {
-        let fields = format!("keys: 3\ncheck: [durable]\n{field}");
-        let plan = harness::plan(&REGISTER, Fault::Kill, &fields);
-        harness::run(&plan, &REGISTER, Sabotage::LosesTail).await.outcome
-    };
-    let hidden = run("").await;
-    let field = hidden.next_step().unwrap().split('`').nth(1).unwrap();
-    assert_eq!(run(field).await.status, Status::Fail, "{field}");
+async fn a_new_plan_shows_the_loss_that_a_stored_one_hides() {
+    let mut plan = harness::plan(&REGISTER, Fault::Kill, "keys: 3\ncheck: [durable]");
+    let shown = harness::run(&plan, &REGISTER, Sabotage::LosesTail).await.outcome;
+    assert_eq!(shown.status, Status::Fail, "{shown:?}");
+    plan.decisions.tracks_loss = false;
+    let hidden = harness::run(&plan, &REGISTER, Sabotage::LosesTail).await.outcome;
+    assert_eq!(hidden.status, Status::Unknown, "{hidden:?}");
+    assert!(hidden.next_step().unwrap().starts_with("run the workload itself"), "{hidden:?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -270,12 +272,16 @@ async fn a_run_that_ends_at_an_undecided_outage_has_only_the_step_for_that() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_kill_without_final_reads_has_a_caveat() {
+async fn a_stored_run_without_final_reads_has_a_caveat() {
     for has_settle in [true, false] {
         let mut plan = harness::plan(&REGISTER, Fault::Kill, "check: [linearizable]");
         plan.workload.phases.retain(|it| has_settle || !it.is_settle());
         let warnings = warnings(&harness::run(&plan, &REGISTER, Sabotage::Nothing).await);
-        assert_eq!(warnings.iter().any(|it| it.contains("`settle`")), !has_settle, "{warnings:?}");
+        assert_eq!(
+            warnings.iter().any(|it| it.contains("no final reads")),
+            !has_settle,
+            "{warnings:?}"
+        );
     }
 }
 
@@ -288,7 +294,7 @@ async fn a_lost_register_is_unknown_until_final_reads_confirm_it() {
         assert_eq!(run(&unsettled, Sabotage::Nothing).await.status, Status::Pass, "{name}");
         let outcome = run(&unsettled, Sabotage::LosesEverything).await;
         assert_eq!(outcome.status, Status::Unknown, "{name}: {outcome:?}");
-        assert!(outcome.next_step().unwrap().contains("`settle: 10s`"), "{name}: {outcome:?}");
+        assert!(outcome.next_step().unwrap().contains("itself again"), "{name}: {outcome:?}");
         assert_eq!(run(&settled, Sabotage::LosesEverything).await.status, Status::Fail, "{name}");
     }
 }

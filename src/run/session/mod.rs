@@ -12,7 +12,7 @@ mod roles;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
@@ -39,6 +39,7 @@ use crate::support::error::HarnessFault;
 use crate::support::pulse::Heart;
 use crate::support::screen::say;
 use crate::workload::canaries::{EXHAUSTED_MARK, WATCH_MARK};
+use crate::workload::write_once::WriteOnce;
 pub(super) use crash_points::Hit;
 use order::Steps;
 pub(super) use readiness::ReadySign;
@@ -366,6 +367,11 @@ impl Session {
         ClientContext::mark_all(self.contexts(), f, value)
     }
 
+    /// The writers of each workload's write-once keys.
+    pub(super) fn write_once(&self) -> impl Iterator<Item = MutexGuard<'_, WriteOnce>> {
+        self.contexts().filter_map(|it| it.objects.write_once())
+    }
+
     fn seal_keys(&self) {
         self.contexts().for_each(|it| it.objects.seal());
     }
@@ -434,6 +440,9 @@ impl Session {
 
     /// Canaries are written while any fault is in effect, and watched afterwards.
     fn update_canaries(&self) -> Result<(), HarnessFault> {
+        if !self.active.borrow().is_empty() {
+            self.write_once().for_each(|mut it| it.faults_changed());
+        }
         for shared in self.contexts() {
             let Some(mut canaries) = shared.objects.canaries() else { continue };
             if !self.active.borrow().is_empty() {

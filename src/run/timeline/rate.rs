@@ -30,8 +30,11 @@ impl Timeline<'_> {
     ) -> Result<(), HarnessFault> {
         // A hunt's first phase is shorter than the latency bound.
         let awaits_service = !self.recovery.is_zero() && self.session.shared.workload.clients > 0;
+        let session = self.session;
         let awaited = |it: &mut Controller| {
-            let is_well = it.is_well() && (!awaits_service || it.has_served());
+            let is_well = it.is_well()
+                && (!awaits_service || it.has_served())
+                && !session.write_once().any(|it| it.awaits_first_key());
             (!is_well).then_some("waiting for all nodes to serve")
         };
         let stretch = |least, most| Stretch { purpose: Purpose::Healthy, least, most };

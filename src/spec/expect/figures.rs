@@ -80,7 +80,7 @@ pub enum Needs {
     Heal,
     /// The check `linearizable`.
     Linearizable,
-    /// The final reads: the check `convergent`, or for `lost` and `loss-window` only a `settle` phase.
+    /// The final reads: with the check `convergent`, except for `lost` and `loss-window`.
     Convergent,
 }
 

@@ -47,32 +47,6 @@ pub struct Trail<'h> {
     pub finals: Vec<&'h Operation>,
 }
 
-/// A period that some data is known to have survived.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Span {
-    pub acknowledged: Time,
-    pub read: Time,
-}
-
-impl Span {
-    pub fn contains(self, time: Time) -> bool {
-        self.acknowledged < time && time <= self.read
-    }
-
-    fn to_the_end(acknowledged: Time) -> Span {
-        Span { acknowledged, read: Time::MAX }
-    }
-}
-
-/// A read during the workload that returned a value older than an acknowledged write.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Miss {
-    /// From the acknowledgement of the write to the read that missed it.
-    pub span: Span,
-    /// When a read last returned the write.
-    pub last_seen: Option<Time>,
-}
-
 /// What the final reads show about one key.
 #[derive(Debug, Default)]
 pub struct Audit {
@@ -89,15 +63,6 @@ pub struct Audit {
     pub is_complete: bool,
     /// The final reads to send next. Reads that miss data are repeated, as a replica may be catching up.
     pub next: Vec<Request>,
-    /// The first acknowledgement of a write whose loss the final reads could not show.
-    pub hidden_since: Option<Time>,
-    /// Periods in which losing the key's data would have been detected.
-    pub verified: Vec<Span>,
-    /// Queues: from the acknowledgement of each value to its dequeue.
-    pub queued: Vec<Span>,
-    /// Weaker evidence: writes that were read during the workload and overwritten later.
-    pub observed: Vec<Span>,
-    pub misses: Vec<Miss>,
 }
 
 /// Splits a history by key. Final reads are the operations after the start of the `settle` phase; for

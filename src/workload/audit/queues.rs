@@ -1,31 +1,23 @@
 //! Queues: every acknowledged value must have been dequeued once the queue is drained.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
-use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
+use splitbrain_checkers::history::{Operation, Outcome, Value};
 
-use super::{Audit, Span, Trail, finish, succeeded};
+use super::{Audit, Trail, succeeded};
 
 pub fn audit(trail: &Trail<'_>) -> Audit {
     let dequeues =
         |outcome| trail.all().filter(move |it| it.f.as_str() == "dequeue" && it.outcome == outcome);
-    let dequeued: BTreeMap<&Value, Time> =
-        dequeues(Outcome::Ok).map(|dequeue| (&dequeue.output, dequeue.invoke)).collect();
-    let mut audit = Audit::default();
-    let mut missing: Vec<&Operation> = Vec::new();
-    for enqueue in trail.of("enqueue", Outcome::Ok) {
-        audit.acknowledged += 1;
-        match dequeued.get(&enqueue.input) {
-            Some(&read) => audit.queued.push(Span { acknowledged: finish(enqueue), read }),
-            None => missing.push(enqueue),
-        }
-    }
+    let dequeued: BTreeSet<&Value> = dequeues(Outcome::Ok).map(|it| &it.output).collect();
+    let enqueues = || trail.of("enqueue", Outcome::Ok);
+    let missing: Vec<&Operation> = enqueues().filter(|it| !dequeued.contains(&it.input)).collect();
+    let mut audit = Audit { acknowledged: enqueues().count(), ..Audit::default() };
     let Some(empty) = succeeded(&trail.finals).rfind(|dequeue| dequeue.output == Value::Nil) else {
         audit.is_complete = missing.is_empty();
         return audit;
     };
     audit.is_complete = true;
-    audit.hidden_since = missing.iter().map(|enqueue| finish(enqueue)).min();
     // Each indeterminate dequeue may have removed one value.
     let excused = dequeues(Outcome::Info).count();
     audit.lost = missing.len().saturating_sub(excused);

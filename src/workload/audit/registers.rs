@@ -1,11 +1,10 @@
-//! Keys whose writes replace each other. Only the last write is visible to the final reads, so the
-//! reads of the workload are kept as weaker evidence.
+//! Keys whose writes replace each other. Only the last write is visible to the final reads.
 
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time, Value};
 
-use super::{Audit, Miss, Span, Trail, finish, members, succeeded};
+use super::{Audit, Trail, finish, members, succeeded};
 use crate::workload::steps;
 
 /// The value that an operation leaves in the key.
@@ -17,7 +16,7 @@ pub(crate) fn written<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Va
 }
 
 /// The value that a successful operation found in the key before it changed anything.
-fn found<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Value> {
+pub(crate) fn found<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Value> {
     match operation.f {
         Function::Read | Function::ReplicaRead => Some(&operation.output),
         Function::Cas => operation.input.as_pair().map(|(expected, _)| expected),
@@ -30,7 +29,7 @@ fn found<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Value> {
 
 struct Writers<'h> {
     /// The generator writes a value to a key only once. Nil has no writer here: a store that lost
-    /// everything returns it too, so it is no evidence that data survived.
+    /// everything returns it too.
     by_value: BTreeMap<&'h Value, &'h Operation>,
     /// The invocation of each delete, and the last instant at which it or an earlier one can take effect.
     deletes: Vec<(Time, Time)>,
@@ -72,19 +71,12 @@ impl<'h> Writers<'h> {
 pub fn audit(trail: &Trail<'_>) -> Audit {
     let key = &trail.key;
     let writers = Writers::new(trail);
-    let mut writes: Vec<&Operation> =
-        succeeded(&trail.workload).filter(|it| written(it, key).is_some()).collect();
-    writes.sort_by_key(|write| finish(write));
+    let writes = acknowledged(trail);
     let finals: Vec<(&Operation, &Value)> =
         succeeded(&trail.finals).filter_map(|read| Some((read, found(read, key)?))).collect();
-    let survivors = || finals.iter().flat_map(|(_, value)| writers.of(value));
 
     let mut audit =
         Audit { acknowledged: writes.len(), is_complete: !finals.is_empty(), ..Audit::default() };
-    // A write that timed out and is in the final reads is evidence too, from its timeout on.
-    audit.verified = survivors().filter_map(|write| write.complete).map(Span::to_the_end).collect();
-    let is_overwritten = |write: &&&Operation| !survivors().any(|it| it.index == write.index);
-    audit.hidden_since = writes.iter().find(is_overwritten).map(|write| finish(write));
     if let Some((read, value)) = finals.last() {
         let is_lost = |write: &&&Operation| {
             finals.iter().all(|(read, value)| writers.misses(read, value, write))
@@ -105,54 +97,24 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
         let last = writes.iter().rfind(is_lost);
         audit.counterexample = last.map(|write| trail.counterexample(write, read, &found));
     }
-    workload_reads(trail, &writers, &writes, &mut audit);
     audit
 }
 
-/// Fills in `observed` and `misses`. `writes` are the acknowledged ones, by completion.
-fn workload_reads<'h>(
-    trail: &'h Trail<'h>,
-    writers: &Writers<'h>,
-    writes: &[&Operation],
-    audit: &mut Audit,
-) {
-    let reads = |operations| {
-        succeeded(operations).filter_map(|read| Some((read, found(read, &trail.key)?)))
-    };
-    let mut last_seen: BTreeMap<u64, Span> = BTreeMap::new();
-    note_reads(reads(&trail.workload).collect(), writers, &trail.key, &mut last_seen);
-    audit.observed = last_seen.values().copied().collect();
-    note_reads(reads(&trail.finals).collect(), writers, &trail.key, &mut last_seen);
-    for (read, value) in reads(&trail.workload) {
-        let before = writes.partition_point(|write| finish(write) < read.invoke);
-        if let Some(write) =
-            writes[..before].last().filter(|write| writers.misses(read, value, write))
-        {
-            let span = Span { acknowledged: finish(write), read: read.invoke };
-            let last_seen: Option<Time> = last_seen.get(&write.index).map(|span| span.read);
-            audit.misses.push(Miss { span, last_seen });
-        }
-    }
+/// By completion.
+fn acknowledged<'t>(trail: &'t Trail<'_>) -> Vec<&'t Operation> {
+    let mut writes: Vec<&Operation> =
+        succeeded(&trail.workload).filter(|it| written(it, &trail.key).is_some()).collect();
+    writes.sort_by_key(|write| finish(write));
+    writes
 }
 
-/// Extends the span of each write, by its index, to the last of these reads that returned it.
-fn note_reads<'h>(
-    mut reads: Vec<(&'h Operation, &'h Value)>,
-    writers: &Writers<'h>,
-    key: &Name,
-    last_seen: &mut BTreeMap<u64, Span>,
-) {
-    while let Some((read, value)) = reads.pop() {
-        for write in writers.of(value) {
-            // An indeterminate cas whose value was read took effect, so it found its expected value.
-            let is_open_cas = write.f == Function::Cas && write.outcome == Outcome::Info;
-            if is_open_cas && !last_seen.contains_key(&write.index) {
-                reads.extend(found(write, key).map(|expected| (write, expected)));
-            }
-            let acknowledged = write.complete.unwrap_or(Time::MAX);
-            let span = Span { acknowledged, read: read.invoke };
-            let seen = last_seen.entry(write.index).or_insert(span);
-            seen.read = seen.read.max(read.invoke);
-        }
-    }
+/// For each stale read of the clients: the latest write that it missed, and when the read began.
+pub(crate) fn missed_writes<'t>(trail: &'t Trail<'_>) -> Vec<(&'t Operation, Time)> {
+    let (writers, writes) = (Writers::new(trail), acknowledged(trail));
+    let miss = |read: &Operation| {
+        let before = writes.partition_point(|write| finish(write) < read.invoke);
+        let write = *writes[..before].last()?;
+        writers.misses(read, found(read, &trail.key)?, write).then_some((write, read.invoke))
+    };
+    succeeded(&trail.workload).filter_map(miss).collect()
 }

@@ -3,17 +3,16 @@
 
 use std::ops::RangeInclusive;
 
-use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
+use splitbrain_checkers::history::{Operation, Outcome, Value};
 use splitbrain_targets::transaction::{ACCOUNTS, OPENING};
 
-use super::{Audit, Span, Trail, finish, members, succeeded};
+use super::{Audit, Trail, finish, members, succeeded};
 use crate::workload::bank::MOST;
 use crate::workload::counter::LARGEST_DELTA;
 
 /// The generator only ever adds 1.
 pub fn counter(trail: &Trail<'_>) -> Audit {
     let adds = by_completion(trail, "add");
-    let indeterminate = trail.of("add", Outcome::Info).count();
     let mut audit = Audit { acknowledged: adds.len(), ..Audit::default() };
     let sum = |read: &Operation| usize::try_from(integer(&read.output).unwrap_or(0)).unwrap_or(0);
     let Some(read) = succeeded(&trail.finals).max_by_key(|read| sum(read)) else { return audit };
@@ -23,10 +22,6 @@ pub fn counter(trail: &Trail<'_>) -> Audit {
         let found = format!("returned {} after {} acknowledged adds", sum(read), adds.len());
         audit.counterexample = Some(trail.counterexample(add, read, &found));
     }
-    // Indeterminate adds could have made up for this many lost ones.
-    let slack = (adds.len() + indeterminate).saturating_sub(sum(read));
-    audit.hidden_since = adds.first().filter(|_| slack > 0).map(|add| finish(add));
-    audit.verified.extend(adds.get(slack).map(|add| Span::to_the_end(finish(add))));
     audit
 }
 
@@ -57,18 +52,6 @@ pub fn deltas(trail: &Trail<'_>) -> Audit {
         let found = format!("returned {sum} instead of {expected}");
         audit.counterexample = Some(trail.counterexample(add, read, &found));
     }
-    // Adds can cancel out, so test for each prefix whether its loss would have shown.
-    audit.hidden_since = adds.first().map(|add| finish(add));
-    let mut with_prefix = sum;
-    for (position, add) in adds.iter().enumerate() {
-        with_prefix = with_prefix.saturating_add(delta(add));
-        if distance(with_prefix) > 0 {
-            let read = adds.get(position + 1).map_or(Time::MAX, |next| finish(next));
-            audit.verified.push(Span { acknowledged: finish(add), read });
-        }
-    }
-    let has_one_sign = adds.iter().all(|add| delta(add) > 0);
-    audit.hidden_since.take_if(|_| has_one_sign && least == most);
     audit
 }
 
@@ -81,12 +64,12 @@ struct Bounds {
 }
 
 impl Bounds {
-    /// Applies a transfer that took effect, or with a `sign` of -1 reverts it.
-    fn apply(&mut self, transfer: &Operation, sign: i64) {
+    /// Applies a transfer that took effect.
+    fn apply(&mut self, transfer: &Operation) {
         let Some((from, to, amount)) = parts(transfer) else { return };
         for balances in [&mut self.least, &mut self.most] {
-            balances[from] -= sign * amount;
-            balances[to] += sign * amount;
+            balances[from] -= amount;
+            balances[to] += amount;
         }
     }
 
@@ -106,7 +89,7 @@ pub fn bank(trail: &Trail<'_>) -> Audit {
     let transfers = by_completion(trail, "transfer");
     let opening = [OPENING; ACCOUNTS as usize];
     let mut bounds = Bounds { least: opening, most: opening };
-    transfers.iter().for_each(|transfer| bounds.apply(transfer, 1));
+    transfers.iter().for_each(|transfer| bounds.apply(transfer));
     for (from, to, amount) in trail.of("transfer", Outcome::Info).filter_map(parts) {
         bounds.least[from] -= amount;
         bounds.most[to] += amount;
@@ -131,15 +114,6 @@ pub fn bank(trail: &Trail<'_>) -> Audit {
             balances[account]
         );
         audit.counterexample = Some(trail.counterexample(transfer, read, &found));
-    }
-    // Transfers cancel out, so test for each prefix whether its loss would have shown.
-    audit.hidden_since = transfers.first().map(|transfer| finish(transfer));
-    for (position, transfer) in transfers.iter().enumerate() {
-        bounds.apply(transfer, -1);
-        if bounds.distance(&balances) > 0 {
-            let read = transfers.get(position + 1).map_or(Time::MAX, |next| finish(next));
-            audit.verified.push(Span { acknowledged: finish(transfer), read });
-        }
     }
     audit
 }

@@ -72,21 +72,6 @@ fn counts_lost_writes_and_asks_until_the_final_reads_are_complete() {
 }
 
 #[test]
-fn indeterminate_updates_can_hide_a_loss() {
-    let covers = |audit: Audit| audit.verified.iter().any(|span| span.contains(Time(50)));
-    let adds = "0 add 1 0..1 \n 0 add 1 2..3 \n 1 add 1 60.. \n 2 add 1 60..";
-    assert!(covers(audited("counter", &format!("{adds} \n 3 read -> 3 100..101"))));
-    assert!(!covers(audited("counter", &format!("{adds} \n 3 read -> 2 100..101"))));
-    let transfer = "transfer {from 0, to 1, amount 5}";
-    let paid = format!("0 {transfer} 0..1 \n 3 read -> {{0 15, 1 25, 2 20, 3 20, 4 20}} 100..101");
-    assert!(covers(audited("bank", &paid)));
-    assert!(!covers(audited("bank", &format!("{paid} \n 1 {transfer} 60.."))));
-    let excused =
-        audited("queue", "0 enqueue 1 0..1 \n 1 dequeue 60.. \n 2 dequeue -> nil 100..101");
-    assert_eq!((excused.lost, excused.hidden_since), (0, Some(Time(1))));
-}
-
-#[test]
 fn every_type_that_stores_data_is_audited() {
     for data_type in
         crate::workload::REGISTRY.iter().copied().filter(|it| !["set", "text"].contains(&it.name))
@@ -97,16 +82,19 @@ fn every_type_that_stores_data_is_audited() {
 }
 
 #[test]
-fn a_delete_explains_nil_but_nil_is_no_evidence_that_data_survived() {
-    // What follows a write; then lost updates, reads that missed one, and surviving values.
-    for (lines, expected) in [
-        ("0 delete 4..5 \n 1 read -> nil 6..7 \n 1 read -> nil 100..101", (0, 0, 0)),
-        ("0 delete 4..5 \n 1 read -> 1 6..7 \n 1 read -> 1 100..101", (1, 1, 1)),
-        ("1 read -> nil 2..3 \n 0 delete 4..5 \n 1 read -> nil 100..101", (0, 1, 0)),
-        ("0 delete 4..5 \n 0 write 2 6..7 \n 1 read -> nil 100..101", (1, 0, 0)),
-        ("2 delete 2.. \n 0 delete 4..5 \n 0 write 2 6..7 \n 1 read -> nil 100..101", (0, 0, 0)),
+fn a_delete_explains_nil() {
+    // What follows a write, and the lost updates.
+    for (lines, lost) in [
+        ("0 delete 4..5 \n 1 read -> nil 6..7 \n 1 read -> nil 100..101", 0),
+        ("0 delete 4..5 \n 1 read -> 1 6..7 \n 1 read -> 1 100..101", 1),
+        ("1 read -> nil 2..3 \n 0 delete 4..5 \n 1 read -> nil 100..101", 0),
+        ("0 delete 4..5 \n 0 write 2 6..7 \n 1 read -> nil 100..101", 1),
+        ("2 delete 2.. \n 0 delete 4..5 \n 0 write 2 6..7 \n 1 read -> nil 100..101", 0),
     ] {
-        let audit = audited("register", &format!("0 write 1 0..1 \n {lines}"));
-        assert_eq!((audit.lost, audit.misses.len(), audit.verified.len()), expected, "{lines}");
+        assert_eq!(
+            audited("register", &format!("0 write 1 0..1 \n {lines}")).lost,
+            lost,
+            "{lines}"
+        );
     }
 }

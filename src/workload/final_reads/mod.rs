@@ -17,8 +17,7 @@ use tokio::time::Instant;
 
 use super::{Objects, WorkloadType};
 use crate::support::error::HarnessFault;
-use expected::Expected;
-pub use expected::Patience;
+pub use expected::{Expected, Patience};
 use replicas::Replicas;
 
 /// The nemesis event after which replica reads only show whether the clients' final reads repaired anything.

@@ -33,7 +33,6 @@ pub(super) const PROPERTIES: Properties = Properties {
     can_be_padded: false,
     is_held: false,
     has_user_constraints: true,
-    needs_settle: true,
     spans_run: true,
 };
 

@@ -77,7 +77,6 @@ impl WorkloadType for Watch {
             can_be_padded: true,
             is_held: false,
             has_user_constraints: false,
-            needs_settle: true,
             spans_run: false,
         }
     }

@@ -243,11 +243,9 @@ fn a_redis_counter_is_native_unless_the_login_lacks_its_command() {
             "{ type: counter, phases: [healthy: 2s] }",
             "--yes --attach redis://app:p@localhost",
         );
-        assert!(
-            run.exit == 0 && (run.verdict["changes"][0]["kind"] != "emulation") == is_native,
-            "{}",
-            run.story()
-        );
+        let changes = run.verdict["changes"].as_array().unwrap();
+        let is_emulated = changes.iter().any(|it| it["kind"] == "emulation");
+        assert!(run.exit == 0 && is_emulated != is_native, "{}", run.story());
         let commands = shell.succeed("redis-cli info commandstats");
         assert_eq!(
             commands.contains("_incrby:") && !commands.contains("_incrby:calls=0"),

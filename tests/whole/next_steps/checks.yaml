@@ -49,13 +49,6 @@
     phases: [healthy: 10s]
   edits: ["keys: 1": "keys: 50", $RUN: $RUN --rate 5 --time 40s]
 
-- step: the `settle` time that the check lacks
-  workload: |
-    type: queue
-    check: [total-queue]
-    phases: [healthy: 4s]
-  edits: ["healthy: 4s": "healthy: 4s, settle: 10s"]
-
 - step: lengthen `settle`
   target: |
     extends: reference
@@ -109,20 +102,15 @@
     phases: [healthy: 3s, { partition: { groups: [[a], [n1, n2, n3, b]] }, for: 25s }, healthy: 3s]
   edits: ["a], [n1, ": "a, n1], ["]
 
-- step: remove `durable` from `check`
+# The summary names the writes that a weak model allows to be reordered.
+- step: reordered
   is-warning: true
-  workload: &reordered |
+  workload: |
     type: rw-register
     clients: 10
     keys: 40
     check: [{ isolation: read-committed }, durable]
     phases: [healthy: 3s, { pause: one, for: 1s }, healthy: 2s, settle: 3s]
-  script: &node splitbrain run w.yaml --node 'python3 reordering.py' --node-count 1
-  edits: [", durable": ""]
-
-- step: or check a stronger model
-  is-warning: true
-  workload: *reordered
-  script: *node
+  script: splitbrain run w.yaml --node 'python3 reordering.py' --node-count 1
   edits: [read-committed: serializable]
   exit: 1

@@ -1,6 +1,6 @@
-//! Registers around one fault that lasts from time 40 to 50. The final reads begin at 100.
+//! The registers of a stored run around one fault that lasts from time 40 to 50. The final reads begin at 100.
 
-use splitbrain_checkers::history::{Event, Function, Kind, Operation, Process, Value};
+use splitbrain_checkers::history::{Event, Kind, Process, Value};
 use splitbrain_checkers::notation;
 
 use super::*;
@@ -49,20 +49,24 @@ fn after(
         intended: None,
         error: None,
     });
-    let faults = [FaultRecord {
-        fault: fault.into(),
-        name: fault.into(),
-        nodes: plan.target.nodes.database_names()[..nodes].to_vec(),
-        commanded: Time(40),
-        heal_commanded: Time(50),
-        ..cost::tests::slow(0, 5)
-    }];
+    let faults = [fault_of(&plan, fault, nodes)];
     let run =
         Run { plan: &plan, history: &history, windows: &[], faults: &faults, is_complete: true };
     let (replicas, convergent) = replicas::compare(&plan, &history).unwrap();
     let finding = durable(&run, Some((&replicas, &convergent)));
     assert!(convergent.keys.starts_with(&finding.keys), "{convergent:?}");
     finding
+}
+
+fn fault_of(plan: &RunSpec, fault: &str, nodes: usize) -> FaultRecord {
+    FaultRecord {
+        fault: fault.into(),
+        name: fault.into(),
+        nodes: plan.target.nodes.database_names()[..nodes].to_vec(),
+        commanded: Time(40),
+        heal_commanded: Time(50),
+        ..cost::tests::slow(0, 5)
+    }
 }
 
 const BEFORE: &str = "0 write@a 1 0..1 \n 0 write@a 2 2..3";
@@ -89,7 +93,7 @@ fn overwritten_data_needs_a_read_in_between() {
     for read in ["", "1 read@a -> 2 10..11", "1 read@a -> 1 60..61", "1 read@a -> nil 60..61"] {
         let finding = with(read);
         assert_eq!(finding.validity.rank(), 1, "{read}: {finding:?}");
-        assert_eq!(finding.cause, Some(Cause::HiddenLoss));
+        assert_eq!(finding.cause, Some(Cause::StoredPlan));
     }
 }
 
@@ -120,28 +124,28 @@ fn only_a_fault_that_can_wipe_the_store_needs_a_read_of_older_data() {
     for fault in [("kill", 2), ("power-cut", 3), ("run", 1)] {
         assert_eq!(rank(fault, &rewritten), 1, "{fault:?}");
     }
-    let swapped = format!("{BEFORE} \n 0 cas@a [2 3] 60..65 info \n 1 read@a -> 3 72..73");
-    assert_eq!(rank(("power-cut", 3), &swapped), 0);
 }
 
 #[test]
 fn a_queued_value_is_evidence_only_if_it_outlasts_a_wipe() {
-    let data = synthetic::consistent();
-    let run = Run {
-        plan: &data.plan,
-        history: &data.history,
-        windows: &[],
-        faults: &[],
-        is_complete: true,
+    let mut plan = synthetic::consistent().plan;
+    plan.workload.data_type = crate::workload::find("queue").unwrap();
+    let is_hidden = |nodes: usize, dequeued: u64| {
+        let history = notation::history(&format!(
+            "0 enqueue@q 1 9..10 \n 0 enqueue@q 2 19..20 \n 1 dequeue@q -> 1 {dequeued}..{}",
+            dequeued + 1
+        ));
+        let faults = [fault_of(&plan, "kill", nodes)];
+        let run = Run {
+            plan: &plan,
+            history: &history,
+            windows: &[],
+            faults: &faults,
+            is_complete: true,
+        };
+        stored::hidden_loss(&run, &audit::trails(plan.workload.data_type, &history)).is_some()
     };
-    let is_hidden = |can_wipe: bool, dequeued: u64| {
-        let (start, end) = (Time(40), Time(50));
-        let window = Window { name: "kill", start, end, ends_nodes: true, can_wipe };
-        let queued = vec![Span { acknowledged: Time(10), read: Time(dequeued) }];
-        let audit = Audit { hidden_since: Some(Time(20)), queued, ..Audit::default() };
-        blind_spot(&run, &window, &[&audit]).is_some()
-    };
-    assert!(is_hidden(true, 41));
-    assert!(!is_hidden(true, 60));
-    assert!(!is_hidden(false, 41));
+    assert!(is_hidden(3, 41));
+    assert!(!is_hidden(3, 60));
+    assert!(!is_hidden(1, 41));
 }

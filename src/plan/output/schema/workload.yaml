@@ -9,8 +9,8 @@ workload:
   keys: "Number of keys that are active at a time. Default: 10, or 2 for `type: watch`."
   writes-per-key: >-
     Number of writes after which a key is replaced by a new one, or `auto` to replace keys around each fault.
-    Replaced keys are never overwritten, so the final reads can detect data loss. Default: `auto` with a `settle`
-    phase, unless `keys` is set.
+    Replaced keys are never overwritten, so the final reads count more of the lost writes. Default: `auto`,
+    unless `keys` is set.
   transaction: Number of steps in a transaction, and the share of them that read.
   value-size: "Size of each written value, such as 4KiB. Default: plain numbers."
   preload: >-
@@ -22,7 +22,7 @@ workload:
     Operations per second per client. `up to 50/s` is lowered to what the store serves. Default: unlimited if `clients` is
     given, else up to 20/s.
   timeout: "Time after which an operation's outcome is indeterminate. Default: 1s."
-  phases: "The timeline: healthy periods, faults, and optionally `settle` at the end."
+  phases: "The timeline: healthy periods, faults, and `settle` at the end. A healthy start and `settle` are added if they are missing."
   await-recovery: Whether a healthy phase after a fault lasts until every node serves again.
   check: The checks to run. See `splitbrain list checkers`.
   promise: The invariant that the checks stand for, in the application's words.

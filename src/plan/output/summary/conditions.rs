@@ -124,9 +124,7 @@ pub(super) fn tolerated(plan: &RunSpec) -> Vec<String> {
             .weak_verdict()
             .map(|kind| format!("stale reads and some lost writes, given the verdict `{kind}`")),
     );
-    if workload.misses_loss() {
-        all.push("a lost write that no client reads; add `settle` for final reads".into());
-    }
+    all.extend(plan.hidden_loss().map(String::from));
     let limits_service = expect::limits(&workload.expect).any(|it| {
         use Quantity::{Available, Errors, Failover, Mttr, Outage, Outages, Uptime};
         matches!(

@@ -10,12 +10,10 @@ mod samples;
 use std::time::Duration;
 
 use crate::spec::expect::{self, Limit, Quantity};
-use crate::spec::{Note, RunSpec};
-use crate::workload::SIZE_LIMIT;
+use crate::spec::{Check, Note, RunSpec};
 use hits::{Hit, hits};
 
 const LONG_FAULT: Duration = Duration::from_secs(300);
-const MANY_OPERATIONS_PER_KEY: u64 = 10 * SIZE_LIMIT as u64;
 
 pub fn warnings(plan: &RunSpec) -> Vec<Note> {
     let hits = hits(plan);
@@ -27,28 +25,24 @@ pub fn warnings(plan: &RunSpec) -> Vec<Note> {
     }
     lines.extend(leader::counts_from_the_heal(&plan.workload, &hits));
     lines.extend(consistency::reads_no_replica(plan).filter(|_| plan.workload.shell.is_none()));
+    lines.extend(only_final_reads(plan));
     lines.extend(plan.blind_spots());
     lines.extend(requests::warnings(plan).map(Note::warning));
     lines.extend(requests::unretried_conflicts(plan).map(Note::info));
     lines.extend(plan.isolation_warning().map(Note::warning));
     lines.extend(stretched_faults(plan));
-    lines.extend(growing_objects(plan));
     lines
 }
 
-/// Requests carry a set or an emulated object as a whole, so their cost rises with its size.
-fn growing_objects(plan: &RunSpec) -> Option<Note> {
-    let workload = &plan.workload;
-    let is_sent_whole = plan.is_emulated() || workload.data_type.copies.is_some();
-    let operations = || workload.as_written().most_operations(plan.target.nodes.serving().len());
-    let is_large = || operations() > MANY_OPERATIONS_PER_KEY * workload.keys as u64;
-    let needs_settle = workload.keeps_full_keys() && !plan.may_have_one_object();
-    (needs_settle && is_sent_whole && is_large()).then(|| {
-        Note::warning(
-            "without a `settle` phase, full keys are not replaced, so requests slow down as the \
-             objects grow. Add `settle: 10s` as the last phase",
-        )
-    })
+fn only_final_reads(RunSpec { workload, .. }: &RunSpec) -> Option<Note> {
+    let is_of_history =
+        |it: &&Check| !it.is_of_agreement() && ![Check::Durable, Check::Available].contains(it);
+    let check = workload.checks.iter().find(is_of_history).filter(|_| !workload.has_reads())?;
+    Some(Note::warning(format!(
+        "without reads, `{}` judges only the final state. Add a weight for `{}`",
+        check.as_str(),
+        workload.data_type.needed.get(1).unwrap_or(&"read")
+    )))
 }
 
 /// `--time` makes the faults longer, whereas a long run usually needs more of them.

@@ -179,7 +179,7 @@ fn every_field_of_a_phase_is_applied_rejected_or_listed() {
     assert_visible(&in_files(&schema["definitions"]["phase"], "phases", load), &contexts, wrap);
 }
 
-const CALM: &str = "type: register\nphases: [healthy: 3s]\n";
+const CALM: &str = "type: register\nphases: [healthy: 3s, settle: 3s]\n";
 
 fn listed(plan: &RunSpec, kind: NoteKind) -> Vec<String> {
     plan.all_changes().into_iter().filter(|it| it.kind == kind).map(|it| it.message).collect()

@@ -449,22 +449,6 @@ fn plan_warns_of_a_percentile_with_too_few_operations() {
 }
 
 #[test]
-fn plan_warns_of_objects_that_grow_without_a_size_limit() {
-    for (name, phases, warns) in [
-        ("stock", format!("{KILL}, healthy: 5m"), true),
-        ("set", format!("{KILL}, healthy: 5m"), true),
-        ("set", format!("{KILL}, healthy: 5s"), false),
-        ("set", format!("{KILL}, healthy: 5m, settle: 10s"), false),
-        ("set", "healthy: 5m".into(), false),
-        ("register", format!("{KILL}, healthy: 5m"), false),
-    ] {
-        let workload = format!("type: {name}\nrate: 20/s\nphases: [healthy: 3s, {phases}]");
-        let found = limit_warnings(&plan(&workload, "redis", &[]).unwrap()).concat();
-        assert_eq!(found.contains("`settle: 10s`"), warns, "{workload}: {found}");
-    }
-}
-
-#[test]
 fn a_link_fault_that_hides_replica_lag_is_told_to_spare_the_clients() {
     for (option, is_hidden) in [("", true), (", spare-clients: true", false)] {
         let link =

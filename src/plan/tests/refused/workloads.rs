@@ -82,7 +82,7 @@ pub const WORKLOADS: &[Case] = &[
     ("healthy: 3s", "healthy: 3", 9, 14, "healthy: `3` has no unit", "`3s`"),
     ("healthy: 3s", "healthy: -3s", 9, 14, "`-3s` is negative", "`3s`"),
     ("healthy: 3s", "healthy: soon", 9, 14, "`soon` is not a duration", "`10s`"),
-    ("healthy: 3s", "healthy: 0s", 9, 5, "must not have zero length", "`3s`"),
+    ("for: 8s", "for: 0s", 10, 5, "must not have zero length", "`3s`"),
     ("healthy: 3s", "healthy: 999h", 9, 14, "maximum of one week", "`168h`"),
     ("for: 8s", "for: 8", 11, 10, "for: `8` has no unit", "`8s`"),
     ("for: 8s", "for:", 11, 8, "for has no value", "`8s`"),
@@ -101,9 +101,6 @@ pub const WORKLOADS: &[Case] = &[
         "`- settle:`",
     ),
     ("- healthy: 3s", "- settle: 3s", 9, 5, "`settle` must be the last phase", "to the end"),
-    ("  - settle: 10s\n", "", 10, 5, "the run ends during a partition", "`- settle: 10s`"),
-    ("  - settle: 10s\n", "", 12, 23, "requires a `settle` phase", "`- settle: 10s` as the last"),
-    ("  - settle: 10s", "  - healthy: 1s", 13, 23, "`convergent` requires", "`- settle: 10s`"),
     ("healthy: 3s", "healthy: 0", 9, 14, "healthy: `0` has no unit", "a number with a unit"),
     // Partitions
     (SHAPES, "blackhole", 10, 16, "unknown partition `blackhole`", "{ halves: random }"),
@@ -179,7 +176,6 @@ pub const WORKLOADS: &[Case] = &[
         "partition: { isolate: one }",
     ),
     ("read: 5, write: 3, cas: 2", "read: 5", 13, 9, "without `write` operations", "`write`"),
-    ("read: 5, write: 3, cas: 2", "write: 5", 13, 9, "anything without reads", "`read`"),
     // What nobody sees
     ("keys: 10", "keys:\u{a0}10", 3, 6, "a no-break space (U+00A0)", "an ordinary space"),
     ("50/s", "50/s\u{200b}", 6, 11, "invisible character after `50/s`", "remove the character"),

@@ -7,7 +7,7 @@ use crate::document::source::Source;
 use crate::plan::workload::{Draft, fault_flag, maelstrom};
 use crate::plan::yaml::fields::Reader;
 use crate::spec::expect::{self, Amount, Needs};
-use crate::spec::{Adaptation, Check, Decisions, RunSpec, WorkloadSpec};
+use crate::spec::{Adaptation, Decisions, RunSpec, WorkloadSpec};
 use crate::workload::AUTO_WRITES_PER_KEY;
 
 /// A property of a workload as it was written.
@@ -19,7 +19,7 @@ pub(crate) enum Feature {
     Remove,
     /// It has several keys.
     Keys,
-    /// It checks `durable` without `adapt`.
+    /// It checks `durable` without `adapt`. Only for the plans that store no decisions.
     Durable,
     /// A fault selects a node by its role.
     Roles,
@@ -38,7 +38,6 @@ pub fn features(draft: &Draft) -> Option<Vec<Feature>> {
         (Feature::Cas, workload.operations.contains_key(&Function::Cas)),
         (Feature::Remove, workload.operations.contains_key(&Function::from_name(REMOVE))),
         (Feature::Keys, workload.keys > 1),
-        (Feature::Durable, workload.checks.contains(&Check::Durable)),
         (Feature::Roles, has_roles(workload)),
         (Feature::Audit, draft.is_audit()),
         (
@@ -82,7 +81,6 @@ pub(crate) fn decide(
         ]),
     };
     Decisions {
-        advisory_durable: has_own_faults && !has(Feature::Durable),
         audit: has(Feature::Audit),
         rotates_leader: has_own_faults && has(Feature::LeaderEpisode) && !plan.needs_leader(),
         adaptations,

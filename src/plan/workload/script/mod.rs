@@ -6,13 +6,11 @@ pub mod shell;
 pub mod sql;
 mod written;
 
-use std::time::Duration;
-
 use super::{Draft, MOST_WEIGHT};
 use crate::document::{Entry, Kind, Node};
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
-use crate::spec::{Check, PhaseSpec};
+use crate::spec::Check;
 use crate::workload::WorkloadType;
 use crate::workload::script::{Invariant, Text, Transaction};
 use crate::workload::sql::is_name;
@@ -27,9 +25,6 @@ pub const INVARIANTS: Field = (
 );
 const WEIGHT: Field = ("weight", "3", Shape::Count);
 const PARAMETERS: Field = ("parameters", "{ id: 1..10 }", Shape::Named(&Shape::Any));
-
-/// Of the `settle` phase that a workload without one gets.
-const FINAL_CHECKS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Reads one statement or command.
 type ReadText = fn(&Reader, &Node) -> Option<Text>;
@@ -62,17 +57,6 @@ pub fn require_use(reader: &Reader, fields: &Fields, Draft { workload, unclear, 
     if let Some((entry, what)) = fields.get("clients").zip(what).filter(|_| workload.clients == 0) {
         let message = format!("the {what} would not run with `clients: 0`");
         reader.refuse(&entry.value.bytes, message, "at least `1`");
-    }
-}
-
-/// Appends a `settle` phase if there is none and the type's final checks run in it.
-pub fn add_final_checks(draft: &mut Draft) {
-    let phases = &mut draft.workload.phases;
-    if draft.workload.data_type.needs_settle()
-        && !phases.iter().any(PhaseSpec::is_settle)
-        && !phases.is_empty()
-    {
-        phases.push(PhaseSpec::Settle { limit: FINAL_CHECKS_WITHIN });
     }
 }
 

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::drivers::errors::{is_leader_only, is_not_leader};
 use crate::run::clients::{ClientGroup, NodeClients, Probe};
-use crate::spec::TargetSpec;
+use crate::spec::RunSpec;
 
 /// How long nodes may take to learn of the leader.
 const PATIENCE: Duration = Duration::from_secs(3);
@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(crate) struct Reads {
-    /// Whether the target has `replica-reads: false`.
+    /// Whether the driver gets no replica reads.
     are_ordinary: bool,
     followers_refuse_replica_reads: AtomicBool,
     /// Whether the workload's reads fail too, because the driver does not forward them.
@@ -30,8 +30,10 @@ pub(crate) struct Reads {
 }
 
 impl Reads {
-    pub fn of(target: &TargetSpec) -> Reads {
-        Reads { are_ordinary: target.replication.replica_reads == Some(false), ..Reads::default() }
+    pub fn of(RunSpec { target, decisions, .. }: &RunSpec) -> Reads {
+        let are_ordinary =
+            target.replication.replica_reads == Some(false) || decisions.ordinary_final_reads;
+        Reads { are_ordinary, ..Reads::default() }
     }
 
     pub fn to_send<'r>(&self, request: &'r Request) -> Cow<'r, Request> {

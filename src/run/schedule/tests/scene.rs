@@ -81,6 +81,11 @@ impl Scene {
     pub fn with_supporting_nodes(workload: &str, names: &[&str]) -> Scene {
         let directory = tempfile::tempdir().unwrap();
         let mut plan = load(&directory, workload);
+        // A scene plays only the phases that it lists.
+        if plan.decisions.changes.iter().any(|it| it.message.contains("before the first fault")) {
+            plan.workload.phases.remove(0);
+        }
+        plan.workload.phases.retain(|it| !it.is_settle());
         let database = plan.target.nodes.all();
         let role = NodeRole::Supporting;
         let others =

@@ -1,0 +1,95 @@
+//! The phases that a file may omit.
+
+use super::{TARGET, limit_warnings, load_texts};
+use crate::spec::{Check, PhaseSpec, RunSpec};
+use crate::workload::write_once::Share;
+
+const PAUSE: &str = "{ pause: n1, for: 1s }";
+
+fn plan(fields: &str, phases: &str) -> RunSpec {
+    let file = format!("{fields}\nphases: [{phases}]\n");
+    load_texts(&file, TARGET, &[], None).unwrap_or_else(|errors| panic!("{errors}"))
+}
+
+fn outline(plan: &RunSpec) -> String {
+    let letter = |phase: &PhaseSpec| match phase {
+        PhaseSpec::Healthy { .. } => 'h',
+        PhaseSpec::Faults { .. } => 'f',
+        PhaseSpec::Settle { .. } => 's',
+    };
+    plan.workload.phases.iter().map(letter).collect()
+}
+
+#[test]
+fn a_healthy_start_and_final_reads_are_added_and_listed() {
+    for (phases, expected, changes) in [
+        (PAUSE.to_string(), "hfs", 2),
+        (format!("healthy: 1s, {PAUSE}, healthy: 1s"), "hfhs", 1),
+        (format!("healthy: 1s, {PAUSE}, settle: 1s"), "hfs", 0),
+        (format!("healthy: 0s, {PAUSE}, settle: 1s"), "fs", 0),
+    ] {
+        let plan = plan("type: register", &phases);
+        assert_eq!((&*outline(&plan), plan.changes().len()), (expected, changes), "{phases}");
+        assert!(plan.workload.checks.contains(&Check::Durable), "{phases}");
+        assert_eq!(plan.workload.checks_agreement(), phases.contains("settle"), "{phases}");
+    }
+}
+
+#[test]
+fn an_error_stays_at_its_phase() {
+    for start in ["", "- healthy: 0s\n"] {
+        let file =
+            format!("type: register\nphases:\n{start}- {PAUSE}\n- {{ pause: n9, for: 1s }}\n");
+        let errors = load_texts(&file, TARGET, &[], None).unwrap_err();
+        let lines = Vec::from_iter(errors.iter().map(|it| it.place.line()));
+        assert_eq!(lines, [file.lines().count()], "{errors}");
+    }
+}
+
+#[test]
+fn the_final_reads_are_the_only_reads_that_a_loss_check_needs() {
+    let adds = "type: set\noperations: { add: 1 }";
+    assert_eq!(plan(adds, PAUSE).workload.checks, [Check::Durable]);
+    assert_eq!(
+        plan(&format!("{adds}\ncheck: [set-full, durable]"), PAUSE).workload.checks.len(),
+        2
+    );
+    let warnings = limit_warnings(&plan(&format!("{adds}\ncheck: [linearizable]"), PAUSE)).concat();
+    assert!(warnings.contains("without reads"), "{warnings}");
+}
+
+#[test]
+fn settle_only_sets_a_time_in_a_workload_that_lists_its_checks() {
+    for fields in ["check: [durable]", "check: [linearizable]\nadapt: true", "check: [convergent]"]
+    {
+        let [implied, listed] = ["", ", settle: 10s"].map(|settle| {
+            let fields = format!("type: register\nseed: 1\n{fields}");
+            let mut plan = plan(&fields, &format!("healthy: 1s, {PAUSE}{settle}"));
+            plan.decisions.changes.clear();
+            plan.decisions.phase_lines.clear();
+            (
+                plan.workload.phases,
+                plan.workload.checks,
+                plan.workload.writes_per_key,
+                plan.decisions,
+            )
+        });
+        assert_eq!(implied, listed, "{fields}");
+    }
+}
+
+#[test]
+fn every_check_or_limit_of_lost_writes_has_write_once_keys() {
+    for (fields, share) in [
+        ("type: register", Some(Share::Usual)),
+        ("type: register\nkeys: 5\ncheck: [durable]", Some(Share::Usual)),
+        ("type: register\nkeys: 5\ncheck: [convergent]", Some(Share::Usual)),
+        ("type: register\ncheck: [linearizable]\nexpect: [lost=0]", Some(Share::Dense)),
+        ("type: register\ncheck: [eventual]\nexpect: [lost<3]", Some(Share::All)),
+        ("type: counter\nkeys: 5", Some(Share::Sparse)),
+        ("type: register\ncheck: [linearizable]", None),
+        ("type: set", None),
+    ] {
+        assert_eq!(plan(fields, PAUSE).write_once_share(), share, "{fields}");
+    }
+}

@@ -1,0 +1,51 @@
+//! Whether a run looks for lost writes, and how many [write-once keys](crate::workload::write_once) it has.
+
+use super::{Check, RunSpec, WorkloadSpec, expect};
+use crate::workload::write_once::Share;
+
+impl WorkloadSpec {
+    pub fn checks_loss(&self) -> bool {
+        self.checks.iter().any(|check| matches!(check, Check::Convergent | Check::Durable))
+    }
+
+    pub fn limits_loss(&self) -> bool {
+        expect::limits(&self.expect).any(|it| it.figure.quantity.is_loss())
+    }
+
+    /// Whether it tests a cache, in which a missing key is no loss.
+    pub fn allows_eviction(&self) -> bool {
+        self.checks.contains(&Check::Model("cache")) && !self.checks_loss() && !self.limits_loss()
+    }
+}
+
+impl RunSpec {
+    /// Whether it looks for a loss that later operations on a key could hide.
+    fn loss_can_hide(&self) -> bool {
+        self.decisions.tracks_loss && self.workload.data_type.can_hide_loss()
+    }
+
+    /// `None` if the run has no write-once keys. Canaries need some too, which stay unread until the final reads.
+    pub fn write_once_share(&self) -> Option<Share> {
+        let workload = &self.workload;
+        let are_cheap = workload.data_type.properties().overwrites
+            && workload.shell.is_none()
+            && !self.is_emulated();
+        if self.decisions.writes_once {
+            Some(Share::All)
+        } else if !self.loss_can_hide() || self.may_have_one_object() {
+            self.has_canaries().then_some(Share::Sparse)
+        } else if !are_cheap {
+            Some(Share::Sparse)
+        } else if workload.limits_loss() {
+            Some(Share::Dense)
+        } else {
+            Some(Share::Usual)
+        }
+    }
+
+    /// The loss that a pass does not rule out, because the store has no room for write-once keys.
+    pub fn hidden_loss(&self) -> Option<&'static str> {
+        (self.loss_can_hide() && self.write_once_share().is_none())
+            .then_some("a loss that later writes hide, because the store has a single object")
+    }
+}
