@@ -32,7 +32,7 @@ use crate::support::clock::Clock;
 use crate::support::error::HarnessFault;
 use crate::support::progress::Progress;
 use crate::support::pulse::Heart;
-use crate::workload::TYPES;
+use crate::workload::{DataType, TYPES};
 
 /// Plans a run from the texts of a workload file and a target file, whose driver may find the leader.
 pub fn load(workload: &str, target: &str, finds_leader: bool, seed: u64) -> RunSpec {
@@ -46,6 +46,21 @@ pub fn load(workload: &str, target: &str, finds_leader: bool, seed: u64) -> RunS
 
 /// As [`load`], with the flags of this request.
 pub fn load_with(workload: &str, target: &str, finds_leader: bool, flags: RunRequest) -> RunSpec {
+    try_load(workload, target, TYPES, finds_leader, flags)
+        .unwrap_or_else(|errors| panic!("{errors}"))
+}
+
+/// As [`load_with`], for a driver with these native types.
+///
+/// # Errors
+/// Those that `plan` would print.
+pub fn try_load(
+    workload: &str,
+    target: &str,
+    types: &[&DataType],
+    finds_leader: bool,
+    flags: RunRequest,
+) -> Result<RunSpec, String> {
     let directory = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| {
         let path = directory.path().join(name);
@@ -54,7 +69,7 @@ pub fn load_with(workload: &str, target: &str, finds_leader: bool, flags: RunReq
     };
     let able = || Able {
         operations: vec![Function::Read, Function::Write, Function::Cas, Function::DELETE],
-        types: TYPES.iter().map(|data_type| data_type.name.to_string()).collect(),
+        types: types.iter().map(|data_type| data_type.name.to_string()).collect(),
         primary: finds_leader,
     };
     let registry = Registry {
@@ -68,7 +83,7 @@ pub fn load_with(workload: &str, target: &str, finds_leader: bool, flags: RunReq
         target: write("simulated.yaml", target).as_str().into(),
         ..flags
     };
-    plan::load_spec(&request, &registry).unwrap_or_else(|errors| panic!("{errors}"))
+    plan::load_spec(&request, &registry).map_err(|errors| errors.to_string())
 }
 
 /// A finished run that has not been judged.

@@ -6,6 +6,7 @@ mod case;
 mod cluster;
 mod commands;
 mod crashes;
+mod drawn;
 mod eventual;
 mod feed;
 mod figures;

@@ -54,6 +54,7 @@ impl Rows {
                 Effect::Become(new.clone(), Value::Nil)
             }
             (None, Function::Cas, _) => Effect::Refuse,
+            (None, f, _) if *f == Function::DELETE => Effect::Become(Value::Nil, Value::Nil),
             (None, ..) => Effect::Answer(held.unwrap_or_default()),
         };
         match effect {
