@@ -25,7 +25,7 @@ impl Overlaps {
     /// `None` if no SQL transaction wrote.
     pub fn of(history: &History) -> Option<Overlaps> {
         let transactions = history.operations.iter().filter(|it| it.f.as_str() == TRANSACTION);
-        let all = Vec::from_iter(transactions.filter(|it| it.answered()));
+        let all = Vec::from_iter(transactions.filter(|it| is_decided(it)));
         let mut writing = Vec::from_iter(all.iter().filter(|it| it.outcome == Outcome::Ok));
         let commits = writing.len();
         if writing.iter().any(|it| changed_rows(it).is_some()) {
@@ -78,8 +78,12 @@ impl fmt::Display for Overlaps {
     }
 }
 
-/// `221 of 507 (43.6 %) aborted or rolled back`: the price of an isolation level. The history does not tell a
-/// conflict from a rollback. `None` if all committed.
+/// Whether it has a result or a mismatch, or is a user's transaction that a conflict aborted.
+pub(super) fn is_decided(operation: &Operation) -> bool {
+    operation.answered() || operation.f.as_str() == TRANSACTION && operation.response().is_refusal()
+}
+
+/// `221 of 507 (43.6 %) aborted or rolled back`: the price of an isolation level. `None` if all committed.
 pub(super) fn aborts(history: &History) -> Option<String> {
     let all = history.operations.iter().filter(|it| it.f.as_str() == TRANSACTION);
     let aborted = all.clone().filter(|it| it.response().is_refusal()).count();
@@ -94,7 +98,7 @@ pub(super) fn aborts(history: &History) -> Option<String> {
 /// A warning if the data ran out before the first `fault`, as when the whole stock was sold.
 pub(super) fn exhausted(history: &History, fault: Time) -> Option<String> {
     let is_later =
-        |it: &&Operation| it.f.as_str() == TRANSACTION && it.invoke >= fault && it.answered();
+        |it: &&Operation| it.f.as_str() == TRANSACTION && it.invoke >= fault && is_decided(it);
     let mut later = history.operations.iter().filter(is_later).peekable();
     later.peek()?;
     later.all(|it| it.outcome != Outcome::Ok || changed_rows(it) == Some(0)).then(|| {

@@ -16,6 +16,7 @@ use super::periods::Periods;
 use super::scope::Scope;
 use super::stops::is_stopped;
 use crate::analysis::RunData;
+use crate::analysis::overlaps::is_decided;
 use crate::analysis::unknown::Cause;
 use crate::spec::expect::{Figure, LatencyWindow, StoppedNodes};
 use crate::support::text;
@@ -114,11 +115,11 @@ impl Sample {
     fn of(operation: &Operation, run: &RunData) -> Option<Sample> {
         let (due, end) = (operation.due(), operation.complete.unwrap_or(run.history.end));
         // A driver or server may time out before the client does.
-        let timed_out = !operation.answered()
+        let timed_out = !is_decided(operation)
             && (end.since(operation.invoke) >= run.plan.workload.timeout
                 || operation.response() == Response::Timeout);
         let sample = Sample { due, latency: end.since(due), timed_out };
-        (operation.answered() || timed_out).then_some(sample)
+        (is_decided(operation) || timed_out).then_some(sample)
     }
 }
 

@@ -232,6 +232,7 @@ pub(super) fn bounds(
     };
     Some(match figure.quantity {
         Lost => (vec![most_lost(run)], Cause::HiddenLoss),
+        Quantity::Conflicts => (Vec::from_iter(estimated(Estimate::Longest)), Cause::Overdrafts),
         Failover | Mttr | Outage | Outages | ReadsBack | Uptime | WritesBack => (
             [Estimate::Shortest, Estimate::Longest].into_iter().filter_map(estimated).collect(),
             Cause::SparseRequests,

@@ -32,7 +32,7 @@ pub(super) struct Scope {
     pub stops: Stops,
 }
 
-/// How long outages are taken to be, within what the history allows.
+/// How long outages are taken to be, within what the history allows. `Longest` also gives the most conflicts.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Estimate {
     Shortest,

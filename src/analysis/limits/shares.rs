@@ -5,13 +5,13 @@
 use std::collections::HashMap;
 
 use splitbrain_checkers::availability::{Class, ServiceRule};
-use splitbrain_checkers::history::{Function, Operation};
+use splitbrain_checkers::history::Operation;
 use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured};
 use super::periods::Periods;
-use super::scope::{Scope, episode_at};
+use super::scope::{Estimate, Scope, episode_at};
 use crate::analysis::RunData;
 use crate::analysis::unknown::Cause;
 use crate::spec::expect::{Amount, may_conflict};
@@ -95,10 +95,11 @@ pub(super) fn conflicts(run: &RunData, scope: &Scope, delays: &Delays) -> Answer
             Cause::MissingOperations.doubt("no compare-and-set or transaction got a response")
         );
     }
-    // Other mismatches, such as that of an overdraft, have no rival.
-    let conflicted = |it: &Operation| match it.response() {
-        Response::Mismatch => it.f == Function::Cas,
-        response => response == Response::Conflict,
+    let conflicted = |it: &Operation| match (it.response(), it.f.as_str()) {
+        (Response::Conflict, _) | (Response::Mismatch, "cas" | "txn") => true,
+        // Drivers report an overdraft in the same way as an aborted transfer.
+        (Response::Mismatch, "transfer") => scope.estimate == Estimate::Longest,
+        _ => false,
     };
     let mut measured = share(run, &writes, "writes", conflicted, delays)?;
     if run.plan.target.retries_conflicts() {

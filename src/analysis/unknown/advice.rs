@@ -95,6 +95,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         UnclearElection => "count the elections in the logs in nodes/, or run again",
         EmptyScope => "restrict the limit to nodes and operations that the faults leave in service",
         CoarsePolls => "run again on an idle host, or raise the limit above the measured time",
+        Overdrafts => "use `type: list-append`, because a refused transfer may be an overdraft",
         UnsteadyLatency => "run again on an idle host",
         UnsampledMemory => "pass the limit to `run`, which then samples the nodes that it starts",
 

@@ -98,6 +98,8 @@ pub(crate) enum Cause {
     UnclearElection,
     EmptyScope,
     CoarsePolls,
+    /// A refused transfer may be a conflict or an overdraft.
+    Overdrafts,
     UnsteadyLatency,
     UnsampledMemory,
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_checkers::invariants::{self, FINAL, INVARIANT, SQL_ERROR, TRANSACTION};
-use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::driver::{CONFLICT, Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::sql::{Access, Datum, Error, ErrorKind, Rows, Session, TypedRows};
 
 use super::condition::Variables;
@@ -93,6 +93,10 @@ impl SqlClient {
             // The database responded and nothing changed, as with a compare-and-set that does not match.
             None => Reply::Mismatch,
             Some(failure) if failure.error.kind == ErrorKind::Constraint => Reply::Mismatch,
+            Some(Failure { error, .. }) if error.kind == ErrorKind::Conflict => {
+                let message = error.message.strip_prefix(CONFLICT).unwrap_or(&error.message);
+                Reply::Fail(format!("{CONFLICT}{message}"))
+            }
             Some(failure) => failure.reply(&self.program.file),
         }
     }

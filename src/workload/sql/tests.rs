@@ -191,11 +191,11 @@ async fn values_are_bound_and_results_steer_the_transaction() {
 async fn only_a_lost_commit_is_indeterminate_and_only_wrong_sql_is_marked() {
     let fail = |error: &str| Reply::Fail(format!("{error}about \"stock\""));
     for (statement, kind, expected) in [
-        ("UPDATE", ErrorKind::Conflict, Reply::Mismatch),
+        ("UPDATE", ErrorKind::Conflict, fail("conflict: ")),
         ("UPDATE", ErrorKind::Constraint, Reply::Mismatch),
         ("UPDATE", ErrorKind::Connection, fail("")),
         ("UPDATE", ErrorKind::Invalid, fail("SQL error: w.yaml:5: ")),
-        ("COMMIT", ErrorKind::Conflict, Reply::Mismatch),
+        ("COMMIT", ErrorKind::Conflict, fail("conflict: ")),
         ("COMMIT", ErrorKind::Connection, Reply::Info("about \"stock\"".into())),
     ] {
         let responses = vec![("SELECT n", Ok(vec![4.into()])), (statement, Err(kind))];

@@ -327,10 +327,16 @@ fn conflicts_are_a_share_of_the_writes_that_were_decided() {
         }
         run
     };
-    for run in [with("cas", MISMATCH), with("txn", "conflict: could not serialize")] {
+    let aborted = "conflict: could not serialize";
+    for (f, error) in
+        [("cas", MISMATCH), ("txn", MISMATCH), ("txn", aborted), ("transaction", aborted)]
+    {
+        let run = with(f, error);
         assert_results(&run, &[("conflicts<=10%", Valid), ("conflicts<10%", Invalid)]);
     }
-    assert_results(&with("transfer", MISMATCH), &[("conflicts=0%", Valid)]);
+    assert_results(&with("transaction", MISMATCH), &[("conflicts=0%", Valid)]);
+    let transfers = with("transfer", MISMATCH);
+    assert_results(&transfers, &[("conflicts<=10%", Valid), ("conflicts<10%", Unknown)]);
     let mut plain = with("write", "refused");
     plain.history.operations.retain(|it| it.f != Function::Cas);
     assert_results(&plain, &[("conflicts<10%", Unknown)]);
