@@ -54,8 +54,8 @@ use common::leaders;
 pub use common::{bounded, braces, duration, exchange, idle, shell, text};
 use common::{cluster, primary, section, sources};
 pub use common::{
-    connecting, containers, driver, login, loopback, members, sql, tables, tools, transaction,
-    types,
+    connecting, containers, driver, login, loopback, members, options, sql, tables, tools,
+    transaction, types,
 };
 use driver::Driver;
 use external::ExternalDriver;

@@ -8,6 +8,7 @@ use splitbrain_targets::driver::{
     Client, Cluster, CreateError, Driver, Node, Suspended, TableState,
 };
 use splitbrain_targets::members::Member;
+use splitbrain_targets::options::ServerOptions;
 use splitbrain_targets::sql::Session;
 use splitbrain_targets::tables::{Footprint, TableFit};
 
@@ -109,6 +110,16 @@ impl Driver for Following {
     async fn ping(&self, cluster: &Cluster, node: &Node) -> Option<Result<(), String>> {
         let (driver, cluster, node) = self.at(cluster, node).ok()?;
         driver.ping(&cluster, &node).await
+    }
+
+    async fn options(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        let (driver, cluster, node) = self.at(cluster, node).ok()?;
+        driver.options(&cluster, &node, names).await
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -14,6 +14,7 @@ use splitbrain_targets::driver::{
     Client, ClientClock, Cluster, CreateError, Driver, MessageCounts, Node, Suspended, TableState,
 };
 use splitbrain_targets::members::Member;
+use splitbrain_targets::options::ServerOptions;
 use splitbrain_targets::sql::Session;
 use splitbrain_targets::tables::{Footprint, TableFit};
 use splitbrain_targets::{bounded, tools};
@@ -172,6 +173,15 @@ impl Driver for LeaderByCommand {
 
     async fn ping(&self, cluster: &Cluster, node: &Node) -> Option<Result<(), String>> {
         self.driver.ping(cluster, node).await
+    }
+
+    async fn options(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        self.driver.options(cluster, node, names).await
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -18,6 +18,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 pub(crate) use crate::cluster::RUN_SETTING;
 pub use crate::cluster::{Barrier, Cluster, Node, Surroundings};
 use crate::members::Member;
+use crate::options::ServerOptions;
 use crate::tables::{Footprint, TableFit};
 
 /// Prefix of the error of an operation that was rolled back in favour of a concurrent one.
@@ -183,6 +184,17 @@ pub trait Driver: Send + Sync {
         _cluster: &Cluster,
         _node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
+        None
+    }
+
+    /// The server's options with these names, as far as the login may read them. `None` if the driver cannot
+    /// ask. Called from outside the nodes. It changes nothing. The caller limits the time.
+    async fn options(
+        &self,
+        _cluster: &Cluster,
+        _node: &Node,
+        _names: &[String],
+    ) -> Option<ServerOptions> {
         None
     }
 

@@ -19,6 +19,7 @@ pub(crate) mod leaders;
 pub mod login;
 pub mod loopback;
 pub mod members;
+pub mod options;
 pub(crate) mod primary;
 pub(crate) mod section;
 #[doc(hidden)]

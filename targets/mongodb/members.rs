@@ -87,7 +87,7 @@ struct MemberConfig {
     votes: f64,
 }
 
-enum Failure {
+pub enum Failure {
     /// The server's error response to the command.
     Rejected(String),
     Other(String),
@@ -127,7 +127,7 @@ pub async fn ask(account: &Account, node: &Node) -> Result<Vec<Member>, String> 
     Ok(members)
 }
 
-async fn run<T: DeserializeOwned>(
+pub async fn run<T: DeserializeOwned>(
     account: &Account,
     node: &Node,
     command: Document,

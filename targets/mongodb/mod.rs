@@ -7,6 +7,7 @@
 mod account;
 mod causal;
 mod members;
+mod options;
 mod outcome;
 mod schema;
 mod transactions;
@@ -32,6 +33,7 @@ use crate::driver::{
     Client, Cluster, CreateError, Driver, Node, Reply, Request, SessionToken, TableState,
 };
 use crate::members::Member;
+use crate::options::ServerOptions;
 use crate::section::Mistake;
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -223,6 +225,15 @@ impl Driver for MongodbDriver {
         node: &Node,
     ) -> Option<Result<Vec<Member>, String>> {
         Some(members::ask(&self.account, node).await)
+    }
+
+    async fn options(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        Some(options::ask(&self.account, node, names).await)
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

@@ -7,6 +7,7 @@ mod account;
 mod fields;
 mod filters;
 mod members;
+mod options;
 mod outcome;
 mod positions;
 mod queue;
@@ -37,6 +38,7 @@ use self::sql::SqlSession;
 use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, CreateError, Driver, Node, Reply, Request, TableState};
 use crate::members::{Member, Replication};
+use crate::options::ServerOptions;
 use crate::section::Mistake;
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -244,6 +246,15 @@ impl Driver for MysqlDriver {
             own.status.replication = Some(Replication::Primary);
         }
         Some(members)
+    }
+
+    async fn options(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        Some(ServerOptions::new(&node.name, options::ask(&self.routes.account, node, names).await))
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

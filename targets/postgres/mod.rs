@@ -5,6 +5,7 @@
 
 mod logical;
 mod members;
+mod options;
 mod outcome;
 mod pool;
 mod primary;
@@ -33,6 +34,7 @@ use self::transactions::Transactions;
 use crate::driver::{Client, Cluster, Driver, Node, Reply, Request, TableState};
 use crate::login::{Login, Tls};
 use crate::members::Member;
+use crate::options::ServerOptions;
 use crate::section::{Mistake, Section};
 use crate::tables::TableFit;
 use crate::text::{pair_texts, text_value, unsendable, value_text};
@@ -341,6 +343,15 @@ impl Driver for PostgresDriver {
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {
         logical::check(&self.account, cluster).await
+    }
+
+    async fn options(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        Some(ServerOptions::new(&node.name, options::ask(&self.account, node, names).await))
     }
 
     async fn version(&self, cluster: &Cluster, node: &Node) -> Option<String> {

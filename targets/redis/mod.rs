@@ -8,6 +8,7 @@ mod group;
 mod hello;
 mod members;
 mod objects;
+mod options;
 mod outcome;
 mod register;
 mod sentinel;
@@ -34,6 +35,7 @@ use crate::connecting::TimeToConnect;
 use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, NO_PRIMARY, Node, Reply, Request};
 use crate::login::Login;
 use crate::members::Member;
+use crate::options::ServerOptions;
 use crate::section::{Mistake, Section};
 
 /// Where a node listens unless it says otherwise.
@@ -193,6 +195,15 @@ impl Driver for RedisDriver {
 
     async fn check(&self, cluster: &Cluster) -> Result<(), String> {
         topology::require_cluster_mode(&self.login, &self.with_ports(cluster)).await
+    }
+
+    async fn options(
+        &self,
+        _cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        Some(options::of_server(&self.login, &self.with_port(node), names).await)
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {

@@ -26,10 +26,11 @@ use self::locator::{Locator, primary_by_role, unpoisoned};
 use super::objects::Objects;
 use super::sentinels::{Sentinels, connect_to};
 use super::topology::{self, LIMIT, ask};
-use super::{PORT, Settings, group, node_address};
+use super::{PORT, Settings, group, node_address, options};
 use crate::driver::{ALL_OPERATIONS, Client, Cluster, Driver, NO_NATIVE_TYPES, Node};
 use crate::login::Login;
 use crate::members::Member;
+use crate::options::ServerOptions;
 use crate::primary::best_answer;
 use crate::section::{Mistake, Section};
 
@@ -185,6 +186,20 @@ impl Driver for SentinelDriver {
 
     async fn denied_command(&self, data_type: &str, node: &Node) -> Option<String> {
         permissions::denied_command(&self.login, data_type, node).await
+    }
+
+    async fn options(
+        &self,
+        cluster: &Cluster,
+        node: &Node,
+        names: &[String],
+    ) -> Option<ServerOptions> {
+        match &self.sentinels {
+            Some(sentinels) if names.iter().all(|name| options::is_of_sentinel(name)) => {
+                options::of_sentinel(&self.login, sentinels, cluster, node).await
+            }
+            _ => Some(options::of_server(&self.login, node, names).await),
+        }
     }
 
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {

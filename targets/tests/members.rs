@@ -5,6 +5,7 @@ mod etcd;
 mod mongodb;
 #[cfg(feature = "mysql")]
 mod mysql;
+mod options;
 #[cfg(feature = "postgres")]
 mod postgres;
 #[cfg(any(feature = "cassandra", feature = "kafka", feature = "mysql", feature = "nats"))]

@@ -50,6 +50,12 @@ async fn mongodb_with_an_arbiter_and_a_hidden_member() {
     ]);
 
     let app = login("app");
+    let names = ["electionTimeoutMillis", "defaultWriteConcern.w"];
+    assert_eq!(servers.options(&monitor, 27019, &names).await[0], "electionTimeoutMillis=10000");
+    assert_eq!(
+        servers.options(&app, 27017, &names).await,
+        ["the login lacks the role `clusterMonitor`"]
+    );
     servers.expect(&app, 27017, &[&own(member), arbiter]).await;
     let names_the_role = async || match servers.ask(&app, 27019).await {
         Err(error) if error.contains("`clusterMonitor`") => Ok(()),

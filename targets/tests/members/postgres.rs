@@ -45,6 +45,13 @@ async fn a_cascading_standby_is_a_member_and_an_archiver_or_subscriber_is_not() 
 
     servers.run(&sql("CREATE USER app")).await;
     let app = driver("postgres", json!({ "user": "app" }));
+    servers.run(&sql("ALTER USER app SET synchronous_commit = local")).await;
+    // The last is only for superusers.
+    let names = ["fsync", "synchronous_commit", "synchronous_standby_names", "data_directory"];
+    assert_eq!(
+        servers.options(&app, 5432, &names).await,
+        ["fsync=off", "synchronous_commit=local", "synchronous_standby_names="]
+    );
     for port in [5432, 5434] {
         let names_the_grant = async || match servers.ask(&app, port).await {
             Err(error) if error.contains("GRANT pg_read_all_stats TO app") => Ok(()),
