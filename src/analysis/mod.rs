@@ -40,6 +40,7 @@ mod prefix;
 pub(crate) mod recovery;
 mod regions;
 pub(crate) mod rejected_writes;
+pub(crate) mod remedy;
 pub(crate) mod replicas;
 pub(crate) mod requests;
 mod restart_loops;
@@ -75,6 +76,7 @@ use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
 
+use crate::config::recorded::RecordedSettings;
 use crate::drivers::errors::tagged;
 use crate::faults::fault_names::name_records;
 use crate::faults::{FaultRecord, Spelling, TriggerRecord};
@@ -144,7 +146,7 @@ pub(crate) struct Recorded {
     pub outside_files: crate::sandbox::outside::OutsideRecord,
     pub unconfirmed_options: Vec<String>,
     pub adjusted_options: Vec<crate::config::Adjusted>,
-    pub settings: crate::config::recorded::RecordedSettings,
+    pub settings: RecordedSettings,
     pub purpose: Purpose,
 }
 
@@ -248,6 +250,8 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
     let mut faults = folder.faults().context("faults.jsonl")?;
     name_records(&mut partitions, &mut faults, Spelling::Display);
     let topology = cap::Topology::read(folder)?.without(&plan.target.applications);
+    let mut settings: RecordedSettings = folder.read_json_or_default(SETTINGS).context(SETTINGS)?;
+    settings.clients.extend(plan.target.config.record.of_clients(&plan.target.settings));
     Ok(Recorded {
         plan,
         record: folder.record().context("run.json")?,
@@ -266,7 +270,7 @@ pub(crate) fn read(folder: &RunFolder, plan: RunSpec) -> anyhow::Result<Recorded
         unconfirmed_options: folder
             .read_json_or_default(UNCONFIRMED_OPTIONS)
             .context(UNCONFIRMED_OPTIONS)?,
-        settings: folder.read_json_or_default(SETTINGS).context(SETTINGS)?,
+        settings,
         purpose: match folder.path().join(PURPOSE).exists() {
             true => folder.read_json(PURPOSE).context(PURPOSE)?,
             false => Purpose::Test,

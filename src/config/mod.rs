@@ -3,6 +3,7 @@
 //! `plan::target::config` applies them to a recipe, and `backend::cluster::read_back` verifies them.
 
 pub(crate) mod recorded;
+pub(crate) mod remedy;
 pub(crate) mod syntax;
 pub(crate) mod value;
 
@@ -84,6 +85,11 @@ pub(crate) struct Config {
     /// The files that the target names, with only their applied options. A bundle has these instead.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub files: BTreeMap<PathBuf, String>,
+    #[serde(skip_serializing_if = "recorded::Selection::is_empty")]
+    pub record: recorded::Selection,
+    /// In the order in which they are proposed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub remedies: Vec<remedy::Remedy>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,6 +7,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::remedy::Advice;
 use super::result::{TestResult, WithNotes};
 use super::{badge, junit};
 use crate::analysis::requests::Retries;
@@ -49,6 +50,10 @@ pub(crate) struct Details {
     #[serde(skip_serializing_if = "Option::is_none")]
     cluster: Option<Value>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    recorded_settings: BTreeMap<String, String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    remedy: Option<Value>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub workloads: BTreeMap<String, Value>,
 }
 
@@ -62,6 +67,8 @@ impl Details {
             requests_truncated: data.diagnosis.requests.is_truncated,
             story: json!(data.diagnosis.story),
             cluster: data.diagnosis.cluster.as_ref().map(|it| json!(it)),
+            recorded_settings: data.recorded_settings.pairs().into_iter().collect(),
+            remedy: Advice::of(data).map(|it| json!(it)),
             ..Details::default()
         }
     }

@@ -242,5 +242,10 @@ pub(crate) fn fixes(outcome: &Outcome, detail: Detail, screen: Screen) -> Vec<St
 }
 
 pub(crate) fn reproduce(command: &str, screen: Screen) -> Vec<String> {
-    wrap_command(&text::left("reproduce", LABEL), &text::plain(command), screen.columns)
+    command_lines("reproduce", command, screen)
+}
+
+/// A command beside a label. A long one continues over several lines as in a shell.
+pub(super) fn command_lines(label: &str, command: &str, screen: Screen) -> Vec<String> {
+    wrap_command(&text::left(label, LABEL), &text::plain(command), screen.columns)
 }

@@ -106,7 +106,10 @@ struct Page<'a> {
 
 /// The page.
 pub fn html(data: &RunData) -> Result<String, HtmlError> {
-    page(data, &TestResult::of_run(data))
+    let mut result = TestResult::of_run(data);
+    // This page is read apart from the run's directory, which the command needs.
+    result.remedy.iter_mut().for_each(|(_, command)| command.clear());
+    page(data, &result)
 }
 
 pub(super) fn page(data: &RunData, result: &TestResult) -> Result<String, HtmlError> {
@@ -145,6 +148,7 @@ pub(super) fn page(data: &RunData, result: &TestResult) -> Result<String, HtmlEr
             .into_iter()
             .chain(data.plan.target.nodes.topology().describe_roles().map(|it| ("roles", it)))
             .chain(data.diagnosis.cluster.iter().map(|it| ("cluster", it.summary.clone())))
+            .chain(data.recorded_settings.rows())
             .chain(data.plan.target.config.rows())
             .collect(),
         ladder,

@@ -46,6 +46,7 @@ pub(crate) mod page;
 mod promises;
 mod recording;
 pub mod regions;
+mod remedy;
 pub(crate) mod replicas;
 mod requests;
 pub(crate) mod result;

@@ -9,7 +9,7 @@ use super::frame::{Content, Frame, Printout, field, fixes, reproduce, verbatim};
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
 use super::result::TestResult;
-use super::{command, fault_stats, logs, regions, replicas, requests};
+use super::{command, fault_stats, logs, regions, remedy, replicas, requests};
 use crate::analysis::story::{Event, Story};
 use crate::analysis::{Outcome, RunData, Scope, Status};
 use crate::store::{COMMAND_LOG, REPORT};
@@ -350,6 +350,7 @@ pub(super) fn end(
         lines.push(verbatim("output", &format!("{}/{COMMAND_LOG}", data.scope.folder)));
     }
     lines.extend(next_steps(&data.scope, outcome, detail, screen));
+    lines.extend(remedy::terminal_lines(data, detail, screen));
     let advice = replicas::advice(data).filter(|_| !is_full);
     lines.extend(advice.iter().flat_map(|it| field("hint", it, SENTENCE, screen)));
     lines

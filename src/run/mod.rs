@@ -32,6 +32,7 @@ mod rounds;
 mod sabotage;
 mod schedule;
 mod session;
+mod settings;
 mod shell;
 pub(crate) mod show_requests;
 mod startup;

@@ -104,11 +104,17 @@ impl RunSpec {
 
     /// The command line that repeats the run in this directory, and lets its stored commands run.
     pub fn replay(&self, directory: &str) -> String {
+        self.replay_with(directory, &[])
+    }
+
+    /// [`replay`](Self::replay) with further arguments.
+    pub fn replay_with(&self, directory: &str, arguments: &[String]) -> String {
         let mut words = vec!["run".to_string(), directory.into()];
         if let Some(ReportFlags { workload, flags }) = &self.decisions.report_flags {
             words[1].extend(workload.iter().map(|name| format!("/{}/{name}", Member::DIRECTORY)));
             words.extend_from_slice(flags);
         }
+        words.extend_from_slice(arguments);
         let mut again = super::request::command(&words);
         again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
         again.extend(self.command.iter().map(|it| format!(" {}", it.as_replay_options())));

@@ -191,6 +191,7 @@ options:
       cassandra.consistent.rangemovement: true }
     timers: { read_request_timeout: 5000ms, write_request_timeout: 2000ms, request_timeout: 10000ms,
       hints_flush_period: 10000ms, phi_convict_threshold: 8 }
+record: { clients: [read, write] }
 errors:
   - "^# A fatal error has been detected by the Java Runtime"
   - "^java.lang.AssertionError"

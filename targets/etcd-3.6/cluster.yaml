@@ -69,6 +69,7 @@ options:
     read-back: { ignored: unrecognized environment variable }
     assumes: { election-timeout: 1000 }
     vendor: { heartbeat-interval: 100 }
+record: { clients: [read] }
 errors: ["^panic: ", "^fatal error: "]
 admin:
   transfer-leader: >

@@ -105,6 +105,16 @@ options:
     read-back: { ignored: unrecognized environment variable }
     assumes: { election-timeout: 1000 }
     vendor: { heartbeat-interval: 100, pre-vote: false before 3.5 }
+record: { clients: [read] }
+remedies:
+  - symptom: stale-reads
+    behaviour: etcd documents that serializable reads can be stale
+    source: https://etcd.io/docs/v3.5/learning/api_guarantees/
+    setting: read
+    from: serializable
+    to: linearizable
+    effect: prevents
+    price: a member without a quorum serves no reads
 errors: ["^panic: ", "^fatal error: "]
 members:
   remove: >

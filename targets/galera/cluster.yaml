@@ -108,6 +108,9 @@ options:
     read-back: >
       mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE
       variable_name NOT REGEXP '^(character_set|collation|open_files|table_open_cache|innodb_buffer_pool_(size|inst))'"
+record:
+  mariadb: [wsrep_sync_wait, wsrep_dirty_reads, innodb_flush_log_at_trx_commit, innodb_snapshot_isolation]
+  clients: [isolation]
 errors:
   - "^*[ERROR] * got signal "
   - "^* * *  InnoDB: Assertion failure in file"

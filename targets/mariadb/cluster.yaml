@@ -131,6 +131,12 @@ options:
     read-back: >
       mariadb --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE
       variable_name NOT REGEXP '^(character_set|collation|open_files|table_open_cache|innodb_buffer_pool_(size|inst))'"
+record:
+  # An existing cluster may be MySQL, which has the two options with `source` in their names.
+  mariadb: [rpl_semi_sync_master_enabled, rpl_semi_sync_master_timeout, rpl_semi_sync_master_wait_point,
+    rpl_semi_sync_source_enabled, rpl_semi_sync_source_timeout, sync_binlog, innodb_flush_log_at_trx_commit,
+    innodb_snapshot_isolation]
+  clients: [read, isolation]
 errors: ["^*[ERROR] * got signal ", "^* * *  InnoDB: Assertion failure in file", "^*[ERROR] [FATAL] InnoDB"]
 # A replica has the account and the table once it has caught up.
 ready:

@@ -143,6 +143,11 @@ options:
       PATH="${{SPLITBRAIN_BUILD:-$(dirname "$(realpath "$(command -v mysql_config_editor)")")}}":$PATH
       mysql --no-defaults -h {ip} -u splitbrain -psplitbrain -N -e "SHOW GLOBAL VARIABLES WHERE
       variable_name NOT REGEXP '^(character_set|collation|open_files|table_open_cache|innodb_buffer_pool_(size|inst))'"
+record:
+  mysql: [group_replication_consistency, group_replication_member_expel_timeout,
+    group_replication_unreachable_majority_timeout, group_replication_exit_state_action, sync_binlog,
+    innodb_flush_log_at_trx_commit]
+  clients: [read, isolation]
 errors: ["^* UTC - mysqld got signal ", "^*[ERROR] [*] [InnoDB] Assertion failure: "]
 listens: 3306
 prepare: |

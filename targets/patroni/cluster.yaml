@@ -146,6 +146,23 @@ options:
     file: patroni.yml
     under: tags
     names: [nofailover, nosync, nostream, noloadbalance, clonefrom, replicatefrom, failover_priority, sync_priority]
+record:
+  # The API omits an option that is not configured.
+  patroni: { synchronous_mode: false, synchronous_mode_strict: false, failsafe_mode: false, ttl: 30,
+    maximum_lag_on_failover: 1048576 }
+  postgres: [synchronous_commit, fsync]
+  clients: [isolation]
+remedies:
+  - symptom: lost-writes
+    behaviour: Patroni documents that a failover can lose commits
+    source: https://patroni.readthedocs.io/en/latest/replication_modes.html
+    setting: synchronous-mode
+    from: "false"
+    to: "true"
+    effect: prevents
+    caveat: It is still not linearizable, and 3.0.2 can lose commits at the heal
+    price: commits block while the standby is unreachable
+    apply: Run `patronictl edit-config --set synchronous_mode=true`, and wait until `patronictl list` shows a Sync Standby
 errors:
   - "^*] PANIC: "
   - "^TRAP: "

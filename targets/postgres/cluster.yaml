@@ -134,6 +134,9 @@ options:
       psql --host {ip} --username postgres --no-align --tuples-only --field-separator = --command
       "SELECT name, unnest(ARRAY[setting, current_setting(name)]) FROM pg_settings
       WHERE source <> 'client' AND name !~ '^wal_(level|buffers|compression)$|^password_encryption$'"
+record:
+  postgres: [synchronous_standby_names, synchronous_commit, fsync]
+  clients: [read, isolation]
 # The postmaster survives a crashed backend, so only the log shows it. Signal 9 comes from faults.
 errors:
   - "^*] PANIC: "

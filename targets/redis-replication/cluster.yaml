@@ -79,6 +79,9 @@ options:
     settings: { save: save, min-replicas-to-write: min-replicas, appendonly: appendonly, appendfsync: appendfsync }
     timers: { min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
     read-back: redis-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
+record:
+  redis: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync]
+  clients: [read, wait]
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 ready:
   command: >

@@ -97,6 +97,29 @@ options:
     sets: { down-after-milliseconds: 2000, failover-timeout: 2000 }
     timers: { down-after-milliseconds: 30000, failover-timeout: 180000 }
     read-back: redis-cli -e -h {ip} -p 26379 sentinel master main | paste - -
+record:
+  redis: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync]
+  sentinel: [down-after-milliseconds, quorum]
+  clients: [read, wait]
+remedies:
+  - symptom: lost-writes
+    behaviour: Redis documents that a failover can lose writes
+    source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
+    setting: min-replicas
+    from: "0"
+    to: "1"
+    effect: bounds
+    price: a primary without a replica refuses writes
+    apply: Run `CONFIG SET min-replicas-to-write 1` on every server
+  - symptom: lost-writes
+    behaviour: Redis documents that a failover can lose writes
+    source: https://redis.io/docs/latest/commands/wait/
+    setting: wait
+    from: ["0", unset]
+    to: "1"
+    effect: prevents
+    caveat: Redis does not guarantee that
+    price: each write waits for a replica (WAIT), and times out without one
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 # The first node starts as the primary. Sentinels start monitoring after the replicas have
 # connected, or they would discover them only ten seconds later. Without the rewrite, a replica

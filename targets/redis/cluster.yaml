@@ -88,6 +88,20 @@ options:
       auto-aof-rewrite-min-size: aof-rewrite-size }
     timers: { cluster-node-timeout: 15000, min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
     read-back: redis-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
+record:
+  redis: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync, cluster-node-timeout,
+    cluster-require-full-coverage]
+  clients: [read, wait]
+remedies:
+  - symptom: lost-writes
+    behaviour: Redis documents that a failover can lose writes
+    source: https://redis.io/docs/latest/commands/wait/
+    setting: wait
+    from: ["0", unset]
+    to: "1"
+    effect: prevents
+    caveat: Redis does not guarantee that
+    price: each write waits for a replica (WAIT), and times out without one
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do

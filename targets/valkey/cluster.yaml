@@ -89,6 +89,10 @@ options:
       auto-aof-rewrite-min-size: aof-rewrite-size }
     timers: { cluster-node-timeout: 15000, min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
     read-back: valkey-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
+record:
+  valkey: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync, cluster-node-timeout,
+    cluster-require-full-coverage]
+  clients: [read, wait]
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do

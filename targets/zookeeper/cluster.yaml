@@ -107,6 +107,7 @@ options:
     timers: { tickTime: 2000, initLimit: 10, syncLimit: 5, cnxTimeout: 5000, fastleader.maxNotificationInterval: 60000 }
     read-back: bash -c 'exec 3<>/dev/tcp/{ip}/2181 && printf conf >&3 && cat <&3'
     unknown: ignored
+record: { clients: [read] }
 # Not `Severe unrecoverable error`: a server can log it when it loses its leader, and then recover.
 errors:
   - "A fatal error has been detected by the Java Runtime"

@@ -18,7 +18,7 @@ mod node;
 mod order;
 mod post_start;
 mod process;
-mod read_back;
+pub(crate) mod read_back;
 mod ready;
 pub(crate) mod references;
 mod server;

@@ -1,4 +1,4 @@
-//! Sets the options that a server takes at run time, and verifies that the user's options are in effect.
+//! Sets the options that a server takes at run time, reads options back, and verifies that the user's are in effect.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -98,20 +98,17 @@ async fn apply(config: &Config, node: &RunningNode) -> Result<(), HarnessFault> 
 
 async fn read_back(step: &Step, node: &RunningNode) -> Result<Comparison, String> {
     let deadline = Instant::now() + SETTLES_WITHIN;
-    let log = || {
-        String::from_utf8_lossy(&std::fs::read(node.last_words().log).unwrap_or_default())
-            .into_owned()
-    };
     let unconfirmed = |unconfirmed| Ok(Comparison { unconfirmed, ..Comparison::default() });
     loop {
         let report = match step.read_back.as_ref().filter(|_| step.names().next().is_some()) {
             Some(ReadBack::Command(command)) => output(command, node).await,
-            Some(ReadBack::Log(heading)) => match log().split_once(heading.as_str()) {
+            Some(ReadBack::Log(heading)) => match log(node).split_once(heading.as_str()) {
                 Some((_, options)) => Ok(options.to_string()),
                 None => return unconfirmed(step.names().cloned().collect()),
             },
             Some(ReadBack::Ignored(text)) => {
-                let lines = key(&String::from_iter(log().lines().filter(|it| it.contains(text))));
+                let lines =
+                    key(&String::from_iter(log(node).lines().filter(|it| it.contains(text))));
                 let ignored = step.names().filter(|it| lines.contains(&format!("{}=", key(it))));
                 return unconfirmed(ignored.cloned().collect());
             }
@@ -130,6 +127,31 @@ async fn read_back(step: &Step, node: &RunningNode) -> Result<Comparison, String
         }
         sleep(PAUSE).await;
     }
+}
+
+/// Every option that the node reports, with its value.
+pub async fn options(
+    source: &ReadBack,
+    node: &RunningNode,
+) -> Result<Vec<(String, String)>, String> {
+    match source {
+        ReadBack::Command(command) => parse(&output(command, node).await?),
+        ReadBack::Log(heading) => {
+            parse(log(node).split_once(heading.as_str()).unwrap_or_default().1)
+        }
+        ReadBack::Ignored(_) => parse(""),
+    }
+}
+
+/// The options of a report. One without any is an error, such as that of a client that could not log in.
+pub fn parse(report: &str) -> Result<Vec<(String, String)>, String> {
+    Some(reported(report))
+        .filter(|it| !it.is_empty())
+        .ok_or("the server reported no options".into())
+}
+
+fn log(node: &RunningNode) -> String {
+    String::from_utf8_lossy(&std::fs::read(node.last_words().log).unwrap_or_default()).into_owned()
 }
 
 async fn output(command: &str, node: &RunningNode) -> Result<String, String> {

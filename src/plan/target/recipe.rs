@@ -27,6 +27,8 @@ use super::services::Services;
 use super::template::{Scope, Template};
 use super::versions::{self, VersionsSection};
 use super::{attached, compose, config, container, layer, login, matrix, needs, services, storage};
+use crate::config::recorded::Selection;
+use crate::config::remedy::Remedy;
 use crate::document;
 use crate::document::source::{Place, Source};
 use crate::document::{Entry, Node};
@@ -46,7 +48,7 @@ pub const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 28] = [
+pub const OTHERS: [Field; 30] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -79,6 +81,8 @@ pub const OTHERS: [Field; 28] = [
     versions::FIELD,
     config::FIELD,
     config::OPTIONS,
+    config::RECORD,
+    config::REMEDIES,
     hunt::FIELD,
     storage::FIELD,
     roles::FIELD,
@@ -132,6 +136,9 @@ pub struct Recipe {
     /// How its servers take options.
     pub(crate) options: Vec<config::Service>,
     pub(crate) config: config::Given,
+    /// These two also apply to an extension and to an existing cluster.
+    pub(crate) record: Selection,
+    pub(crate) remedies: Vec<Remedy>,
     pub claim: Option<Claim>,
     /// What `splitbrain matrix` measures.
     pub matrix: Vec<Row>,

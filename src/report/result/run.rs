@@ -8,6 +8,7 @@ use crate::analysis::{
     CheckResult, KeyPrefix, Outcome, Role, RunData, Source, Status, Workloads, notes,
 };
 use crate::report::command;
+use crate::report::remedy::Advice;
 use crate::spec::{PartKind, RunSpec};
 
 impl TestResult {
@@ -40,6 +41,7 @@ impl TestResult {
             duration: Some(Duration::from_nanos(data.history.end.0)),
             directory: scope.folder.clone().into(),
             command: scope.command.clone(),
+            remedy: Advice::of(data).map(|it| (it.text, it.command)),
             name: Some(format!("{} on {}", scope.workload, scope.target_and_version())),
             properties,
             cases: checks.chain(verdict).chain(limits).chain(doubts).collect(),

@@ -14,7 +14,7 @@ mod listener;
 mod managers;
 mod matching;
 mod neighbours;
-mod patroni;
+pub(crate) mod patroni;
 mod proxy;
 mod survey;
 

@@ -1,4 +1,4 @@
-//! The members that Patroni's REST API lists, which include the standbys that are not streaming.
+//! Reads Patroni's REST API: its configuration, and its members, which include the standbys that are not streaming.
 
 use std::net::SocketAddrV4;
 
@@ -8,6 +8,12 @@ use splitbrain_targets::members::{Member, Roles};
 
 use crate::backend::attach::examine::PATIENCE;
 use crate::backend::attach::host::Host;
+use crate::spec::{NodeSpec, Site};
+use crate::support::text::root_cause;
+
+/// Its entry in a recipe's `record`.
+pub const SERVICE: &str = "patroni";
+const DEFAULT_PORT: u16 = 8008;
 
 #[derive(Deserialize)]
 struct Listing {
@@ -20,13 +26,13 @@ struct Listed {
     port: Option<u16>,
 }
 
-pub fn is_patroni(host: &Host, process: u32) -> bool {
+pub(super) fn is_patroni(host: &Host, process: u32) -> bool {
     ["patroni", "patroni.py"].iter().any(|name| host.is_named(process, name))
 }
 
 /// The other servers in the cluster of the one on `port`, which this Patroni process manages. Empty without a
 /// response.
-pub async fn members(host: &Host, process: u32, port: u16) -> Vec<Member> {
+pub(super) async fn members(host: &Host, process: u32, port: u16) -> Vec<Member> {
     let Some(&api) = host.listening(process).first() else { return Vec::new() };
     let listed = listed(api).await.unwrap_or_default();
     let server =
@@ -35,8 +41,34 @@ pub async fn members(host: &Host, process: u32, port: u16) -> Vec<Member> {
 }
 
 async fn listed(api: SocketAddrV4) -> Option<Vec<Listed>> {
-    let client = client_builder(None).timeout(PATIENCE).build().ok()?;
-    let response = client.get(format!("http://{api}/cluster")).send().await.ok()?;
-    let listing: Listing = serde_json::from_slice(&response.bytes().await.ok()?).ok()?;
+    let listing: Listing = serde_json::from_str(&get(api, "cluster").await.ok()?).ok()?;
     Some(listing.members)
+}
+
+/// The cluster's dynamic configuration as JSON, from the Patroni of this node.
+pub async fn configuration(node: &NodeSpec) -> Result<String, String> {
+    let api = api_of(node).await.ok_or("Patroni's REST API was not found")?;
+    get(api, "config").await.map_err(|error| format!("Patroni's REST API at {api}: {error}"))
+}
+
+/// A local process shares its address with other programs, so its port is never guessed.
+async fn api_of(node: &NodeSpec) -> Option<SocketAddrV4> {
+    match node.site {
+        Site::Local { .. } => {
+            let host = Host::read().await.ok()?;
+            let daemon = node.daemons.iter().find(|it| is_patroni(&host, it.process))?;
+            host.listening(daemon.process).first().copied()
+        }
+        Site::Pod(_) | Site::ApiServer(_) => None,
+        _ => Some(SocketAddrV4::new(node.ip, DEFAULT_PORT)),
+    }
+}
+
+async fn get(api: SocketAddrV4, path: &str) -> Result<String, String> {
+    let body = async {
+        let client = client_builder(None).timeout(PATIENCE).build()?;
+        client.get(format!("http://{api}/{path}")).send().await?.error_for_status()?.bytes().await
+    };
+    let body = body.await.map_err(|error| root_cause(&error))?;
+    Ok(String::from_utf8_lossy(&body).into_owned())
 }

@@ -52,6 +52,8 @@ recipe when services:
   without: The services of the Compose project to leave out. `--without` adds to them.
   service: The services that the driver connects to, each as NAME or NAME:PORT. By default, those with the name or port of its database.
   settings: The values that `--set` can choose for each setting. The first is the default.
+  record: The options that a run records, by entry of `options` or under `driver`, and the settings of the `clients`.
+  remedies: The behaviours that the vendor documents, each with the setting that changes it. A failure that matches one names it.
   bootstrap-settings: The settings that a server ignores once it has data. A `restart` without `wipe` cannot change them.
   when: Overrides that apply to certain settings. Later entries win.
   needs: Required programs, and where `splitbrain targets install` gets them.
@@ -182,6 +184,18 @@ exclude:
   faults: The names of the faults that `hunt` skips.
   setting: "They are skipped only with these settings. Default: always."
   because: The reason, which `hunt` prints.
+
+remedies:
+  symptom: "The failure that it explains: writes that a failover lost in a partition, or stale reads at a replica or a replaced leader."
+  behaviour: What the vendor documents, as a sentence without its full stop.
+  source: Where the vendor documents it.
+  setting: The setting that changes it.
+  from: The values of the setting that allow the behaviour. `unset` stands for a setting of the clients without a value.
+  to: The value to propose.
+  effect: Whether that value prevents the symptom or only bounds it.
+  caveat: What that value does not achieve, as a sentence without its full stop.
+  price: What that value costs.
+  apply: "How to change the server's option on an existing cluster. Default: to set it on every server."
 
 claim:
   verdict: How textbooks classify the system, or a list if that depends on the configuration.

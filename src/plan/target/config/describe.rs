@@ -39,14 +39,19 @@ impl Recipe {
         [sets.map(|(name, it)| (name.clone(), it.fill(values).into())).collect(), own].concat()
     }
 
-    /// What the plan records. `nodes` has the placeholders of each node.
+    /// What the plan records. `nodes` has the placeholders of each node, and is empty for an existing cluster.
     pub(in crate::plan::target) fn resolve_config(
         &self,
         layer: &Layer,
         nodes: &[(Name, Values)],
         settings: &Settings,
     ) -> Config {
-        let mut config = Config { files: self.config.target_files.clone(), ..Config::default() };
+        let mut config = Config {
+            files: self.config.target_files.clone(),
+            record: self.resolve_record(nodes, settings),
+            remedies: self.resolve_remedies(),
+            ..Config::default()
+        };
         let Some((_, first)) = nodes.first() else { return config };
         for service in &self.options {
             let own = self.own_options(service, layer, first);
@@ -140,17 +145,34 @@ impl Recipe {
         own.into_iter().filter_map(deviation).collect()
     }
 
+    /// A command for one node, with the programs of the selected version.
+    fn node_command(&self, command: &Template, values: &Values, settings: &Settings) -> String {
+        let layer = Layer { start: Some(command.clone()), ..Layer::default() };
+        let command = self.versions.activate(layer, settings).start.unwrap_or_default();
+        command.fill(values).trim_end().to_string()
+    }
+
+    pub(super) fn read_back(
+        &self,
+        service: &Service,
+        values: &Values,
+        settings: &Settings,
+    ) -> Option<ReadBack> {
+        service.read_back.as_ref().map(|report| match report {
+            Report::Command(report) => {
+                ReadBack::Command(self.node_command(report, values, settings))
+            }
+            Report::Log(log) => log.clone(),
+        })
+    }
+
     fn step(&self, service: &Service, node: &Name, values: &Values, settings: &Settings) -> Step {
-        let command = |command: &Template| {
-            let layer = Layer { start: Some(command.clone()), ..Layer::default() };
-            let command = self.versions.activate(layer, settings).start.unwrap_or_default();
-            command.fill(values).trim_end().to_string()
-        };
         let commands = match &service.destination {
             Destination::Command(apply) => {
                 let set = |(name, value): (String, Value)| {
                     let (name, value) = (service.canonical(&name), value::text(&value));
-                    format!("{} {} {}", command(apply), quoted(&name), quoted(&value))
+                    let apply = self.node_command(apply, values, settings);
+                    format!("{apply} {} {}", quoted(&name), quoted(&value))
                 };
                 self.changes(service, Some(node), settings)
                     .into_iter()
@@ -181,10 +203,7 @@ impl Recipe {
         Step {
             node: node.clone(),
             commands,
-            read_back: service.read_back.as_ref().map(|report| match report {
-                Report::Command(report) => ReadBack::Command(command(report)),
-                Report::Log(log) => log.clone(),
-            }),
+            read_back: self.read_back(service, values, settings),
             expected,
             lines,
             unknown: service.unknown,

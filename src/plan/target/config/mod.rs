@@ -9,6 +9,8 @@ mod dialects;
 mod errors;
 mod file;
 mod given;
+mod record;
+mod remedies;
 mod route;
 mod service;
 mod warnings;
@@ -17,6 +19,8 @@ use super::recipe::Recipe;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
 pub use given::Given;
+pub use record::FIELD as RECORD;
+pub use remedies::FIELD as REMEDIES;
 pub use service::{FIELD as OPTIONS, Service};
 
 pub const FIELD: Field = (
@@ -30,7 +34,7 @@ const FOR_SERVICES: &str =
     "remove it, and put the options in each service's own command, environment or files";
 
 impl Recipe {
-    /// Reads both fields of a target file. Its services replace inherited ones of the same name.
+    /// Reads `options`, `record`, `remedies` and `config` of a target file. Its services replace inherited ones of the same name.
     pub(super) fn read_config(&mut self, reader: &Reader, fields: &Fields, names: &[String]) {
         if let Some(entry) = fields.get(OPTIONS.0) {
             if !self.services.all.is_empty() {
@@ -48,6 +52,12 @@ impl Recipe {
                     None => self.options.push(service),
                 }
             }
+        }
+        if let Some(entry) = fields.get(RECORD.0) {
+            self.read_record(reader, entry);
+        }
+        if let Some(entry) = fields.get(REMEDIES.0) {
+            self.read_remedies(reader, entry);
         }
         if let Some(entry) = fields.get(FIELD.0) {
             self.add_config_field(reader, entry);

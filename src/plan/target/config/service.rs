@@ -200,6 +200,11 @@ impl Service {
         lookup(&self.settings, &self.canonical(name))
     }
 
+    /// The option that this setting controls.
+    pub(super) fn option_of(&self, setting: &str) -> Option<&String> {
+        self.settings.iter().find(|(_, name)| name == setting).map(|(option, _)| option)
+    }
+
     pub(super) fn default_of(&self, name: &str) -> Option<&Value> {
         lookup(&self.timers, name).or(lookup(&self.vendor, name))
     }

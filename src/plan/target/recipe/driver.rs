@@ -49,6 +49,7 @@ pub fn read(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
         other.settings.append(&mut recipe.settings);
         (recipe.driver, recipe.settings) = (other.driver, other.settings);
         recipe.section = other.section;
+        recipe.record = other.record;
     }
     section::apply(reader, fields, registry, recipe);
     if registry.targets.iter().all(|(_, text)| *text != &*reader.source.text) {
@@ -62,6 +63,7 @@ pub fn inherit_limits(fields: &Fields, registry: &Registry, recipe: &mut Recipe)
     let name = fields.get("driver").and_then(|entry| entry.value.as_text());
     if let Some(other) = name.and_then(|name| inherited(name, &recipe.driver_bytes, registry)) {
         recipe.base = other.base;
+        (recipe.record, recipe.remedies) = (other.record, other.remedies);
         recipe.decided_at_start = other.decided_at_start;
         recipe.decided_at_start.retain(|name| !recipe.settings.contains_key(name));
     }
@@ -159,7 +161,7 @@ impl Recipe {
     }
 
     /// Lets `--set` choose the driver's settings that the target does not have. They get no default, so that
-    /// the server's applies.
+    /// the server's applies. A target without a `record` gets that of the driver.
     pub fn offer_driver_settings(&mut self, registry: &Registry) {
         let target = if self.driver == "mysql" { "mariadb" } else { &self.driver };
         let Some(mut other) = inherited(target, &self.driver_bytes, registry) else { return };
@@ -168,6 +170,9 @@ impl Recipe {
         other.settings.retain(|name, _| is_new(name));
         self.optional_settings = other.settings;
         self.when.extend(other.when);
+        if self.record.is_empty() {
+            self.record = other.record;
+        }
     }
 
     /// Reduces `when` to the rules about these settings.

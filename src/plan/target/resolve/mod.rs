@@ -229,6 +229,7 @@ impl Recipe {
         let Some(attached) = &self.attached else { return self.with_start(target, &layer) };
         (target.nodes, target.clients) =
             (self.with_stated_roles(attached.nodes.clone()), attached.clients);
+        target.config = self.resolve_config(&layer, &[], &target.settings);
         if let Some(command) = &layer.leader {
             target.hooks.leader =
                 hooks::attached_probes(command, &target.settings, target.nodes.database());

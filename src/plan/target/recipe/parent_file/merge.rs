@@ -8,7 +8,7 @@ use crate::plan::registry::Registry;
 use crate::plan::target::layer::{INHERITED, NodeCount};
 
 /// The driver's section is also merged by key.
-const BY_KEY: [&str; 9] = [
+const BY_KEY: [&str; 10] = [
     "admin",
     "beside",
     "environment",
@@ -16,6 +16,7 @@ const BY_KEY: [&str; 9] = [
     "lists",
     "options",
     "programs",
+    "record",
     "settings",
     "sysctl",
 ];

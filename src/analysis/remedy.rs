@@ -1,0 +1,79 @@
+//! Finds the recipe's remedy for a failure that matches a documented behaviour. It never changes the outcome.
+
+use std::collections::HashSet;
+
+use super::replicas::Cause;
+use super::story::Pattern;
+use super::{Role, RunData, Status};
+use crate::config::remedy::{Remedy, Symptom};
+use crate::config::value;
+use crate::spec::expect::Quantity;
+
+/// A remedy that applies to a run.
+pub(crate) struct Match<'r> {
+    pub remedy: &'r Remedy,
+    /// The value in the run. `None` if the servers did not report it.
+    pub current: Option<String>,
+}
+
+/// The first remedy whose symptom failed the run, and whose setting still allows it.
+pub(crate) fn find(run: &RunData) -> Option<Match<'_>> {
+    let remedies = run.plan.target.config.remedies.iter();
+    remedies.filter(|it| shows(run, it.symptom)).find_map(|it| with_value(run, it))
+}
+
+fn with_value<'r>(run: &RunData, remedy: &'r Remedy) -> Option<Match<'r>> {
+    let allows = |current: &str| remedy.from.iter().any(|it| value::is_same(it, current));
+    let Some(option) = &remedy.option else {
+        let current = run.plan.target.settings.get(&remedy.setting);
+        let current = current.map_or(Remedy::UNSET, String::as_str);
+        return allows(current).then(|| Match { remedy, current: Some(current.into()) });
+    };
+    match run.recorded_settings.server(option) {
+        Some(setting) => {
+            let is_allowed = setting.values.values().any(|it| allows(it));
+            is_allowed.then(|| Match { remedy, current: Some(setting.value()) })
+        }
+        // In the sandbox, the plan shows whether the remedy is in place already.
+        None => {
+            let planned = run.plan.target.settings.get(&remedy.setting);
+            planned.is_none_or(|it| allows(it)).then_some(Match { remedy, current: None })
+        }
+    }
+}
+
+fn shows(run: &RunData, symptom: Symptom) -> bool {
+    let has = |pattern| run.diagnosis.story.patterns.contains(&pattern);
+    fails_on_data(run)
+        && match symptom {
+            Symptom::LostWrites => has_rollback_in_partition(run),
+            Symptom::StaleReads => has(Pattern::LaggingReplica) || has(Pattern::DeposedLeaderRead),
+        }
+}
+
+/// Not only through a crash, an outage or the user's command, which no remedy is about.
+fn fails_on_data(run: &RunData) -> bool {
+    let failures = run.outcome.reasons.iter().filter(|it| it.status == Status::Fail);
+    let mut roles = failures.filter_map(|it| it.role());
+    roles.any(|it| matches!(it, Role::Model(_) | Role::Durability | Role::Convergence))
+        || run.violates(&[Quantity::Lost, Quantity::LossWindow])
+}
+
+/// A loss that no failover explains may be a bug, which a documented behaviour must not hide.
+fn has_rollback_in_partition(run: &RunData) -> bool {
+    let losses = Vec::from_iter(run.replicas.iter().flat_map(|it| &it.losses));
+    if !run.is_cut() || losses.iter().any(|it| it.cause >= Cause::Unexplained) {
+        return false;
+    }
+    let mut rollbacks = losses.iter().filter(|it| it.cause == Cause::Rollback);
+    if run.faults.is_empty() {
+        return rollbacks.next().is_some()
+            || run.diagnosis.story.patterns.contains(&Pattern::Rollback);
+    }
+    // A crash of the leader loses writes too, but no remedy is measured with one.
+    let lost: HashSet<u64> = rollbacks.filter_map(|it| it.write).collect();
+    let mut writes = run.history.operations.iter().filter(|it| lost.contains(&it.index));
+    writes.any(|write| {
+        run.partition_records.iter().any(|it| (it.began..it.heal_commanded).contains(&write.invoke))
+    })
+}

@@ -1,0 +1,109 @@
+//! A recipe's `remedies`: the behaviours that the vendor documents, and the settings that change them.
+
+use crate::config::key;
+use crate::config::remedy::{Effect, Remedy, Symptom};
+use crate::document::{Entry, Node};
+use crate::plan::target::recipe::{Recipe, range, texts};
+use crate::plan::yaml::fields::{Field, Reader, Schema};
+use crate::plan::yaml::shape::{Shape, names};
+use crate::support::names::instead_of;
+
+pub const FIELD: Field = (
+    "remedies",
+    "[{ symptom: stale-reads, behaviour: Local reads can be stale, source: https://example.com/reads, setting: read, \
+     from: local, to: serializable, effect: prevents, price: a minority serves no reads }]",
+    Shape::List(&Shape::Fields(&REMEDY)),
+);
+
+const REMEDY: Schema = Schema {
+    what: "an entry of `remedies`",
+    fields: &[
+        ("symptom", "stale-reads", Shape::Word(|| names(&SYMPTOMS))),
+        ("behaviour", "Local reads can be stale", Shape::Text),
+        ("source", "https://example.com/reads", Shape::Text),
+        ("setting", "read", Shape::Text),
+        ("from", "[local]", Shape::List(&Shape::Text)),
+        ("to", "serializable", Shape::Text),
+        ("effect", "prevents", Shape::Word(|| names(&EFFECTS))),
+        ("caveat", "The vendor does not guarantee that", Shape::Text),
+        ("price", "a minority serves no reads", Shape::Text),
+        ("apply", "Run storectl set read serializable", Shape::Text),
+    ],
+};
+
+const SYMPTOMS: [(&str, Symptom); 2] =
+    [("lost-writes", Symptom::LostWrites), ("stale-reads", Symptom::StaleReads)];
+const EFFECTS: [(&str, Effect); 2] = [("prevents", Effect::Prevents), ("bounds", Effect::Bounds)];
+
+impl Recipe {
+    /// Replaces the inherited ones. Requires `options` and `record`.
+    pub(super) fn read_remedies(&mut self, reader: &Reader, field: &Entry) {
+        let items = reader.list(&field.value, FIELD.0, FIELD.1).unwrap_or_default();
+        self.remedies = items.iter().filter_map(|item| self.remedy(reader, item)).collect();
+    }
+
+    fn remedy(&self, reader: &Reader, item: &Node) -> Option<Remedy> {
+        let fields = reader.fields(item, &item.bytes, &REMEDY)?;
+        let text =
+            |entry: &Entry| reader.text(&entry.value, &entry.key, fields.example(&entry.key));
+        let [behaviour, source, setting, to, price] =
+            ["behaviour", "source", "setting", "to", "price"]
+                .map(|it| fields.require(it).and_then(text));
+        let [caveat, apply] = ["caveat", "apply"].map(|it| fields.get(it).and_then(text));
+        let symptom =
+            fields.require("symptom").and_then(|it| reader.word(&it.value, "symptom", &SYMPTOMS));
+        let effect =
+            fields.require("effect").and_then(|it| reader.word(&it.value, "effect", &EFFECTS));
+        let from = texts(reader, &fields.require("from")?.value, "from", fields.example("from"));
+        let (setting, to) = (setting?, to?);
+
+        let (settings, place) = (self.offered_settings(), &fields.get("setting")?.value.bytes);
+        let Some(known) = settings.get(&setting) else {
+            let accepted = instead_of(&setting, settings.keys().map(String::as_str));
+            reader.refuse(place, format!("unknown setting `{setting}`"), accepted);
+            return None;
+        };
+        let new = (to.clone(), fields.get("to")?.value.bytes.clone());
+        for (value, bytes) in from.iter().filter(|it| it.0 != Remedy::UNSET).chain([&new]) {
+            if !range::allows(known, value) {
+                let (message, accepted) = range::rejection(&setting, known, value);
+                reader.refuse(bytes, message, accepted);
+            }
+        }
+        let option = self.options.iter().find_map(|service| service.option_of(&setting)).cloned();
+        if let Some(option) = option.as_ref().filter(|it| !self.records(it)) {
+            let message = format!("`{setting}` controls `{option}`, whose value is not recorded");
+            reader.refuse(place, message, format!("add `{option}` to `record`"));
+        }
+        Some(Remedy {
+            symptom: symptom?,
+            behaviour: behaviour?,
+            source: source?,
+            setting,
+            option,
+            from: from.into_iter().map(|(value, _)| value).collect(),
+            to,
+            effect: effect?,
+            caveat,
+            price: price?,
+            apply,
+            is_manual: false,
+        })
+    }
+
+    fn records(&self, option: &str) -> bool {
+        self.record.services.iter().flat_map(|it| &it.options).any(|it| key(it) == key(option))
+    }
+
+    /// Those that `--set` can apply, or else the user of an existing cluster.
+    pub(super) fn resolve_remedies(&self) -> Vec<Remedy> {
+        let settings = self.offered_settings();
+        let resolve = |remedy: &Remedy| {
+            let values = settings.get(&remedy.setting);
+            let is_manual = values.is_none_or(|it| !range::allows(it, &remedy.to));
+            let is_possible = !is_manual || self.attached.is_some() && remedy.option.is_some();
+            is_possible.then(|| Remedy { is_manual, ..remedy.clone() })
+        };
+        self.remedies.iter().filter_map(resolve).collect()
+    }
+}

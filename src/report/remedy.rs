@@ -1,0 +1,88 @@
+//! The remedy for a failure in words, and the command that tries it.
+
+use std::path::Path;
+
+use serde::Serialize;
+
+use super::frame::{command_lines, field, verbatim};
+use crate::analysis::RunData;
+use crate::analysis::remedy::{Match, find};
+use crate::config::remedy::{Effect, Remedy, Symptom};
+use crate::support::screen::{Detail, Screen};
+
+/// `remedy` in `summary.json`.
+#[derive(Debug, Serialize)]
+pub(crate) struct Advice {
+    setting: String,
+    /// `None` if the servers did not report it.
+    current: Option<String>,
+    proposed: String,
+    /// The behaviour, the setting, its gain and its price.
+    pub text: String,
+    source: String,
+    /// Replays the run with the proposed value. On an existing cluster, the user may have to set that first.
+    pub command: String,
+}
+
+impl Advice {
+    pub fn of(data: &RunData) -> Option<Advice> {
+        let Match { remedy, current } = find(data)?;
+        let mut text = format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref()));
+        if remedy.is_manual {
+            let usual = || format!("Set {} to {} on every server", remedy.name(), remedy.to);
+            text += &format!(" {}.", remedy.apply.clone().unwrap_or_else(usual));
+        }
+        text += &format!(" {}", data.plan.password_step());
+        Some(Advice {
+            setting: remedy.name().into(),
+            current,
+            proposed: remedy.to.clone(),
+            text: text.trim_end().into(),
+            source: remedy.source.clone(),
+            command: command(data, remedy),
+        })
+    }
+}
+
+/// `wait is 0; 1 prevents this loss. The price: ...`
+fn trade(remedy: &Remedy, current: Option<&str>) -> String {
+    let current = current.map_or("could not be read".into(), |it| format!("is {it}"));
+    let gain = match (remedy.effect, remedy.symptom) {
+        (Effect::Prevents, Symptom::LostWrites) => "prevents this loss",
+        (Effect::Prevents, Symptom::StaleReads) => "prevents these stale reads",
+        (Effect::Bounds, Symptom::LostWrites) => "bounds the loss but does not prevent it",
+        (Effect::Bounds, Symptom::StaleReads) => "bounds stale reads but does not prevent them",
+    };
+    let caveat = remedy.caveat.as_ref().map(|it| format!(" {it}.")).unwrap_or_default();
+    let (name, Remedy { to, price, .. }) = (remedy.name(), remedy);
+    format!("`{name}` {current}; {to} {gain}.{caveat} The price: {price}.")
+}
+
+fn command(data: &RunData, remedy: &Remedy) -> String {
+    let (plan, mut flags) = (&data.plan, Vec::new());
+    if !remedy.is_manual {
+        // A workload's own setting would override a shared one.
+        let member = plan.member.as_ref().filter(|_| remedy.option.is_none());
+        let prefix = member.map(|name| format!("{name}.")).unwrap_or_default();
+        flags.extend(["--set".to_string(), format!("{prefix}{}={}", remedy.setting, remedy.to)]);
+    }
+    flags.extend(plan.request.overrides.consent.words());
+    flags.extend(plan.target.survey.is_unattended.then(|| "--yes".to_string()));
+    // `./` keeps a relative path from naming a built-in workload.
+    let directory = Path::new(".").join(&data.scope.folder);
+    plan.replay_with(&directory.to_string_lossy(), &flags)
+}
+
+/// The lines `fix` and `next` of a summary.
+pub(super) fn terminal_lines(data: &RunData, detail: Detail, screen: Screen) -> Vec<String> {
+    let Some(advice) = Advice::of(data) else { return Vec::new() };
+    let mut lines = field("fix", &advice.text, usize::MAX, screen);
+    if detail == Detail::Full {
+        lines.push(verbatim("source", &advice.source));
+    }
+    lines.extend(command_lines("next", &advice.command, screen));
+    lines
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,106 @@
+use std::collections::BTreeMap;
+
+use super::*;
+use crate::analysis::replicas::{Cause, Loss, Replicas};
+use crate::analysis::story::Pattern;
+use crate::analysis::synthetic;
+use crate::cli::commands::loading::registry;
+use crate::config::recorded::ServerSetting;
+use crate::plan::load_target_spec;
+
+const OPTION: &str = "min-replicas-to-write";
+
+/// A failed run with partitions and this pattern, on a target with the remedies of a built-in one.
+fn failed_on(target: &str, pattern: Pattern) -> RunData {
+    let target = load_target_spec(&target.into(), &[], &registry()).unwrap();
+    let mut data = synthetic::stale_reads();
+    (data.plan.target.config, data.plan.target.settings) = (target.config, target.settings);
+    data.diagnosis.story.patterns = vec![pattern];
+    data.scope.folder = "results/run".into();
+    data
+}
+
+fn sentinel_with(values: [&str; 2]) -> RunData {
+    let mut data = failed_on("redis-sentinel", Pattern::Rollback);
+    let nodes = ["n1".into(), "n2".into()].into_iter().zip(values.map(String::from));
+    let setting = ServerSetting { name: OPTION.into(), values: BTreeMap::from_iter(nodes) };
+    data.recorded_settings.servers = vec![setting];
+    data
+}
+
+fn proposed(data: &RunData) -> Option<String> {
+    Advice::of(data).map(|it| it.setting)
+}
+
+#[test]
+fn it_names_the_setting_its_value_its_price_and_the_command() {
+    assert_eq!(
+        terminal_lines(&sentinel_with(["0", "0"]), Detail::Brief, Screen::PLAIN).join("\n"),
+        "fix        Redis documents that a failover can lose writes.\n           \
+         `min-replicas-to-write` is 0; 1 bounds the loss but does not prevent\n           \
+         it. The price: a primary without a replica refuses writes.\n\
+         next       splitbrain run ./results/run --set min-replicas=1"
+    );
+}
+
+#[test]
+fn a_setting_that_is_in_place_is_not_proposed() {
+    let mixed = Advice::of(&sentinel_with(["1", "0"])).unwrap();
+    assert_eq!(mixed.current.as_deref(), Some("0 on n2, 1 on n1"));
+    for value in ["1", "2", "on"] {
+        let mut data = sentinel_with([value; 2]);
+        assert_eq!(proposed(&data).as_deref(), Some("wait"));
+        data.plan.target.settings.insert("wait".into(), "1".into());
+        assert_eq!(proposed(&data), None);
+    }
+}
+
+#[test]
+fn on_an_existing_cluster_the_user_changes_the_option() {
+    let mut data = failed_on("redis-sentinel", Pattern::Rollback);
+    data.plan.target.settings.clear();
+    data.plan.target.config.remedies[0].is_manual = true;
+    data.plan.target.survey.is_unattended = true;
+    let advice = Advice::of(&data).unwrap();
+    assert!(advice.text.contains("`min-replicas-to-write` could not be read;"), "{advice:?}");
+    assert!(advice.text.ends_with("`CONFIG SET min-replicas-to-write 1` on every server."));
+    assert_eq!(advice.command, "splitbrain run ./results/run --yes");
+}
+
+#[test]
+fn another_failure_or_a_pass_has_no_remedy() {
+    assert_eq!(proposed(&failed_on("redis-sentinel", Pattern::UnsyncedData)), None);
+    let mut excused = sentinel_with(["0", "0"]);
+    excused.outcome.reasons.clear();
+    assert_eq!(proposed(&excused), None);
+
+    // A stale linearizable read is a bug.
+    let mut etcd = failed_on("etcd", Pattern::DeposedLeaderRead);
+    assert_eq!(proposed(&etcd), None);
+    etcd.plan.target.settings.insert("read".into(), "serializable".into());
+    assert_eq!(proposed(&etcd).as_deref(), Some("read"));
+}
+
+#[test]
+fn a_loss_that_no_failover_explains_is_not_called_documented() {
+    let answers = serde_json::json!({
+        "inspected": true, "agree": true, "invented": 0, "discarded": 2, "differences": [], "heals": [],
+        "conflicts": [], "repaired_by_reads": 0,
+    });
+    for (other, expected) in [(Cause::Conflict, Some(OPTION)), (Cause::Unexplained, None)] {
+        let mut data = sentinel_with(["0", "0"]);
+        data.diagnosis.story.patterns.clear();
+        let loss = |cause| Loss { key: "k1".into(), write: Some(1), cause };
+        data.replicas = Some(Replicas {
+            answers: serde_json::from_value(answers.clone()).unwrap(),
+            eventual: data.findings[0].finding.clone(),
+            invention: None,
+            blind_spot: None,
+            undecidable: None,
+            precedes_excuse: false,
+            losses: vec![loss(Cause::Rollback), loss(other)],
+            unwritten_reads: None,
+        });
+        assert_eq!(proposed(&data).as_deref(), expected);
+    }
+}
