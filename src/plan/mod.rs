@@ -50,6 +50,7 @@ pub use load::kinds::Kind;
 pub(crate) use load::kinds::{has_phases, kind_of_file};
 pub(crate) use load::planner::Planner;
 pub(crate) use load::settings::{Setting, load_settings};
+pub(crate) use load::vary::Unvaried;
 pub use load::{Measured, load_matrix};
 pub(crate) use load::{
     load_admin_operations, load_faults, load_for_session, load_labelled_matrix,

@@ -81,7 +81,7 @@ pub(crate) struct Decisions {
     /// Whether other rounds have some of the partitions that a CAP verdict requires.
     #[serde(skip_serializing_if = "Not::not")]
     pub lacks_cap_phases: bool,
-    /// The flags of a replay have changed how the plan is judged, so its request no longer describes it.
+    /// The flags of a replay have changed its settings or how it is judged, so its request no longer describes it.
     #[serde(skip_serializing_if = "Not::not")]
     pub has_new_criteria: bool,
     /// The workload's `name`.

@@ -67,6 +67,7 @@ mod recipe;
 mod recovery;
 #[path = "../shared/released.rs"]
 mod released;
+mod remedies;
 mod repeat;
 mod results;
 mod roles;

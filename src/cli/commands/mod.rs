@@ -43,6 +43,7 @@ pub(super) mod show;
 pub(super) mod suite;
 pub mod targets;
 pub mod up;
+mod variation;
 
 use std::fmt::Display;
 use std::io;

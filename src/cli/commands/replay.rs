@@ -7,7 +7,7 @@ use splitbrain_checkers::partition::Partition;
 
 use super::criteria::Criteria;
 use super::loading::{Planned, registry, with_registry};
-use super::refuse;
+use super::{refuse, variation};
 use crate::campaign::recorded::split_workload;
 use crate::faults::Spelling;
 use crate::faults::fault_names::record_name;
@@ -43,6 +43,7 @@ pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Res
     plan.keep_rates(RunSpec::adapts_rate);
     let cuts = recorded_cuts(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     repeat_recorded(&mut plan, &cuts);
+    let mut plan = variation::planned(plan, request)?;
     let criteria = Criteria {
         expect: &request.expect,
         replaces_verdict,
@@ -71,18 +72,21 @@ pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Res
     Ok(Planned { plan, cut_before: cuts.into_iter().map(|cut| cut.name).collect() })
 }
 
-/// A recorded run is run as it was.
+/// Only the settings of a recorded run can change.
 fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
-    let RunRequest { target, set, control, fault, seed, time, .. } = request;
+    let RunRequest { target, control, fault, seed, time, .. } = request;
     let given = [
-        ("--set", !set.is_empty()),
         ("--control", *control),
         ("--fault", !fault.is_empty()),
         ("--seed", seed.is_some()),
         ("--time", time.is_some()),
     ];
     let mut given: Vec<&str> = given.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
-    let overrides = Overrides { cluster: FailoverFlags::default(), ..request.overrides.clone() };
+    let overrides = Overrides {
+        cluster: FailoverFlags::default(),
+        config: Vec::new(),
+        ..request.overrides.clone()
+    };
     given.extend(overrides.given().map(|(it, _)| it.flag()));
     if !(target.is_empty()
         || *target == plan.request.target
@@ -94,8 +98,8 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         return Ok(());
     }
     Err(refuse(format!(
-        "a recorded run is reproduced unchanged, so it does not accept {}. To change it, start a \
-         new run from this command: {}",
+        "a replay changes only `--set` and `--config`, so it does not accept {}. To change that, \
+         start a new run from this command: {}",
         given.join(" and "),
         plan.request.command(plan.seed)
     )))
@@ -189,7 +193,7 @@ mod tests {
         assert!(replan(&plan, |request| request.target = "etcd".into()).is_ok());
         let changes: [fn(&mut RunRequest); 5] = [
             |request| request.target = "redis".into(),
-            |request| request.set = vec!["read=serializable".into()],
+            |request| request.set = vec!["n=5".into()],
             |request| request.control = true,
             |request| request.seed = Some(1),
             |request| request.time = Some("30s".into()),

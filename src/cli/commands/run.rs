@@ -7,7 +7,9 @@ use nix::sys::signal::Signal;
 
 use super::consent::Faults;
 use super::loading::{Planned, faults_possible, planned_with, programs_present, request};
-use super::{command, consent, discover, harness_error, images, refuse, replay, unwritable};
+use super::{
+    command, consent, discover, harness_error, images, refuse, replay, unwritable, variation,
+};
 use crate::analysis::{ClusterOutcome, Purpose, RunData};
 use crate::backend::attach;
 use crate::backend::cluster::references::Expanded;
@@ -67,10 +69,15 @@ pub(crate) fn execute(
     options: &RunOptions,
     verbose: u8,
 ) -> Exit {
-    match test(target, arguments, options, verbose) {
-        Ok(conclusion) => say(&RunSettings::of(arguments, verbose), &conclusion),
-        Err(exit) => exit,
+    let original = variation::original(&arguments.plan.workload);
+    let (exit, directory) = match test(target, arguments, options, verbose) {
+        Ok(it) => (say(&RunSettings::of(arguments, verbose), &it), it.result.directory),
+        Err(exit) => return exit,
+    };
+    if let Some(original) = original.filter(|_| !arguments.progress_json) {
+        variation::compare_with(&original, &directory, arguments.json);
     }
+    exit
 }
 
 /// Plans, records and judges the run. On `Err`, the cause has been printed to standard error.

@@ -20,6 +20,7 @@ pub mod settings;
 pub mod soak;
 mod top_level;
 mod validate;
+pub mod vary;
 
 use std::collections::BTreeSet;
 

@@ -1,10 +1,12 @@
 //! How the options of `config` reach the servers.
 
 mod files;
+mod record;
 mod rejected;
 mod statements;
 mod timers;
 mod topologies;
+mod vary;
 
 use std::fs;
 

@@ -1,0 +1,61 @@
+//! `record` and `remedies`: who inherits them, and what is rejected.
+
+use super::{plan, plan_with};
+use crate::spec::RunSpec;
+
+fn with_target(text: &str, flags: &str) -> Result<RunSpec, String> {
+    plan_with(&[("t.yaml", text)], "", &format!("./t.yaml{flags}"))
+}
+
+fn recorded(plan: &RunSpec) -> Vec<&str> {
+    let services = plan.target.config.record.services.iter();
+    services.flat_map(|it| &it.options).map(String::as_str).collect()
+}
+
+#[test]
+fn the_sandbox_reads_back_and_an_existing_cluster_asks_the_driver() {
+    let sandbox = plan("", "redis-sentinel");
+    let existing = plan("", "redis-sentinel --attach 127.0.0.1:7001,127.0.0.1:7002");
+    assert_eq!(recorded(&sandbox), recorded(&existing));
+    for (plan, commands, is_manual) in [(sandbox, 3, false), (existing, 0, true)] {
+        let config = plan.target.config;
+        assert!(config.record.services.iter().all(|it| it.read_back.len() == commands));
+        let remedies = Vec::from_iter(config.remedies.iter().map(|it| (it.name(), it.is_manual)));
+        assert_eq!(remedies, [("min-replicas-to-write", is_manual), ("wait", false)]);
+    }
+}
+
+#[test]
+fn an_extension_replaces_a_list_and_another_server_gets_no_remedy() {
+    let extension = with_target("extends: redis-sentinel\nrecord: { redis: [hz] }", "").unwrap();
+    assert_eq!(recorded(&extension), ["hz", "down-after-milliseconds", "quorum"]);
+    let own = with_target("driver: redis\nnodes: 1\nstart: exec own", "").unwrap();
+    assert!(recorded(&own).contains(&"appendonly") && own.target.config.remedies.is_empty());
+    // `--set` could not apply it.
+    let fixed = with_target("extends: etcd\nsettings: { read: [serializable] }", "").unwrap();
+    assert_eq!(fixed.target.config.remedies, []);
+}
+
+#[test]
+fn secrets_and_unknown_names_are_rejected() {
+    let remedy = "symptom: lost-writes, behaviour: a, source: b, effect: bounds, price: c";
+    for (fields, expected) in [
+        ("record: { redis: [requirepass] }".to_string(), "`requirepass` may hold a secret"),
+        ("record: { redis: { masterauth: a } }".into(), "`masterauth` may hold a secret"),
+        ("record: { driver: [primary_conninfo] }".into(), "`primary_conninfo` may hold a secret"),
+        ("record: { reddis: [hz] }".into(), "`reddis` is not an entry of `options`"),
+        ("record: { clients: [wiat] }".into(), "unknown setting `wiat`"),
+        (
+            format!("remedies: {{ {remedy}, setting: wiat, from: 0, to: 1 }}"),
+            "unknown setting `wiat`",
+        ),
+        (format!("remedies: {{ {remedy}, setting: wait, from: 0, to: many }}"), "`many`"),
+        (
+            format!("remedies: {{ {remedy}, setting: save, from: 'off', to: default }}"),
+            "add `save` to `record`",
+        ),
+    ] {
+        let errors = with_target(&format!("extends: redis-sentinel\n{fields}"), "").unwrap_err();
+        assert!(errors.contains(expected), "{fields}: {errors}");
+    }
+}
