@@ -23,8 +23,8 @@ _splitbrain_report() {
     ((count == $#)) || return 0
     for ((stage = 0; stage < count - 1; stage++)); do
         local program=${_splitbrain_stages[stage]} next=${_splitbrain_stages[stage + 1]}
-        case "${codes[stage]} $program $next" in
-        '0 '* | '141 '* | '1 grep '* | *' head') ;;
+        case "${codes[stage]} $program " in
+        '0 '* | '141 '* | '1 '*'grep '* | '1 rg '*) ;;
         *) echo "splitbrain: ignored exit code ${codes[stage]} of \`$program\`, which is piped to \`$next\`" ;;
         esac
     done >&"$_splitbrain_notes"
@@ -33,21 +33,38 @@ _splitbrain_report() {
 # Whether the pipeline has a single program whose input is only supplied, and whose output is only passed on.
 _splitbrain_passes_on() {
     local program programs=0
-    [[ ${#_splitbrain_stages[@]} -gt 1 && -z $_splitbrain_is_captured ]] || return 1
+    [[ ${#_splitbrain_stages[@]} -gt 1 ]] || return 1
     for program in "${_splitbrain_stages[@]}"; do
         case $program in
-        grep | head) return 1 ;;
-        cat | echo | printf | tail | tee | yes) ;;
+        *grep | rg | head) return 1 ;;
+        cat | echo | less | more | printf | tail | tee | ts | yes) ;;
         *) programs=$((programs + 1)) ;;
         esac
     done
-    [[ $programs = 1 && ($program = cat || $program = tail || $program = tee) ]]
+    case $programs$program in
+    1cat | 1less | 1more | 1tee | 1ts) ;;
+    # In `$(...)`, it selects a value.
+    1tail) [[ -z $_splitbrain_is_captured ]] ;;
+    *) return 1 ;;
+    esac
+}
+
+# Sets `name` to the program of this command, without its directory, assignments and wrappers.
+_splitbrain_name() {
+    local rest=$1
+    while name=${rest%%[[:space:]]*} && [[ $name != "$rest" ]]; do
+        case $name in
+        *=* | -* | command | env | stdbuf | sudo) rest=${rest#*[[:space:]]} ;;
+        *) break ;;
+        esac
+    done
+    name=${name##*[/\\]}
 }
 
 _splitbrain_step() {
     local command=$BASH_COMMAND previous=$_splitbrain_previous
-    local program=${command%%[[:space:]]*}
-    local name=${program##*/}
+    local program=${command%%[[:space:]]*} name
+    _splitbrain_name "$command"
     _splitbrain_previous=$command
     if ((BASH_SUBSHELL != _splitbrain_depth)); then
         _splitbrain_depth=$BASH_SUBSHELL _splitbrain_stages=()
@@ -57,6 +74,10 @@ _splitbrain_step() {
     if [[ $_splitbrain_script == *"$previous | $command"* ||
         $_splitbrain_script == *"${previous%%$'\n'*} |"$'\n'* ]]; then
         _splitbrain_stages+=("$name")
+        # A subshell inherits no trap, but may have one of the user's.
+        if ((BASH_SUBSHELL)) && [[ $_splitbrain_script != *'trap '* ]]; then
+            trap : EXIT
+        fi
     else
         if [[ $# -gt $((${#_splitbrain_stages[@]} + 1)) && $_splitbrain_script == *"$previous | "* ]]; then
             _splitbrain_stages+=('(...)')
@@ -77,7 +98,8 @@ _splitbrain_step() {
     fi
 }
 
-# It always ends with SIGPIPE.
+# They get SIGPIPE if the next stage does not read all of its input.
+cat() { command cat "$@" || (($? == 141)); }
 yes() { command yes "$@" || true; }
 
 set -o functrace

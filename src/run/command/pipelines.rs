@@ -53,6 +53,8 @@ mod tests {
             "TEST <<END | tail -1\ninput\nEND",
             "set -ux; TEST | tee /dev/null",
             "value=$(TEST; echo)",
+            "output=$(TEST | tee /dev/null)",
+            "TEST | LC_ALL=C stdbuf -oL tee /dev/null",
         ] {
             assert_eq!(run(script), (3, false), "{script}");
         }
@@ -68,7 +70,8 @@ mod tests {
             "grep x /dev/null | wc -l\nfor i in 1; do true; done",
             "[ $(grep x /dev/null | wc -l) = 0 ]",
             "grep x /dev/null | tail -1",
-            "newest=$(TEST | tail -1)",
+            "LC_ALL=C grep x /dev/null | tee /dev/null",
+            "cat /dev/zero | true | tee /dev/null",
             "true | tee /dev/null; seq 999999 | grep -q 1",
             "cat /dev/zero | { true; }",
             "false || [ $? = 1 ]; : a; [ $_ = a ]",
@@ -81,6 +84,8 @@ mod tests {
     fn any_other_failed_stage_is_reported() {
         for script in [
             "TEST | sort",
+            "TEST | head -1",
+            "newest=$(TEST | tail -1)",
             "(TEST) | sort; exit 0",
             "TEST | sort | tee /dev/null",
             "TEST | while read line; do true; done",
