@@ -59,7 +59,7 @@ pub(super) fn find<'a>(
 /// Its exit status and output, unless it timed out.
 fn exit(check: &Operation) -> Option<&str> {
     let error = check.error.as_deref()?;
-    let exit = &error[error.find("exit ")?..];
+    let exit = &error[error.find("exit ").or_else(|| error.find("signal "))?..];
     let is_status = |it: &&str| exit.strip_prefix(*it).is_some_and(|it| it.starts_with([' ', ':']));
     let has_timed_out =
         Response::from_tag(&tagged(error)) == Response::Timeout || TIMEOUTS.iter().any(is_status);
@@ -110,6 +110,7 @@ mod tests {
             (2, "exit 1: a=3 b=1", "pause", true),
             (2, "exit 0: ERROR: no such table", "pause", true),
             (2, "unavailable: exit 1: Could not connect", "pause", true),
+            (2, "signal 11 without output", "pause", true),
             (2, "timed out", "pause", false),
             (2, "exit 124 without output", "pause", false),
             (2, "exit 1: context deadline exceeded", "pause", false),

@@ -83,7 +83,7 @@ pub fn has_error(stderr: &str) -> bool {
     };
     let is_error = |word: &str| {
         let labels = ["error:", "exception:", "fatal:", "panic:"];
-        ["ERR", "ERROR", "FATAL", "(error)"].contains(&word)
+        ["ERR", "ERROR", "FATAL", "(error)"].contains(&word.trim_matches(['[', ']']))
             || labels.iter().any(|it| word.to_lowercase().ends_with(it))
     };
     // `set -x` starts its lines with a plus.
@@ -110,6 +110,7 @@ mod tests {
             "NOTICE:  skipping\npsql:<stdin>:1: ERROR:  syntax error",
             "ERROR 1146 (42S02) at line 1: Table 'a' doesn't exist",
             "MongoServerError: not primary",
+            "12:00:01 [ERROR] no such table",
             "Error: etcdserver: permission denied",
             "curl: (22) The requested URL returned 404",
             "bash: line 1: jqq: command not found",
