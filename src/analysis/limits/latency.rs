@@ -46,7 +46,7 @@ pub(super) fn latency(
     }
     let each = cells.into_iter().filter_map(|row| {
         let spans = spans(run, scope, window, row);
-        (!spans.is_empty()).then(|| within(run, row, &spans, window, percent, delays))
+        (!spans.is_empty()).then(|| within(run, scope, row, &spans, window, percent, delays))
     });
     let each = Vec::from_iter(each);
     if window == LatencyWindow::DuringFaults && each.is_empty() {
@@ -134,6 +134,7 @@ fn without_pairs(mut samples: Vec<Sample>) -> Vec<Sample> {
 /// A timeout ranks as slower than every response.
 fn within(
     run: &RunData,
+    scope: &Scope,
     Row { node, class, .. }: &Row,
     spans: &[Range<Time>],
     window: LatencyWindow,
@@ -148,6 +149,7 @@ fn within(
     let is_counted = |it: &&Operation| {
         it.node.as_ref() == Some(node)
             && it.class() == Some(*class)
+            && scope.is_load(it)
             && spans.overlap(it.due(), it.due())
     };
     let counted = run.history.operations.iter().filter(is_counted);

@@ -6,7 +6,7 @@
 //! `majority` leaves out stopped nodes, except in `reads-back` and `writes-back` and with `with-stopped`.
 
 use splitbrain_checkers::availability::{Class, Outages, Period};
-use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::partition::Partition;
 
 use super::leader;
@@ -17,6 +17,7 @@ use crate::analysis::window::{faults_of, is_silenced};
 use crate::faults::FaultRecord;
 use crate::faults::partition::PARTITION;
 use crate::spec::expect::{Figure, Group, Part, Quantity, Side, StoppedNodes};
+use crate::workload::final_reads::settle_start;
 
 pub(super) struct Scope {
     /// By episode.
@@ -30,6 +31,10 @@ pub(super) struct Scope {
     pub estimate: Estimate,
     pub stopped: StoppedNodes,
     pub stops: Stops,
+    /// When the final reads began.
+    settle: Time,
+    /// Whether the operations without a scheduled time are those of the write-once keys.
+    has_extra_writes: bool,
 }
 
 /// How long outages are taken to be, within what the history allows. `Longest` also gives the most conflicts.
@@ -90,6 +95,9 @@ impl Scope {
             estimate: Estimate::Measured,
             stopped,
             stops: Stops::new(run, stopped),
+            settle: settle_start(&run.history),
+            has_extra_writes: run.plan.write_once_share().is_some()
+                && run.history.operations.iter().any(|it| it.intended.is_some()),
         }
     }
 
@@ -99,6 +107,12 @@ impl Scope {
             Estimate::Measured => run.outages(),
             Estimate::Longest => run.outages().widened(),
         }
+    }
+
+    /// Whether the workload asked for this operation. The run sends its own only to nodes that serve, so they would
+    /// improve a share or a percentile.
+    pub fn is_load(&self, operation: &Operation) -> bool {
+        operation.invoke < self.settle && (operation.intended.is_some() || !self.has_extra_writes)
     }
 
     pub fn covers(&self, episode: usize, node: &Name, class: Class) -> bool {

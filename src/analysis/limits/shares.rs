@@ -36,6 +36,7 @@ fn candidates<'a>(
             Periods::from_iter(faults.map(|it| it.commanded..it.heal_commanded))
         });
         let is_covered = decided <= run.history.end
+            && scope.is_load(operation)
             && operation.response() != Response::FromRead
             && scope.covers(episode_at(run, decided), node, class);
         let met_stop = if stops.overlap(due, due) { due } else { decided };

@@ -1,6 +1,7 @@
 //! Cases of sharded stores. Each metric is compared with the store's own log, at n6, which no fault hits.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ use crate::analysis::{Held, RunData};
 use crate::spec::expect::Limit;
 use crate::support::error::HarnessFault;
 use crate::tier;
+use crate::workload::final_reads::settle_start;
 
 /// Per node, of reads and writes together.
 const RATE: f64 = 60.0;
@@ -129,7 +131,7 @@ impl ShardCase {
             ("failover(n6)", "s", longest, step, shows_shards && shows_leaders),
             ("reads-back(n6)", "s", most(&mut late.clone()), step, shows_shards),
             ("writes-back(n6)", "s", most(&mut { late }), step, shows_shards),
-            ("errors(n6)", "%", 100.0 * (1.0 - log.requests.share().unwrap()), 1.0, true),
+            ("errors(n6)", "%", errors(log, data), 1.0, true),
             (
                 "uptime(n6)",
                 "%",
@@ -154,6 +156,15 @@ impl ShardCase {
         };
         all.into_iter().map(figure).collect()
     }
+}
+
+/// The percentage of the workload's requests that the store did not serve. The run adds others, with keys of their own.
+fn errors(log: &Log, data: &RunData) -> f64 {
+    let scheduled = data.history.operations.iter().filter(|it| it.intended.is_some());
+    let keys = BTreeSet::from_iter(scheduled.filter_map(|it| it.key.as_ref()));
+    let settle = settle_start(&data.history);
+    let load = log.requests.iter().filter(|it| it.time < settle && keys.contains(&it.key));
+    100.0 * load.clone().filter(|it| !it.is_served).count() as f64 / load.count() as f64
 }
 
 impl Figure {
@@ -230,7 +241,8 @@ impl Case for ShardCase {
             recording = backend::play_sampled(&plan, &processes, store.clone(), firewall, !self.hides_leaders) => recording,
             () = store.run(&mut log) => unreachable!(),
         };
-        self.log.replace(Log { requests: *store.requests.lock().unwrap(), ..log });
+        let requests = std::mem::take(&mut *store.requests.lock().unwrap());
+        self.log.replace(Log { requests, ..log });
         recording
     }
 

@@ -26,12 +26,11 @@ pub struct Count {
     pub uptime: f64,
 }
 
-/// Counts the requests of a run with a fixed `rate`, in which no request takes a second and succeeds.
+/// Counts the scheduled requests of a run with a fixed `rate`, in which no request takes a second and succeeds.
 pub fn count(data: &RunData, stopped: StoppedNodes) -> Count {
     let all = data.history.operations.iter();
     let mut cells: BTreeMap<(&Name, Class), Vec<&Operation>> = BTreeMap::new();
-    let settle = data.history.nemesis.iter().find(|it| it.f.as_str() == "settle");
-    for request in all.filter(|it| settle.is_none_or(|settle| it.invoke < settle.time)) {
+    for request in all.filter(|it| it.intended.is_some()) {
         if let Some(cell) = request.node.as_ref().zip(request.class()) {
             cells.entry(cell).or_default().push(request);
         }
@@ -110,9 +109,11 @@ async fn play(seed: u64) -> (String, RunData) {
         let (kind, length) = (pick(random, &["kill", "pause"]), pick_seconds(random, &[5, 9]));
         format!("{{ {kind}: {nodes}, for: {length:?} }}, healthy: 8s")
     });
+    // The write-once keys and their final reads must not count.
+    let loss = ["", ", lost=0"][seed as usize % 2];
     let workload = format!(
         "type: register\noperations: {{ read: 1, write: 1 }}\nclients: 1\nrate: 20/s\ntimeout: 200ms\n\
-         check: [linearizable]\nexpect: [errors<99%]\nphases: [healthy: 5s, {}]",
+         check: [linearizable]\nexpect: [errors<99%{loss}]\nphases: [healthy: 5s, {}]",
         faults[..random.random_range(1..=2)].join(", ")
     );
     let target =

@@ -9,7 +9,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use splitbrain_checkers::availability::Answered;
 use splitbrain_checkers::history::{Function, NOT_HELD, Name, Time, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use tokio::time::sleep;
@@ -54,7 +53,15 @@ pub struct Log {
     pub elections: usize,
     /// For each election, when the dropped writes were applied.
     pub dropped: Vec<Vec<Time>>,
-    pub requests: Answered,
+    pub requests: Vec<Received>,
+}
+
+/// A client's request at the last node.
+#[derive(Debug)]
+pub struct Received {
+    pub time: Time,
+    pub key: Name,
+    pub is_served: bool,
 }
 
 struct Shard {
@@ -70,8 +77,7 @@ pub struct ShardedStore {
     processes: Processes,
     shards: Arc<Mutex<Vec<Shard>>>,
     random: Arc<Mutex<ChaCha8Rng>>,
-    /// The clients' requests at the last node, and how many of them it served.
-    pub requests: Arc<Mutex<Answered>>,
+    pub requests: Arc<Mutex<Vec<Received>>>,
 }
 
 impl ShardedStore {
@@ -176,15 +182,19 @@ impl Client for Connection {
         if let Err(refusal) = store.processes.accept(*node, LATENCY + store.design.delay).await {
             return refusal;
         }
-        let counts = *node == NODES - 1
-            && request.f != Function::ReplicaRead
-            && !request.key.contains("warm-up");
-        store.requests.lock().unwrap().attempted += usize::from(counts);
+        let position = (*node == NODES - 1 && request.f != Function::ReplicaRead).then(|| {
+            let (time, key) = (store.processes.clock().now(), request.key.clone());
+            let mut requests = store.requests.lock().unwrap();
+            requests.push(Received { time, key, is_served: false });
+            requests.len() - 1
+        });
         loop {
             match store.serve(*node, request) {
                 Some(reply) => {
-                    store.requests.lock().unwrap().answered +=
-                        usize::from(counts && matches!(reply, Reply::Ok(_)));
+                    if let Some(position) = position {
+                        store.requests.lock().unwrap()[position].is_served =
+                            matches!(reply, Reply::Ok(_));
+                    }
                     return reply;
                 }
                 None if store.design.waits => sleep(5 * TICK).await,
