@@ -236,7 +236,7 @@ fn incomplete(recorded: &Recorded) -> Option<Doubt> {
             }
         }
         Some(ending) => return of_ending(ending),
-        None => Cause::Unfinished.doubt("the run was killed"),
+        None => Cause::Unfinished.doubt("the run was killed, or is still running"),
     })
 }
 

@@ -140,7 +140,9 @@ fn own_fields(reader: &Reader, entry: &Entry) -> Option<(Vec<Entry>, Vec<own_tar
     if let Kind::Map(entries) = &mut own.kind {
         for field in entries.extract_if(.., |it| shared.iter().any(|field| field.0 == it.key)) {
             let message = format!("`{}` applies to the whole run", field.key);
-            reader.refuse_field(&field, message, "move it to the top level, beside `workloads`");
+            let advice = "move it to the top level, beside `workloads`. To try two values, make a run \
+                          with each and use `splitbrain compare`";
+            reader.refuse_field(&field, message, advice);
         }
     }
     let schema = Schema { what: "an entry of `workloads`", fields: &known };
