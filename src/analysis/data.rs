@@ -234,7 +234,7 @@ impl RunData {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Scope {
     pub target: String,
-    /// The database, if `target` is the name of the file of an existing cluster.
+    /// The database, if `target` is the name of the file or the failover manager of an existing cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub product: Option<String>,
     /// As the target's version command printed it; `None` if it has none.

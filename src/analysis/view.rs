@@ -106,9 +106,16 @@ pub(crate) fn from_here(path: &Path) -> &Path {
 
 fn scope(recorded: &Recorded, folder: &RunFolder) -> Scope {
     let Recorded { plan, record, .. } = recorded;
+    let target = &plan.target;
+    let is_manager = |name: &String| target.survey.managers.contains(name);
+    // The version is that of the database, also where the cluster is named after its failover manager.
+    let product = match target.survey.product.iter().chain([&target.name]).any(is_manager) {
+        true => target.driver.clone(),
+        false => target.folder.as_ref().and(target.survey.product.clone()),
+    };
     Scope {
         target: plan.target.name.clone(),
-        product: plan.target.folder.as_ref().and(plan.target.survey.product.clone()),
+        product,
         version: record.target_version.clone(),
         settings: plan.target.settings.clone(),
         sysctl: plan.target.sysctl.clone(),

@@ -164,6 +164,29 @@ impl Bundle {
         Ok(bundle)
     }
 
+    /// A bundle without inputs, because nobody else can reach the cluster.
+    ///
+    /// # Errors
+    /// If the run's secrets cannot be found.
+    pub fn of_existing_cluster(
+        plan: &RunSpec,
+        keep_secrets: bool,
+        registry: &Registry,
+    ) -> Result<Bundle> {
+        let mut bundle = Bundle::default();
+        if !keep_secrets {
+            let secrets = known::of_run(plan)
+                .map_err(|why| anyhow!("cannot find the secrets to remove: {why}"))?;
+            let sources = Sources {
+                arguments: plan.command.iter().flat_map(UserCommand::words).collect(),
+                all_recipes: registry.targets.iter().map(|(_, yaml)| *yaml).collect(),
+                ..Sources::default()
+            };
+            bundle.redactor = Redactor::new(Known::new(secrets, &sources));
+        }
+        Ok(bundle)
+    }
+
     /// The names and texts of the built-in recipes that the target is or extends, possibly through files up
     /// to `last_parent`.
     fn recipes<'r>(

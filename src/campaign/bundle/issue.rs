@@ -22,16 +22,18 @@ pub const ISSUE: &str = "ISSUE.md";
 /// The width of a code block in an issue tracker.
 const COLUMNS: usize = 110;
 
-/// Adds [`ISSUE`], and the report, the history and the server logs of the run.
+/// Adds [`ISSUE`], and the report, the history and the server logs of the run. A run on an existing cluster has
+/// no `verification`.
 pub fn add(
     bundle: &mut Bundle,
     run: &RunFolder,
     mut all: Workloads,
-    verification: Verification,
+    verification: Option<Verification>,
 ) -> Result<()> {
     let read = |path: &Path| fs::read(path).map(|it| String::from_utf8_lossy(&it).into_owned());
     for (data, _) in &mut all.0 {
-        (data.scope.folder, data.scope.command) = (".".into(), command(&bundle.arguments(&[])));
+        let replay = verification.map(|_| command(&bundle.arguments(&[])));
+        (data.scope.folder, data.scope.command) = (".".into(), replay.unwrap_or_default());
         data.diagnosis.kept = Default::default();
         let view = run.view(&data.plan);
         let page = evidence::page(&bundle.redactor, &html::html(data)?);
@@ -62,10 +64,35 @@ pub(super) fn is_report(path: &Path) -> bool {
     path == Path::new(REPORT) || path.starts_with(WORKLOADS) && path.ends_with(REPORT)
 }
 
-fn markdown(bundle: &Bundle, data: &RunData, verification: Verification) -> String {
+fn markdown(bundle: &Bundle, data: &RunData, verification: Option<Verification>) -> String {
     let redacted = |text: &str| evidence::text(&bundle.redactor, text);
     // Wrapping must not split a path or a secret before it is removed.
     let summary = terminal::with_end(data, Vec::new(), Screen { columns: 1000, ..Screen::PLAIN });
+    let directory = data.own_directory();
+    let history = format!("every operation with its result (`{directory}history.jsonl`)");
+    let evidence = match bundle.files.by_path.keys().any(|path| path.starts_with("nodes")) {
+        true => format!(", {history} and the server logs (`nodes/`)"),
+        false => format!(" and {history}"),
+    };
+    let mut blocks = vec![
+        format!(
+            "# {}",
+            escaped(&redacted(&format!("{}: {}", data.subject(), data.outcome.headline)))
+        ),
+        format!(
+            "Found by fault injection with splitbrain. The attached directory has the full report \
+             (`report.html`){evidence}."
+        ),
+        "## Result".into(),
+        fenced("text", &textwrap::fill(&redacted(&summary), COLUMNS)),
+        "## Environment".into(),
+        fenced("text", &redacted(&environment(bundle, data).join("\n"))),
+    ];
+    blocks.extend(verification.into_iter().flat_map(|it| reproduction(bundle, data, it)));
+    blocks.join("\n\n") + "\n"
+}
+
+fn reproduction(bundle: &Bundle, data: &RunData, verification: Verification) -> [String; 5] {
     let install = format!("splitbrain targets install {}", quoted(&bundle.target.named()));
     let mut commands = Vec::from_iter((!data.plan.target.needs.is_empty()).then_some(install));
     let repeats = verification.rate.flags();
@@ -79,20 +106,7 @@ fn markdown(bundle: &Bundle, data: &RunData, verification: Verification) -> Stri
             fenced("text", &bundle.prerequisites.to_string())
         ),
     };
-    let directory = data.own_directory();
-    let blocks = [
-        format!(
-            "# {}",
-            escaped(&redacted(&format!("{}: {}", data.subject(), data.outcome.headline)))
-        ),
-        format!(
-            "Found by fault injection with splitbrain. The attached directory has the full report (`report.html`), \
-         every operation with its result (`{directory}history.jsonl`) and the server logs (`nodes/`)."
-        ),
-        "## Result".into(),
-        fenced("text", &textwrap::fill(&redacted(&summary), COLUMNS)),
-        "## Environment".into(),
-        fenced("text", &redacted(&environment(bundle, data).join("\n"))),
+    [
         format!("## Reproduce{prerequisites}"),
         format!(
             "Run this in the attached directory, on Linux. Exit code 1 is a failure. {}",
@@ -101,17 +115,19 @@ fn markdown(bundle: &Bundle, data: &RunData, verification: Verification) -> Stri
         fenced("sh", &commands.join("\n")),
         format!("`{WORKLOAD}`:"),
         fenced("yaml", &workload),
-    ];
-    blocks.join("\n\n") + "\n"
+    ]
 }
 
-fn environment(bundle: &Bundle, RunData { scope, plan, .. }: &RunData) -> Vec<String> {
-    let (machine, nodes) = (&scope.machine, plan.target.nodes.all());
+fn environment(bundle: &Bundle, data: &RunData) -> Vec<String> {
+    let RunData { scope, plan, recorded_settings, .. } = data;
+    let (machine, nodes) =
+        (&scope.machine, text::count(plan.target.nodes.all().len(), "node", "nodes"));
+    let target = match plan.target.is_attached() {
+        true => format!("{}, an existing cluster of {nodes}", scope.target),
+        false => format!("{}, {nodes} on one host", bundle.target),
+    };
     let mut rows = vec![
-        (
-            "target",
-            format!("{}, {} on one host", bundle.target, text::count(nodes.len(), "node", "nodes")),
-        ),
+        ("target", target),
         ("version", scope.version.clone().unwrap_or("not reported".into())),
     ];
     let recipes = bundle.files.by_path.keys().filter(|path| path.starts_with(RECIPES));
@@ -123,12 +139,13 @@ fn environment(bundle: &Bundle, RunData { scope, plan, .. }: &RunData) -> Vec<St
         Vec::from_iter(scope.settings.iter().map(|(name, value)| format!("{name}={value}")));
     rows.extend((!settings.is_empty()).then(|| ("settings", settings.join(", "))));
     rows.extend(plan.target.config.rows());
+    rows.extend(recorded_settings.rows());
     rows.push((
         "host",
         format!("Linux {}, {}", machine.kernel, text::count(machine.cores, "CPU", "CPUs")),
     ));
     rows.push(("splitbrain", env!("CARGO_PKG_VERSION").into()));
-    rows.into_iter().map(|(label, value)| format!("{label:12}{}", text::plain(&value))).collect()
+    rows.into_iter().map(|(label, value)| format!("{label:13}{}", text::plain(&value))).collect()
 }
 
 /// At least `least` backticks, and more than the text has in a row.

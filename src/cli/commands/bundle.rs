@@ -64,6 +64,10 @@ Exit codes:
   254  the run did not fail, is not portable, or needs a private file; nothing was written
   255  the bundle does not run, or cannot be written";
 
+const NO_REPRODUCTION: &str = "\
+The run was on an existing cluster, so the bundle has no reproduction.
+Its files may name the cluster's hosts and users.";
+
 /// A failed run with its inputs.
 struct Prepared {
     run: RunFolder,
@@ -93,8 +97,12 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
     ensure!(run.has_history(), "{shown}: nothing was recorded");
     let mut plan = run.spec()?;
     ensure!(
-        !plan.target.is_attached(),
-        "{shown} ran on an existing cluster, which a bundle cannot contain. Reproduce it with a target that splitbrain starts"
+        !plan.target.is_attached()
+            || arguments.control.is_empty()
+                && arguments.include.is_empty()
+                && arguments.command.is_empty(),
+        "{shown} ran on an existing cluster, so its bundle has no reproduction. Remove `--control`, \
+             `--include` and `-- COMMAND`"
     );
     let workloads = Workloads::judge(&run, plan.views())?;
     let worst = workloads.worst();
@@ -103,6 +111,10 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
     let failures = Failure::of_workload(&worst.outcome, &run, &worst.plan)
         .with_context(|| format!("cannot read the findings in {shown}"))?;
     let failure = failures.into_iter().next().with_context(not_failed)?;
+    if plan.target.is_attached() {
+        let bundle = Bundle::of_existing_cluster(&plan, arguments.keep_secrets, &registry())?;
+        return Ok(Prepared { run, workloads, failure, bundle });
+    }
     if !arguments.allow_shell && arguments.runs > 0 {
         super::command::reject_stored_shell(&plan).map_err(anyhow::Error::msg)?;
     }
@@ -218,15 +230,19 @@ fn write(
     arguments: &BundleArgs,
 ) -> Result<Exit> {
     let BundleArgs { output, results, runs, .. } = arguments;
-    let copy = create_unique(&results.join("bundle"))
-        .and_then(std::path::absolute)
-        .map_err(|error| anyhow!(unwritable(results, &error)))?;
-    let verification = Verification::measure(&bundle, &failure, (*runs).into(), &copy)?;
+    let verification = if workloads.worst().plan.target.is_attached() {
+        None
+    } else {
+        let copy = create_unique(&results.join("bundle"))
+            .and_then(std::path::absolute)
+            .map_err(|error| anyhow!(unwritable(results, &error)))?;
+        Some(Verification::measure(&bundle, &failure, (*runs).into(), &copy)?)
+    };
     issue::add(&mut bundle, &run, workloads, verification)?;
     bundle.files.write(output)?;
     println!(
         "{}\n\nNothing was sent. Review these files before you share them:",
-        verification.sentences()
+        verification.map_or(NO_REPRODUCTION.into(), Verification::sentences)
     );
     for (path, file) in &bundle.files.by_path {
         let note = if file.is_binary() { "  (binary: copied as it is)" } else { "" };
@@ -244,5 +260,9 @@ fn write(
         print!("{}", textwrap::indent(&bundle.prerequisites.to_string(), "  "));
     }
     println!("\nissue text  {}", text::plain(&output.join(ISSUE).to_string_lossy()));
-    Ok(if verification.is_doubtful() { Exit::Unknown } else { Exit::Valid })
+    Ok(if verification.is_some_and(Verification::is_doubtful) {
+        Exit::Unknown
+    } else {
+        Exit::Valid
+    })
 }
