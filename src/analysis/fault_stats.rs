@@ -5,12 +5,13 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::availability::{Availability, FirstSuccess, Outages, Period};
+use splitbrain_checkers::availability::{Availability, FirstSuccess, Period};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Partition;
 
 use super::Recorded;
-use super::window::{Episodes, faults_of, serving};
+use super::downtime::{Estimate, Service};
+use super::window::{Episodes, faults_of};
 use crate::faults::partition::PARTITION;
 use crate::support::text;
 
@@ -65,17 +66,16 @@ pub(super) fn measure(
     availability: &Availability,
 ) -> Vec<FaultStats> {
     let history = &recorded.reading.history;
-    let outages = Outages::new(history, windows, availability);
-    let classes = Vec::from_iter(availability.classes.iter().map(|it| (*it, outages.cluster(*it))));
+    let service = Service { history, windows, faults: &recorded.faults, availability };
+    let all = service.downtimes(Estimate::Measured);
     let (episodes, is_truncated) = (Episodes::of(recorded), recorded.is_truncated());
     let row = |(position, window): (usize, &Partition)| {
         let others = faults_of(&recorded.faults, window).map(|it| it.fault.as_str());
         let partition = (!window.cut.is_empty()).then_some(PARTITION.name);
         let kind = Vec::from_iter(BTreeSet::from_iter(others.chain(partition))).join(" + ");
-        let downtimes = classes.iter().map(|(class, all)| {
-            let was_served = || !serving(history, &availability.nodes, window, *class).is_empty();
-            let down = all.get(position).filter(|it| it.outages > 0 || was_served())?;
-            Some(Elapsed { time: down.total, is_lower_bound: down.ongoing })
+        let downtimes = availability.classes.iter().map(|class| {
+            let down = all.get(&(Some(position), *class)).filter(|it| it.is_measured)?;
+            Some(Elapsed { time: down.total(), is_lower_bound: down.is_ongoing() })
         });
         let downtimes = Vec::from_iter(downtimes);
         let longest = downtimes.iter().flatten().max().copied();

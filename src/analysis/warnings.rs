@@ -13,6 +13,7 @@ use super::overlaps::{Overlaps, exhausted};
 use super::replicas::{Cause, Replicas};
 use super::requests::Retries;
 use super::restart_loops::restart_loops;
+use super::succession::Succession;
 use super::window::invoked_in;
 use super::{
     RandomFaults, Role, RunData, Status, baseline, durable, outside_files, rejected_writes,
@@ -128,6 +129,7 @@ fn untested_failover(data: &RunData) -> Option<String> {
         let votes = voters.iter().filter(|it| side.contains(it)).count();
         (side.len() == 1 || 2 * votes < voters.len()).then_some((partition, leader, side))
     }));
+    let succession = Succession::of(data);
     let was_replaced = isolated.iter().any(|(partition, _, side)| {
         let is_across = |node: &Name, time| {
             !side.contains(node) && (partition.began..partition.heal_commanded).contains(&time)
@@ -142,7 +144,7 @@ fn untested_failover(data: &RunData) -> Option<String> {
                     .zip(it.complete)
                     .is_some_and(|(node, time)| is_across(node, time))
         };
-        data.diagnosis.leaders.iter().any(|span| is_across(&span.node, span.from))
+        succession.changes().any(|term| is_across(&term.node, term.from))
             || invoked_in(&data.history, partition).iter().any(is_written)
     });
     let (_, leader, _) =

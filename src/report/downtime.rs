@@ -1,5 +1,5 @@
-//! Downtime per fault, of the cluster, each side and each node, and its projection to a year. All
-//! figures come from [`RunData::outages`].
+//! Downtime per fault, of the cluster, each side and each node, and its projection to a year. The figures
+//! of the cluster come from [`RunData::downtimes`], and the others from [`RunData::outages`].
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -10,6 +10,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 
 use super::labels;
+use crate::analysis::downtime::Estimate;
 use crate::analysis::{RunData, faults_of, serving};
 use crate::support::text;
 pub use crate::support::text::length;
@@ -48,18 +49,14 @@ pub struct DowntimeRow {
 /// For each fault window, how long no node served reads and how long none served writes. `-` if there
 /// were too few operations to tell.
 pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
-    let outages = data.outages();
-    let classes = [Class::Read, Class::Write].map(|class| (class, outages.cluster(class)));
-    let row = |(fault, window): (usize, &Partition)| {
-        classes.each_ref().map(|(class, all)| {
-            let is_known = |it: &&Downtime| {
-                it.outages > 0
-                    || !serving(&data.history, &data.availability.nodes, window, *class).is_empty()
-            };
-            all.get(fault).filter(is_known).map_or("-".into(), total)
+    let all = data.downtimes(Estimate::Measured);
+    let row = |fault: usize| {
+        [Class::Read, Class::Write].map(|class| {
+            let known = all.get(&(Some(fault), class)).filter(|it| it.is_measured);
+            known.map_or("-".into(), |it| length(it.total(), it.is_ongoing()))
         })
     };
-    data.partitions.iter().enumerate().map(row).collect()
+    (0..data.partitions.len()).map(row).collect()
 }
 
 /// The first fault window with the longest downtime of the cluster, or else of a node.
@@ -69,12 +66,11 @@ pub(super) fn worst_fault(data: &RunData) -> Option<usize> {
     let nodes = Vec::from_iter(
         classes.iter().flat_map(of_nodes).map(|(node, class)| outages.node(node, *class)),
     );
-    let cluster = Vec::from_iter(classes.iter().map(|class| outages.cluster(*class)));
-    (0..data.partitions.len()).min_by_key(|fault| {
-        Reverse(
-            [&cluster, &nodes]
-                .map(|all| all.iter().filter_map(|it| Some(it.get(*fault)?.total)).max()),
-        )
+    let cluster = data.downtimes(Estimate::Measured);
+    (0..data.partitions.len()).min_by_key(|&fault| {
+        let own = classes.iter().filter_map(|class| cluster.get(&(Some(fault), *class)));
+        let of_nodes = nodes.iter().filter_map(|it| Some(it.get(fault)?.total));
+        Reverse([own.map(|it| it.total()).max(), of_nodes.max()])
     })
 }
 
@@ -201,25 +197,40 @@ pub fn rows(data: &RunData) -> Vec<DowntimeRow> {
 }
 
 /// The longest downtime of any fault and class.
-fn longest(data: &RunData, of: impl Fn(Class) -> Vec<Downtime>) -> Option<(Downtime, Class)> {
-    let classes = data.availability.classes.iter();
-    let all = classes.flat_map(|&class| of(class).into_iter().map(move |down| (down, class)));
-    all.max_by_key(|(downtime, _)| downtime.total)
+struct Longest {
+    total: Duration,
+    is_ongoing: bool,
+    class: Class,
+}
+
+impl Longest {
+    fn of_cluster(data: &RunData) -> Option<Longest> {
+        let all = data.downtimes(Estimate::Measured).into_iter().filter(|(key, _)| key.0.is_some());
+        let ((_, class), downtime) = all.max_by_key(|(_, it)| it.total())?;
+        Some(Longest { total: downtime.total(), is_ongoing: downtime.is_ongoing(), class })
+    }
+
+    /// This includes the time for which a fault kept the node down.
+    fn of_nodes(data: &RunData) -> Option<Longest> {
+        let (outages, mut all) = (data.outages(), Vec::new());
+        for &class in &data.availability.classes {
+            let faults = data.availability.nodes.iter().flat_map(|node| outages.node(node, class));
+            all.extend(faults.map(|it| Longest { total: it.total, is_ongoing: it.ongoing, class }));
+        }
+        all.into_iter().max_by_key(|it| it.total)
+    }
 }
 
 /// How many of the run's longest cluster downtime fit into a year's error budget. Empty if the
 /// cluster was never down.
 pub fn a_year(data: &RunData) -> String {
-    let outages = data.outages();
-    let longest = longest(data, |class| outages.cluster(class));
-    let Some((downtime, class)) = longest.filter(|(downtime, _)| downtime.outages > 0) else {
-        return String::new();
-    };
-    let allowed = YEAR.as_secs_f64() * (1.0 - OBJECTIVE) / downtime.total.as_secs_f64();
+    let longest = Longest::of_cluster(data).filter(|it| !it.total.is_zero());
+    let Some(Longest { total, is_ongoing, class }) = longest else { return String::new() };
+    let allowed = YEAR.as_secs_f64() * (1.0 - OBJECTIVE) / total.as_secs_f64();
     format!(
         "The longest cluster-wide downtime was {} ({class}). An availability objective of 99.99 % \
          allows at most {} such faults per year",
-        total(&downtime),
+        length(total, is_ongoing),
         text::thousands(allowed as u64),
     )
 }
@@ -228,22 +239,17 @@ pub fn a_year(data: &RunData) -> String {
 pub fn of_cuts_a_year(data: &RunData, faults: u32) -> String {
     let kind = data.stretch();
     let such = text::count(faults as usize, &format!("such {kind}"), &format!("such {kind}s"));
-    let outages = data.outages();
-    let nodes = &data.availability.nodes;
-    // This includes the time for which a fault kept the node down.
-    let of_nodes = |class| nodes.iter().flat_map(|node| outages.node(node, class)).collect();
-    let cluster = longest(data, |class| outages.cluster(class));
-    let (Some(node), Some(cluster)) = (longest(data, of_nodes), cluster) else {
+    let (Some(node), Some(cluster)) = (Longest::of_nodes(data), Longest::of_cluster(data)) else {
         return format!("{such} per year: unknown, because the run had no fault under load");
     };
-    let [node, cluster] = [node, cluster].map(|(downtime, class)| {
-        if downtime.outages == 0 {
+    let [node, cluster] = [node, cluster].map(|Longest { total, is_ongoing, class }| {
+        if total.is_zero() {
             return "no downtime".to_string();
         }
-        let seconds = downtime.total.as_secs_f64() * f64::from(faults);
+        let seconds = total.as_secs_f64() * f64::from(faults);
         let [minutes, share] =
             [seconds / 60.0, seconds / YEAR.as_secs_f64() * 100.0].map(text::two_digits);
-        let bound = if downtime.ongoing { "at least " } else { "" };
+        let bound = if is_ongoing { "at least " } else { "" };
         format!("{bound}{minutes} minutes ({share} %) without {class}")
     });
     format!("{such} per year: {node} on the worst node, {cluster} cluster-wide")
@@ -271,6 +277,15 @@ pub(super) mod tests {
         data.availability =
             availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
         data.availability.rows.retain(|row| !matches!(row.period, Period::Cut { .. }));
+        data
+    }
+
+    /// With the availability of its history, in which no node accepts writes for the first 1.4 s of partition 2.
+    pub fn rated(mut data: RunData) -> RunData {
+        data.history.nemesis.push(synthetic::mark("settle", Time(24_000_000_000)));
+        let nodes = data.availability.nodes.clone();
+        data.availability =
+            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
         data
     }
 

@@ -37,6 +37,16 @@ pub(super) fn of_run(data: &RunData) -> &[FaultStats] {
     if is_wanted { &data.fault_stats } else { &[] }
 }
 
+/// The line for the whole service in a run with rounds. `None` without a measured fault.
+pub(super) fn sentence(rows: &[FaultStats]) -> Option<String> {
+    let worst = rows.iter().filter_map(DOWNTIME).max()?;
+    let faults = text::count(rows.iter().filter_map(DOWNTIME).count(), "fault", "faults");
+    Some(match worst.time.is_zero() {
+        true => format!("none in {faults}"),
+        false => format!("the service was down for {worst} in the worst of {faults}"),
+    })
+}
+
 /// Both tables and the trend, or nothing without rows. `link` gives the URL for the row at a position.
 pub(crate) fn html(
     rows: &[FaultStats],
@@ -132,5 +142,9 @@ mod tests {
         let page = html(&rows, |position| Some(format!("#{position}"))).unwrap();
         assert!(page.contains("href=\"#12\"") && !page.contains("<n1>"), "{page}");
         assert!(terminal(&[], Screen::PLAIN).is_empty());
+        assert_eq!(
+            sentence(&rows).unwrap(),
+            "the service was down for 13 s in the worst of 13 faults"
+        );
     }
 }

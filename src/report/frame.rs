@@ -13,7 +13,7 @@ use crate::support::screen::{Detail, Screen, wrap_command, wrap_with_command};
 use crate::support::text;
 
 /// The height of a pass.
-pub(super) const PASS_LINES: usize = 12;
+pub(super) const PASS_LINES: usize = 13;
 /// The most lines that caveats take in a failure that does not fit otherwise.
 const CAVEATS: usize = 3;
 /// The width of a label such as `report`.
@@ -89,6 +89,9 @@ impl<'a> Frame<'a> {
     pub fn fit(self, content: impl Fn(Density) -> Content) -> Printout {
         let densities = [Density::Loose, Density::Medium, Density::Dense];
         let mut all = Vec::from(densities.map(|it| self.layout(content(it), it)));
+        all.push(
+            self.layout(Content { is_compact: true, ..content(Density::Dense) }, Density::Dense),
+        );
         // A terminal wraps long paths.
         let rows =
             |line: &str| textwrap::core::display_width(line).div_ceil(self.screen.columns).max(1);

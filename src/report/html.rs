@@ -15,7 +15,7 @@ use super::downtime::{self, DowntimeRow};
 use super::finals::{self, FinalRow};
 use super::isolation;
 use super::labels::{self, State};
-use super::overview::Overview;
+use super::overview::{CheckRow, Overview};
 use super::page::{FaultCounts, Sections, story};
 use super::promises::{self, FreshRow, StepView};
 use super::recording::Recording;
@@ -198,6 +198,12 @@ impl Page<'_> {
         ];
         let others = others.into_iter().filter_map(|(exists, link)| exists.then_some(link));
         [("verdict", "Summary")].into_iter().chain(self.sections.links()).chain(others).collect()
+    }
+
+    /// The value of a violated limit, without where it was measured.
+    fn violating_value<'r>(&self, row: &'r CheckRow) -> Option<&'r str> {
+        let is_limit = self.data.limits.iter().any(|it| it.limit == row.name);
+        row.detail.split(" (").next().filter(|_| is_limit && row.state == State::Refuted)
     }
 
     /// An application's story already shows the violation, as the user's own requests.

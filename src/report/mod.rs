@@ -51,6 +51,7 @@ pub(crate) mod replicas;
 mod requests;
 pub(crate) mod result;
 mod sample;
+mod service;
 pub(crate) mod soak;
 pub(crate) mod sparkline;
 mod spread;

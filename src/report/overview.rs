@@ -15,7 +15,7 @@ use super::labels::{self, State};
 use super::promises::at_least;
 use super::recording::Recording;
 use super::requests::{self, RequestRow};
-use super::{regions, replicas};
+use super::{regions, replicas, service};
 use crate::analysis::describe::{self, Description};
 use crate::analysis::requests::Retries;
 use crate::analysis::violations::Timing;
@@ -33,6 +33,8 @@ pub struct Overview {
     /// `("CAP", "neither CP nor AP: ...")`, or the same for PACELC. `None` if the run is about neither,
     /// or failed without a verdict.
     pub verdict: Option<(&'static str, String)>,
+    /// The [line for the whole service](service::sentence).
+    pub downtime: Option<String>,
     /// The checks, then the limits.
     pub checks: Vec<CheckRow>,
     /// Results that are no checks, and advice.
@@ -97,6 +99,7 @@ impl Overview {
         let overview = Overview {
             status: data.outcome.status,
             verdict: verdict(data, &data.verdict.reason),
+            downtime: service::sentence(data),
             checks: checks(data),
             remarks: remarks(data),
             faults: faults(data),

@@ -12,11 +12,11 @@ use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, worst};
-use super::periods::Periods;
 use super::scope::Scope;
 use super::stops::is_stopped;
 use crate::analysis::RunData;
 use crate::analysis::overlaps::is_decided;
+use crate::analysis::periods::Periods;
 use crate::analysis::unknown::Cause;
 use crate::spec::expect::{Figure, LatencyWindow, StoppedNodes};
 use crate::support::text;

@@ -9,9 +9,9 @@ use splitbrain_checkers::partition::Partition;
 
 use super::Held;
 use super::delays::Delays;
-use super::elections::{MARGIN, SLOW};
 use super::measure::doubt;
 use crate::analysis::RunData;
+use crate::analysis::succession::{MARGIN, SLOW};
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::faults::fault_names;
 use crate::spec::expect::{INITIAL, Limit};

@@ -11,7 +11,7 @@ use crate::analysis::RunData;
 use crate::analysis::durable::{self, Durability};
 use crate::analysis::evidence::missing_work;
 use crate::analysis::unknown::{Cause, Doubt};
-use crate::spec::expect::Amount;
+use crate::spec::expect::{self, Amount};
 use crate::support::text;
 use crate::workload::audit;
 
@@ -38,6 +38,47 @@ pub(crate) fn lost_writes(run: &RunData) -> Vec<u64> {
 /// Why the final reads cannot rule out a loss, if they cannot.
 pub(crate) fn undecided_loss(run: &RunData) -> Option<Doubt> {
     assess(run).open
+}
+
+/// The acknowledged writes that a run lost.
+pub(crate) struct Loss {
+    pub writes: usize,
+    /// Whether more may be lost than were counted.
+    pub is_lower_bound: bool,
+    /// The first and the last acknowledgement of the longest loss. `None` if no write can be identified.
+    pub window: Option<Range<Time>>,
+    /// Whether that has all lost writes that can be identified.
+    pub is_in_one_window: bool,
+}
+
+impl Loss {
+    /// `None` if no loss is known.
+    pub fn of(run: &RunData) -> Option<Loss> {
+        // The audit is too costly to repeat for every run.
+        let is_possible = run.unchecked_loss.is_some()
+            || run.findings.iter().any(|it| it.lost_writes > 0)
+            || expect::limits(&run.plan.workload.expect).any(|it| it.figure.quantity.is_loss());
+        let found = is_possible.then(|| assess(run)).filter(|it| it.lost > 0)?;
+        let acknowledged = acknowledgements(run, &found.lost_writes);
+        let ends = acknowledged.iter().copied().min().zip(acknowledged.iter().copied().max());
+        let window = longest(acknowledged, &fault_periods(run));
+        Some(Loss {
+            writes: found.lost,
+            is_lower_bound: found.open.is_some() || most(run, &found) > found.lost,
+            window: window.map(|(first, last)| first..last),
+            is_in_one_window: window == ends,
+        })
+    }
+}
+
+fn acknowledgements(run: &RunData, indices: &[u64]) -> Vec<Time> {
+    let indices = BTreeSet::from_iter(indices);
+    let operations = run.history.operations.iter().filter(|it| indices.contains(&it.index));
+    operations.filter_map(|it| it.complete).collect()
+}
+
+fn fault_periods(run: &RunData) -> Vec<Range<Time>> {
+    run.partitions.iter().map(|it| it.commanded..it.heal_commanded).collect()
 }
 
 pub(super) fn lost(run: &RunData) -> Answer {
@@ -69,10 +110,7 @@ pub(super) fn loss_window(run: &RunData) -> Answer {
         return open.map_or(Ok(Measured { amount: Amount::ZERO, place, open: None }), Err);
     }
     let writes = text::count(lost, "lost write", "lost writes");
-    let indices = BTreeSet::from_iter(lost_writes);
-    let operations = run.history.operations.iter().filter(|it| indices.contains(&it.index));
-    let faults = Vec::from_iter(run.partitions.iter().map(|it| it.commanded..it.heal_commanded));
-    let Some((first, last)) = longest(operations.filter_map(|it| it.complete).collect(), &faults)
+    let Some((first, last)) = longest(acknowledgements(run, &lost_writes), &fault_periods(run))
     else {
         return Err(Cause::HiddenLoss
             .doubt(format!("the final reads show {writes}, but do not identify any")));

@@ -11,15 +11,17 @@ use splitbrain_checkers::history::{Operation, Time};
 use splitbrain_checkers::partition::Proof;
 
 use super::delays::Delays;
+use super::downtime::downtime;
 use super::elections::elections;
 use super::latency::latency;
 use super::loss::{loss_window, lost, most_lost};
 use super::outages::{mttr, outage, outages, uptime};
 use super::propagation::propagation;
 use super::recovery::{back, failover};
-use super::scope::{Estimate, Scope};
+use super::scope::Scope;
 use super::shares::{conflicts, errors};
 use super::staleness::{event_delay, stale, stale_by, versions_behind};
+use crate::analysis::downtime::Estimate;
 use crate::analysis::replicas::why_undecided;
 use crate::analysis::unknown::partitions::of_unrated;
 use crate::analysis::unknown::{Cause, Doubt};
@@ -82,6 +84,7 @@ pub(super) fn measure_in(
         Quantity::ReadsBack => back(run, scope, Class::Read, delays),
         Quantity::WritesBack => back(run, scope, Class::Write, delays),
         Quantity::Outage => outage(run, scope, delays),
+        Quantity::Downtime => downtime(run, scope, delays),
         Quantity::Uptime => uptime(run, scope, delays),
         Quantity::P50 => latency(run, scope, window, 50, delays),
         Quantity::P95 => latency(run, scope, window, 95, delays),
@@ -223,7 +226,9 @@ pub(super) fn bounds(
     run: &RunData,
     delays: &Delays,
 ) -> Option<(Vec<Amount>, Cause)> {
-    use Quantity::{Agreed, Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack};
+    use Quantity::{
+        Agreed, Downtime, Failover, Lost, Mttr, Outage, Outages, ReadsBack, Uptime, WritesBack,
+    };
     let figure = limit.figure;
     let estimated = |estimate| {
         let mut scope = Scope::new(run, &limit.part, figure, limit.stopped);
@@ -233,7 +238,7 @@ pub(super) fn bounds(
     Some(match figure.quantity {
         Lost => (vec![most_lost(run)], Cause::HiddenLoss),
         Quantity::Conflicts => (Vec::from_iter(estimated(Estimate::Longest)), Cause::Overdrafts),
-        Failover | Mttr | Outage | Outages | ReadsBack | Uptime | WritesBack => (
+        Downtime | Failover | Mttr | Outage | Outages | ReadsBack | Uptime | WritesBack => (
             [Estimate::Shortest, Estimate::Longest].into_iter().filter_map(estimated).collect(),
             Cause::SparseRequests,
         ),

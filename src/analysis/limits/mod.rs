@@ -2,14 +2,14 @@
 //! passes, and one that the harness's own delays explain never fails.
 
 mod delays;
-pub(super) mod elections;
+mod downtime;
+mod elections;
 mod latency;
 mod leader;
 mod loss;
 mod measure;
 mod memory;
 mod outages;
-mod periods;
 mod propagation;
 mod recovery;
 mod scope;
@@ -26,7 +26,7 @@ use super::unknown::{Cause, Doubt};
 use crate::spec::expect::{Amount, LatencyWindow, Limit, Quantity};
 use crate::support::text;
 use delays::Delays;
-pub(crate) use loss::{lost_writes, undecided_loss};
+pub(crate) use loss::{Loss, lost_writes, undecided_loss};
 pub use measure::{Measured, measure};
 use measure::{bounds, doubt, measure_in};
 pub(crate) use memory::NodeMemory;

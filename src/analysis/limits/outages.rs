@@ -16,12 +16,10 @@ use super::delays::Delays;
 use super::measure::{Answer, Measured, needs_fault, worst};
 use super::scope::{Scope, isolates};
 use crate::analysis::RunData;
+use crate::analysis::downtime::SHORTEST;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::spec::expect::Amount;
 use crate::support::text;
-
-/// As in the availability checker.
-const SHORTEST: Duration = Duration::from_millis(100);
 
 /// An outage of one node and class, or a part of one.
 #[derive(Clone)]

@@ -12,6 +12,7 @@ use splitbrain_checkers::partition::Partition;
 use super::leader;
 use super::stops::Stops;
 use crate::analysis::RunData;
+use crate::analysis::downtime::Estimate;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::analysis::window::{faults_of, is_silenced};
 use crate::faults::FaultRecord;
@@ -35,14 +36,6 @@ pub(super) struct Scope {
     settle: Time,
     /// Whether the operations without a scheduled time are those of the write-once keys.
     has_extra_writes: bool,
-}
-
-/// How long outages are taken to be, within what the history allows. `Longest` also gives the most conflicts.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Estimate {
-    Shortest,
-    Measured,
-    Longest,
 }
 
 impl Scope {
@@ -102,11 +95,11 @@ impl Scope {
     }
 
     pub fn outages<'a>(&self, run: &'a RunData) -> Outages<'a> {
-        match self.estimate {
-            Estimate::Shortest => run.outages().narrowed(),
-            Estimate::Measured => run.outages(),
-            Estimate::Longest => run.outages().widened(),
-        }
+        self.estimate.apply(run.outages())
+    }
+
+    pub fn covers_class(&self, class: Class) -> bool {
+        self.classes.is_empty() || self.classes.contains(&class)
     }
 
     /// Whether the workload asked for this operation. The run sends its own only to nodes that serve, so they would
@@ -116,7 +109,7 @@ impl Scope {
     }
 
     pub fn covers(&self, episode: usize, node: &Name, class: Class) -> bool {
-        (self.classes.is_empty() || self.classes.contains(&class))
+        self.covers_class(class)
             && self.nodes.get(episode).is_some_and(|nodes| nodes.contains(node))
     }
 
@@ -190,6 +183,6 @@ pub(super) fn may_depose(run: &RunData, window: &Partition, node: &Name) -> bool
         || partial_partitions(run, window).any(|it| it.nodes.contains(node))
 }
 
-fn touches(run: &RunData, window: &Partition, node: &Name) -> bool {
+pub(super) fn touches(run: &RunData, window: &Partition, node: &Name) -> bool {
     isolates(run, window, node) || faults_of(&run.faults, window).any(|it| it.nodes.contains(node))
 }

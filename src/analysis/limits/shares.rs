@@ -10,9 +10,10 @@ use splitbrain_checkers::response::Response;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured};
-use super::periods::Periods;
-use super::scope::{Estimate, Scope, episode_at};
+use super::scope::{Scope, episode_at};
 use crate::analysis::RunData;
+use crate::analysis::downtime::Estimate;
+use crate::analysis::periods::Periods;
 use crate::analysis::unknown::Cause;
 use crate::spec::expect::{Amount, may_conflict};
 use crate::support::text;

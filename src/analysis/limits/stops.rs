@@ -1,17 +1,18 @@
 //! What `errors`, `uptime` and latency count of a node that a fault has stopped or paused.
 //!
-//! By default it counts only while no node serves, because a user would otherwise go to another one. A node does
-//! not serve reads, or writes, while it is stopped and between two consecutive requests that it failed.
+//! By default it counts only during the [downtime](crate::analysis::downtime) of the service, because a user would
+//! otherwise go to another node.
 
 use std::collections::HashMap;
 use std::ops::Range;
 
-use splitbrain_checkers::availability::{Class, Period, ServiceRule, Window};
+use splitbrain_checkers::availability::{Class, Period, Window};
 use splitbrain_checkers::history::{Name, Operation, Time};
 
-use super::periods::Periods;
 use super::scope::Scope;
 use crate::analysis::RunData;
+use crate::analysis::downtime::Estimate;
+use crate::analysis::periods::Periods;
 use crate::analysis::window::is_silenced;
 use crate::spec::expect::StoppedNodes;
 
@@ -23,12 +24,14 @@ pub(super) struct Stops {
 
 impl Stops {
     pub fn new(run: &RunData, stopped: StoppedNodes) -> Stops {
-        let counted = |class| match stopped {
-            StoppedNodes::UnlessOthersServe => without_service(run, class),
-            StoppedNodes::Included => std::iter::once(Time(0)..Time::MAX).collect(),
-            StoppedNodes::Excluded => Periods::default(),
+        let [reads, writes]: [Periods; 2] = match stopped {
+            StoppedNodes::UnlessOthersServe => without_service(run),
+            StoppedNodes::Included => {
+                [(); 2].map(|()| std::iter::once(Time(0)..Time::MAX).collect())
+            }
+            StoppedNodes::Excluded => Default::default(),
         };
-        Stops { reads: counted(Class::Read), writes: counted(Class::Write) }
+        Stops { reads, writes }
     }
 
     pub fn counted(&self, class: Class) -> &Periods {
@@ -76,24 +79,15 @@ pub(super) fn left_out(run: &RunData, scope: &Scope) -> usize {
     run.history.operations.iter().filter(is_left_out).count()
 }
 
-fn without_service(run: &RunData, class: Class) -> Periods {
+/// The outages of the service, except those of one shard. They matter only if a node was stopped.
+fn without_service(run: &RunData) -> [Periods; 2] {
     let nodes = &run.availability.nodes;
     if !run.faults.iter().any(|fault| nodes.iter().any(|node| fault.silences(node))) {
-        return Periods::default();
+        return Default::default();
     }
-    let rule = ServiceRule::new(&run.history.operations, &run.partitions);
-    let down = |node: &Name| {
-        let own = run.history.operations.iter();
-        let own = own.filter(|it| it.node.as_ref() == Some(node) && it.class() == Some(class));
-        let mut requests = Vec::from_iter(
-            own.map(|it| (it.due(), rule.is_served_within(it, run.availability.latency_bound))),
-        );
-        requests.sort_unstable();
-        let failing = requests.windows(2).filter(|pair| !pair[0].1 && !pair[1].1);
-        let stops = run.faults.iter().filter(|fault| fault.silences(node));
-        let stops = stops.map(|fault| fault.commanded..fault.heal_commanded);
-        let periods = Periods::from_iter(failing.map(|pair| pair[0].0..pair[1].0).chain(stops));
-        (!requests.is_empty()).then_some(periods)
-    };
-    nodes.iter().filter_map(down).reduce(|all, next| all.intersection(&next)).unwrap_or_default()
+    let all = run.downtimes(Estimate::Measured);
+    [Class::Read, Class::Write].map(|class| {
+        let outages = all.iter().filter(|(key, _)| key.1 == class).flat_map(|(_, it)| &it.outages);
+        outages.filter(|it| !it.is_of_shard).map(|it| it.during.clone()).collect()
+    })
 }

@@ -146,6 +146,14 @@ impl Record<'_> {
         Event { bounds, nodes, ..Event::new(EventKind::Leader, term.from, text) }
     }
 
+    /// An election that replaced the winner of the previous one.
+    pub fn second_election(&self, term: &LeaderSpan) -> Event {
+        let has_led = self.claims.iter().any(|it| it.node == term.node && it.from < term.from);
+        let mut event = self.election(term);
+        event.text.extend(has_led.then_some(" again"));
+        event
+    }
+
     /// `None` unless the old leader outlasted the election, and later reported that it does not lead.
     pub fn demotion(&self, Failover { old, new, .. }: Failover<'_>) -> Option<Event> {
         let time = self.first_denial(old, new.from)?.responded;

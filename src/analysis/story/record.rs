@@ -9,7 +9,7 @@ use super::Liveness;
 use super::faults::{Fault, LAG};
 use crate::analysis::describe::is_read;
 use crate::analysis::diagnosis::leaders;
-use crate::analysis::limits::elections::SLOW;
+use crate::analysis::succession::{SLOW, Succession};
 use crate::analysis::violations::end;
 use crate::analysis::{KeyPrefix, LeaderSpan, RunData, nemesis};
 use crate::store::LeaderSample;
@@ -42,6 +42,7 @@ impl<'a> Record<'a> {
     /// The record with only these samples of who led.
     pub fn with_samples(run: &'a RunData, samples: &[LeaderSample]) -> Record<'a> {
         let faults = Fault::all(run);
+        let elections = Succession::of_samples(run, samples, false).changes().cloned().collect();
         let has_response = |it: &&LeaderSample| {
             let pauses = |fault: &Fault<'_>| {
                 fault.overlaps(it.asked, it.responded)
@@ -53,7 +54,7 @@ impl<'a> Record<'a> {
         let claims = leaders::spans(&samples);
         let holders = run.plan.target.nodes.database_names();
         let settle = settle_start(&run.history);
-        let (prefix, elections) = (KeyPrefix::of(run), elections(&claims));
+        let prefix = KeyPrefix::of(run);
         Record { run, prefix, faults, holders, settle, samples, elections, claims }
     }
 
@@ -161,6 +162,13 @@ impl<'a> Record<'a> {
         self.elections.iter().find(|it| period.contains(&it.from))
     }
 
+    /// The first and the last election after a fault, if the winner of the first was replaced by this time.
+    pub fn two_elections(&self, fault: &Fault<'_>, time: Time) -> Option<[&LeaderSpan; 2]> {
+        let (first, end) = (self.election_after(fault)?, self.next_fault(fault).min(time));
+        let last = self.elections.iter().rfind(|it| first.from < it.from && it.from <= end)?;
+        (last.node != first.node).then_some([first, last])
+    }
+
     /// The successful operations, in the order of their invocations.
     pub fn successes(&self) -> impl DoubleEndedIterator<Item = &'a Operation> + Clone + use<'a> {
         self.run.answered().operations.iter().filter(|it| it.outcome == Outcome::Ok)
@@ -192,18 +200,6 @@ impl<'a> Record<'a> {
                 || self.successes().any(|it| is_at(it, node) && is_since(it.invoke)))
         })
     }
-}
-
-fn elections(claims: &[LeaderSpan]) -> Vec<LeaderSpan> {
-    let mut terms: Vec<&LeaderSpan> = Vec::new();
-    for claim in claims {
-        // A restarted leader may claim its old role until it hears of its successor.
-        let has_led = terms.iter().any(|it| it.node == claim.node);
-        if terms.last().is_none_or(|it| it.node != claim.node && !(has_led && claim.to < it.to)) {
-            terms.push(claim);
-        }
-    }
-    terms.into_iter().skip(1).cloned().collect()
 }
 
 pub(super) fn is_at(operation: &Operation, node: &Name) -> bool {

@@ -46,6 +46,10 @@ pub(super) fn of_violation<'r>(
     let election = evidence.fault().and_then(|it| record.election_after(&it)).or(elections
         .filter(|it| subject.start() <= it.to)
         .min_by_key(|it| it.from < subject.start()));
+    // The second election may be the cause, so both outrank further operations.
+    let both = faults.iter().take(FAULTS).find_map(|it| record.two_elections(it, subject.time));
+    let both =
+        both.filter(|[first, last]| election.map_or(subject.start() <= last.to, |it| it == *first));
     let exit = exit(record, subject, &suspects);
     let is_faultless =
         faults.is_empty() && exit.is_none() && record.has_only_recorded_faults(subject.time);
@@ -61,10 +65,12 @@ pub(super) fn of_violation<'r>(
         injections.next(),
         injections.next(),
         early_violation(record, subject, evidence),
+        both.map(|[_, last]| record.second_election(last)),
+        both.map(|[first, _]| record.election(first)),
         operations.next(),
         evidence.split_brain.as_ref().map(|it| record.split_brain(it)),
         suspects.stall.as_ref().map(|it| record.stall(subject, it)),
-        election.map(|it| record.election(it)),
+        election.filter(|_| both.is_none()).map(|it| record.election(it)),
         evidence.failover().and_then(|it| record.demotion(it)),
         exit,
         outage.and_then(|it| Downtimes::of(record).event(record, it)),

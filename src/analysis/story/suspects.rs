@@ -115,6 +115,7 @@ impl<'s, 'r> Route<'s, 'r> {
         let mut destroying = Vec::from_iter(all().filter(|it| self.may_destroy(it)));
         destroying.sort_by_key(|it| self.lacking.iter().any(|node| !it.touches(node)));
         faults.extend(destroying);
+        faults.extend(all().filter(|it| self.deposes_successor(it)));
         faults.extend(all().filter(|it| self.disturbs_observer(it)));
         faults.extend(all().filter(|it| !is_explained && self.may_undo(it)));
         faults.extend(all().filter(|it| self.delays_removal(it)));
@@ -245,6 +246,17 @@ impl<'s, 'r> Route<'s, 'r> {
         (fault.record().is_some_and(|it| it.may_lose_data())
             || record.election_after(fault).is_some())
             && (exposes_leader || self.lacking.iter().any(is_exposed))
+    }
+
+    /// Whether the leader that it brought in wrote one of the values, and was then replaced in turn. That leader may
+    /// keep writes that the others never get.
+    fn deposes_successor(&self, fault: &Fault<'_>) -> bool {
+        self.record.two_elections(fault, self.wrong).is_some_and(|[first, last]| {
+            let mut writes = self.trail.sources.iter().chain(&self.trail.rival);
+            writes.any(|it| {
+                (fault.commanded..=last.from + LAG).contains(&it.invoke) && first.from <= end(it)
+            })
+        })
     }
 
     /// Whether it came after a node that lacks the right state is known to have had it.

@@ -214,6 +214,19 @@ fn only_the_failover_of_its_own_shard_explains_a_lost_write() {
 }
 
 #[test]
+fn a_leader_that_returns_after_the_heal_has_its_step() {
+    let scene = Scene::of("2 write 1 150..151; 1 read -> nil 300..301").partition();
+    let mut scene = scene.leader("n1", 0..400).leader("n2", 120..230);
+    let samples = scene.0.measurements.leaders.iter_mut();
+    for sample in samples.filter(|it| (110..240).contains(&it.asked.0)) {
+        sample.leader.take_if(|it| it.as_str() == "n1");
+    }
+    let mut texts = scene.loses(0).texts();
+    texts.retain(|it| it.contains("became leader"));
+    assert_eq!(texts, ["n2 became leader", "n1 became leader again"]);
+}
+
+#[test]
 fn a_deposed_leader_has_a_successor_and_has_not_stepped_down() {
     let scene = || Scene::of(STALE_AT_N1).partition();
     assert_eq!(scene().failover(210).patterns(), [DeposedLeaderRead]);

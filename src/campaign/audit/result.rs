@@ -13,10 +13,12 @@ use splitbrain_checkers::finding::Validity;
 use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use crate::analysis::checks::ModelKind;
 use crate::analysis::checks::convergent::lost_updates;
+use crate::analysis::downtime::Estimate;
+use crate::analysis::succession::Succession;
 use crate::analysis::unknown;
 use crate::analysis::{
-    CheckResult, Held, LeaderSpan, Outcome, Reason, Role, RunData, ServerFailure, Source, Status,
-    faults_of, notes, reasons_if,
+    CheckResult, Held, Outcome, Reason, Role, RunData, ServerFailure, Source, Status, faults_of,
+    notes, reasons_if,
 };
 use crate::faults::FaultRecord;
 use crate::spec::{Assumed, Note};
@@ -485,10 +487,11 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
     let agreement_suffices = durable.is_none_or(|it| outcome.excuse(&it.check).is_some());
     let nothing_is_lost = durable.map(held) == Some(Held::Valid)
         || agreement_suffices && data.result(Role::Convergence).map(held) == Some(Held::Valid);
-    let outages = data.outages();
-    let outages = [Class::Read, Class::Write].into_iter().flat_map(|class| outages.cluster(class));
-    let outages = outages
-        .map(|it| Outage { milliseconds: it.total.as_millis() as u64, is_lower_bound: it.ongoing });
+    let downtimes = data.downtimes(Estimate::Measured);
+    let outages = downtimes.iter().filter(|((fault, _), _)| fault.is_some()).map(|(_, it)| {
+        Outage { milliseconds: it.total().as_millis() as u64, is_lower_bound: it.is_ongoing() }
+    });
+    let succession = Succession::of(data);
     let planned = data.plan.workload.phases.iter().filter(|phase| phase.is_fault()).count();
     let operations = data.history.operations.iter();
     Score {
@@ -501,21 +504,8 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
         effort: Effort {
             // A rolling fault has a window for each node.
             episodes: planned.min(data.partitions.len()),
-            leader_changes: leader_changes(&data.diagnosis.leaders),
+            leader_changes: succession.first.is_some().then(|| succession.changes().count()),
             operations: operations.filter(|it| it.answered() && Class::of(&it.f).is_some()).count(),
         },
     }
-}
-
-/// A deposed leader may still claim to lead. Its claim is no change, because its successor outlasts it.
-pub(super) fn leader_changes(spans: &[LeaderSpan]) -> Option<usize> {
-    let mut leader = spans.first()?;
-    let mut changes = 0;
-    for span in spans {
-        if span.to > leader.to {
-            changes += usize::from(span.node != leader.node);
-            leader = span;
-        }
-    }
-    Some(changes)
 }

@@ -5,13 +5,12 @@ use std::sync::LazyLock;
 
 use quick_junit::Report;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::Time;
 use splitbrain_checkers::verdict::Kind;
 
 use super::report::{self, page, terminal};
-use super::result::{Anomaly, Cause, Finding, ScheduleResult, explained_refusals, leader_changes};
+use super::result::{Anomaly, Cause, Finding, ScheduleResult, explained_refusals};
 use super::{BATTERY, FaultClass, Schedule, Scorecard, Subject, Unsupported};
-use crate::analysis::{Held, LeaderSpan, LimitView, RunData, synthetic};
+use crate::analysis::{Held, LimitView, RunData, synthetic};
 use crate::report::junit;
 use crate::store::command::CommandStatus;
 use crate::support::exit::Exit;
@@ -258,7 +257,7 @@ fn an_audit_that_tested_nothing_does_not_pass() {
 
 #[test]
 fn every_output_says_that_the_leader_was_unknown() {
-    let mut rotated = result("late-packets", changed(|data| data.diagnosis.leaders.clear()));
+    let mut rotated = result("late-packets", changed(|data| data.measurements.leaders.clear()));
     rotated.run.as_mut().unwrap().leader_unknown = true;
     let card = Scorecard::new(Subject::default(), vec![rotated], 9);
     let wide = Screen { columns: 200, ..Screen::PLAIN };
@@ -370,16 +369,4 @@ fn the_outputs_fit_and_escape_and_the_scorecard_reads_back() {
     assert_eq!(Scorecard::read(directory.path()).unwrap(), None);
     report::write(&card, directory.path()).unwrap();
     assert_eq!(Scorecard::read(directory.path()).unwrap(), Some(card));
-}
-
-#[test]
-fn the_claim_of_a_deposed_leader_is_no_leader_change() {
-    let span = |(node, from, to): (&str, u64, u64)| LeaderSpan {
-        node: node.into(),
-        from: Time(from),
-        to: Time(to),
-    };
-    let spans = [("n1", 0, 10), ("n2", 15, 40), ("n1", 20, 22), ("n2", 41, 50), ("n3", 55, 60)];
-    assert_eq!(leader_changes(&spans.map(span)), Some(2));
-    assert_eq!(leader_changes(&[]), None);
 }

@@ -63,7 +63,9 @@ const fn row(index: usize) -> Figure {
         Internal::Failover | Internal::Elections | Internal::Leader => Quantity::Failover,
         Internal::ReadsBack => Quantity::ReadsBack,
         Internal::WritesBack => Quantity::WritesBack,
-        Internal::Outage | Internal::Outages | Internal::Mttr => Quantity::Outage,
+        Internal::Outage | Internal::Outages | Internal::Mttr | Internal::Downtime => {
+            Quantity::Outage
+        }
         Internal::Uptime => Quantity::Uptime,
         Internal::P50 => Quantity::P50,
         Internal::P95 => Quantity::P95,

@@ -26,6 +26,7 @@ struct Page<'a> {
     result: &'a TestResult,
     checks: Vec<CheckRow>,
     comparison: Option<String>,
+    downtime: Option<String>,
     is_live: bool,
     /// The first rounds that did not pass, and then all rounds.
     tables: [Vec<&'a RoundResult>; 2],
@@ -45,6 +46,7 @@ pub(super) fn html(all: &Rounds, result: &TestResult, is_live: bool) -> askama::
         result,
         checks: super::terminal::checks(all),
         comparison: Trend::of(all).map(|it| it.to_string()),
+        downtime: fault_stats::sentence(&all.faults()),
         is_live,
         tables: [problems, rounds.iter().collect()],
         faults: fault_stats::html(&all.faults(), |position| Some(link(owners[position])))?,

@@ -1,12 +1,12 @@
 //! The faults and the checks of all rounds, with the story of the decisive one.
 
 use crate::analysis::soak::{RoundCheck, Rounds, Trend};
-use crate::analysis::{RunData, Status, Summary};
-use crate::report::fault_stats;
+use crate::analysis::{RunData, Source, Status, Summary};
 use crate::report::frame::{Content, Density, Frame, Printout, verbatim};
 use crate::report::labels::State;
 use crate::report::overview::CheckRow;
 use crate::report::terminal::{self, SENTENCE, brief, paragraph};
+use crate::report::{fault_stats, service};
 use crate::store::REPORT;
 use crate::store::rounds::ROUNDS;
 use crate::support::screen::Detail;
@@ -23,6 +23,7 @@ pub(crate) fn printout(
     let round = rounds.decisive().filter(|it| it.outcome.status != Status::Pass);
     let trend = Trend::of(rounds).map(|it| paragraph("", &it.to_string(), SENTENCE, screen));
     let mut end = trend.unwrap_or_default();
+    end.extend(service::lines(fault_stats::sentence(&rounds.faults()).as_deref(), screen));
     end.extend(round.map(|it| {
         let (number, folder) = (it.record.number, &scope.folder);
         verbatim(&format!("round {number}"), &format!("{folder}/{ROUNDS}/{number}/{REPORT}"))
@@ -67,13 +68,23 @@ pub(super) fn checks(rounds: &Rounds) -> Vec<CheckRow> {
             .map(|it| format!("{} in {}", word(&it[0]), text::count(it.len(), "round", "rounds")));
         let status = own.iter().filter(|it| !it.is_excused).map(|it| it.status).max();
         let status = status.filter(|it| *it != Status::Pass || own.iter().all(|it| !it.is_excused));
+        let mut detail = Vec::from_iter(counts).join(", ");
+        detail.extend(violating_value(rounds, &own[0].name).map(|it| format!("; first {it}")));
         CheckRow {
             state: status.map_or(State::NotExercised, State::from),
             name: own[0].name.clone(),
-            detail: Vec::from_iter(counts).join(", "),
+            detail,
         }
     });
     rows.collect()
+}
+
+/// What was measured in the first round that violated this limit.
+fn violating_value<'r>(rounds: &'r Rounds, limit: &str) -> Option<&'r str> {
+    let mut reasons = rounds.0.iter().flat_map(|it| &it.outcome.reasons);
+    let first = reasons
+        .find(|it| (it.source, it.status) == (Source::Limit, Status::Fail) && it.name == limit)?;
+    first.message.split(" (").next()
 }
 
 /// The items with equal keys, in the order of their first occurrence.

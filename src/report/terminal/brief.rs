@@ -8,12 +8,13 @@ use splitbrain_checkers::partition::Partition;
 use super::{STEP, paragraph, steps};
 use crate::analysis::messages::without_linearizability;
 use crate::analysis::story::EventKind;
+use crate::analysis::succession::Succession;
 use crate::analysis::{Role, RunData, Source, Status};
 use crate::faults::fault_names::isolates;
 use crate::report::frame::{Content, Density, Frame, PASS_LINES};
 use crate::report::labels::State;
 use crate::report::overview::{self, CheckRow, FaultRow, Overview};
-use crate::report::{command, downtime, regions};
+use crate::report::{command, downtime, regions, service};
 use crate::store::command::CommandStatus;
 use crate::support::screen::Screen;
 use crate::support::text;
@@ -39,7 +40,7 @@ pub(super) fn of_run(
             above: vec![course, output(data, density, screen)],
             checks: check_rows(data, &overview, &format!("{headline} {caveats}"), density),
             remarks: if density == Density::Dense { Vec::new() } else { facts.clone() },
-            end: end.to_vec(),
+            end: [service::lines(overview.downtime.as_deref(), screen), end.to_vec()].concat(),
             headline: Some(headline),
             ..Content::default()
         }
@@ -95,8 +96,8 @@ fn faults(
     if data.plan.workload.clients == 0 {
         return fault_names(overview, screen);
     }
-    let all = data.partitions.iter().zip(&overview.faults);
-    let mut rows = Vec::from_iter(all.map(|(window, row)| fault(data, window, row)));
+    let (all, succession) = (data.partitions.iter().zip(&overview.faults), Succession::of(data));
+    let mut rows = Vec::from_iter(all.map(|(window, row)| fault(data, &succession, window, row)));
     let count = rows.len();
     if let Some(worst) = worst.filter(|_| count > density.select([FAULTS, FAULTS, 1])) {
         let (name, effect) = rows.swap_remove(worst);
@@ -128,18 +129,19 @@ pub(in crate::report) fn fault_names(overview: &Overview, screen: Screen) -> Vec
 }
 
 /// `isolate n1 (leader), 20 s` and `n1 down 20 s, others 1.4 s; n2 took over`.
-fn fault(data: &RunData, window: &Partition, row: &FaultRow) -> (String, String) {
+fn fault(
+    data: &RunData,
+    succession: &Succession,
+    window: &Partition,
+    row: &FaultRow,
+) -> (String, String) {
     let topology = data.plan.target.topology();
     let name = match isolates(window) {
         true => topology.labelled(&window.name),
         false => row.name.clone(),
     };
-    let terms = &data.diagnosis.leaders;
-    let (before, after) = terms.split_at(terms.partition_point(|it| it.from <= window.commanded));
-    let mut during = after.iter().take_while(|it| it.from < window.heal_commanded);
-    let successor = before.last().and_then(|old| during.find(|it| it.node != old.node));
     let mut effect = downtime::in_words(&row.sides);
-    effect.extend(successor.map(|it| format!("; {} took over", it.node)));
+    effect.extend(succession.during(window).map(|it| format!("; {} took over", it.node)));
     (text::plain(&format!("{name}, {}", row.length)), topology.labelled(&effect))
 }
 
@@ -166,6 +168,8 @@ pub(in crate::report) fn check_rows(
         let is_relevant = match (row.state, result.map(|it| it.role())) {
             (State::NotExercised, _) | (State::Valid, Some(Role::Server(_))) => continue,
             (State::Valid, Some(Role::Availability)) if data.outcome.cap.is_some() => continue,
+            // The value of a limit is what the user asked for.
+            (State::Refuted, None) => true,
             (State::Refuted, _) => {
                 density == Density::Loose
                     || data.outcome.reasons.first().is_some_and(|it| it.name == row.name)

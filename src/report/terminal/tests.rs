@@ -5,6 +5,7 @@ use splitbrain_checkers::notation;
 
 use super::*;
 use crate::analysis::synthetic;
+use crate::report::downtime::tests::rated;
 
 fn all() -> Vec<RunData> {
     let mut bare = synthetic::consistent();
@@ -174,6 +175,36 @@ fn every_limit_has_a_row() {
     let summary = terminal(&data, Screen::PLAIN);
     assert!(summary.contains("✗ writes-back<200ms  231 ms"), "{summary}");
     assert!(summary.contains("✓ stale<99%  "), "{summary}");
+}
+
+#[test]
+fn every_violated_limit_shows_its_value_however_full_the_screen_is() {
+    let mut data = rated(synthetic::lost_writes());
+    let judged = |limit: &str| crate::analysis::limits::judge(&limit.parse().unwrap(), &data);
+    data.limits = ["failover<1s", "downtime<1s", "uptime>99%", "errors<1%"].map(judged).to_vec();
+    let change = |it| crate::spec::NoteKind::Field.with(format!("{} <{it}>", "long ".repeat(90)));
+    data.plan.decisions.changes = (0..9).map(change).collect();
+    let data = synthetic::decided(data);
+    let summary = brief(&data, Screen::PLAIN);
+    for limit in &data.limits {
+        let value = limit.measured.split(" (").next().unwrap();
+        let has_both = |line: &str| line.contains(&limit.limit) && line.contains(value);
+        assert!(summary.lines().any(has_both), "{}: {summary}", limit.limit);
+    }
+}
+
+#[test]
+fn every_summary_of_a_run_with_faults_has_the_downtime_of_the_service() {
+    for data in [synthetic::consistent(), synthetic::stale_reads()].map(rated) {
+        let line = Overview::of(&data).downtime.unwrap();
+        assert!(line.starts_with("no node "), "{line}");
+        let wide = Screen { columns: 200, ..Screen::PLAIN };
+        for summary in [brief(&data, wide), terminal(&data, wide)] {
+            assert!(summary.contains(&format!("\ndowntime   {line}\n")), "{summary}");
+        }
+        assert!(crate::report::html::html(&data).unwrap().contains(&line));
+    }
+    assert!(!brief(&synthetic::distant(), Screen::PLAIN).contains("downtime"));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The workloads side by side, with the details of those that did not pass.
 
+use std::cmp::Reverse;
 use std::mem;
 
 use super::table::{Cell, Section, differences, sections};
@@ -8,6 +9,7 @@ use crate::report::frame::{Content, Density, Frame, Printout};
 use crate::report::labels::State;
 use crate::report::overview::{CheckRow, Overview};
 use crate::report::result::TestResult;
+use crate::report::service::{self, ServiceDowntime};
 use crate::report::terminal::{self as single, brief, joined, paragraph};
 use crate::spec::Member;
 use crate::support::screen::{Detail, Screen};
@@ -20,12 +22,24 @@ const GAP: usize = 2;
 /// The summary of a run with any number of workloads.
 pub(crate) fn printout(workloads: &Workloads, frame: Frame<'_>) -> Printout {
     let end = single::end(workloads.worst(), &frame.result.outcome, frame.detail, frame.screen);
+    let with_downtime = |end: Vec<String>| [downtime(workloads, frame.screen), end].concat();
     match frame.detail {
         _ if !workloads.are_several() => single::printout(workloads.worst(), frame, end),
         Detail::Quiet => frame.print(Content::default()),
-        Detail::Brief => frame.fit(comparison(workloads, frame, end)),
-        Detail::Full => frame.print(Content { end, ..details(workloads, frame) }),
+        Detail::Brief => frame.fit(comparison(workloads, frame, with_downtime(end))),
+        Detail::Full => {
+            frame.print(Content { end: with_downtime(end), ..details(workloads, frame) })
+        }
     }
+}
+
+/// The line of the workload with the longest downtime, or with the worst outcome if none had any.
+fn downtime(workloads: &Workloads, screen: Screen) -> Vec<String> {
+    let all = workloads.data().map(|data| (data, ServiceDowntime::of(data)));
+    let worst = all.min_by_key(|(data, it)| Reverse((it.total(), data.outcome.status)));
+    let line = worst
+        .and_then(|(data, it)| Some(format!("{}: {}", data.workload_name(), it.sentence(data)?)));
+    service::lines(line.as_deref(), screen)
 }
 
 /// The story of the worst workload, and the rows that differ.

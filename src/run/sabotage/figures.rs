@@ -126,6 +126,7 @@ impl ShardCase {
         let share = 100.0 / running;
         let mut all = vec![
             ("outage(n6)", "s", longest, step, shows_shards),
+            ("downtime", "s", longest, step, shows_shards),
             ("mttr(n6)", "s", total / count, step, shows_shards),
             ("outages(n6)", "", count, 0.0, shows_shards),
             ("failover(n6)", "s", longest, step, shows_shards && shows_leaders),

@@ -52,6 +52,7 @@ pub enum Quantity {
     LossWindow,
     EventDelay,
     Memory,
+    Downtime,
 }
 
 impl Quantity {
@@ -90,7 +91,7 @@ pub fn may_conflict(function: &Function) -> bool {
 }
 
 /// Add new ones at the end: the first 15 are the released table.
-pub const FIGURES: [Figure; 27] = [
+pub const FIGURES: [Figure; 28] = [
     Figure {
         quantity: Quantity::Available,
         name: "available",
@@ -360,5 +361,15 @@ pub const FIGURES: [Figure; 27] = [
         worse: Greater,
         about: "peak memory of any node",
         example: "memory<200MB",
+    },
+    Figure {
+        quantity: Quantity::Downtime,
+        name: "downtime",
+        unit: Unit::Duration,
+        takes: Takes::NodesAndClasses,
+        needs: Needs::Nothing,
+        worse: Greater,
+        about: "time in which no node served in the worst fault",
+        example: "downtime(writes)<20s",
     },
 ];

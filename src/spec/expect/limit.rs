@@ -300,6 +300,14 @@ fn part(figure: &Figure, written: &str) -> Result<Part, NotExpected> {
                 let message = format!("`{}` cannot be narrowed to reads or writes", figure.name);
                 return Err(NotExpected::new(message, "node names, `majority` or `minority`"));
             }
+            _ if figure.quantity == Quantity::Downtime => {
+                let message =
+                    format!("`downtime` covers all nodes and cannot be narrowed to `{word}`");
+                return Err(NotExpected::new(
+                    message,
+                    "`reads` or `writes`, or `outage` for nodes",
+                ));
+            }
             ("majority" | "minority", _) if !has_sides => {
                 let message =
                     format!("`{}` is not measured per partition, so it has no {word}", figure.name);
@@ -413,6 +421,8 @@ mod tests {
             ("available()>=99%", "(n2,reads)"),
             ("available(n2", "quote the limit"),
             ("writes-back(reads)<2s", "node names"),
+            ("downtime(n2)<1s", "covers all nodes"),
+            ("downtime(majority,writes)<1s", "`outage` for nodes"),
             ("lost(n2)=0", "of the whole run"),
             ("p99(majority)<1s", "not measured per partition"),
             ("uptime(whole-run)>99%", "has no window"),

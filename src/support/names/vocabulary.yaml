@@ -19,6 +19,7 @@
       aliases: clients-per-node
       means: clients
       advice: use `clients`, the number of clients per node
+    - { words: times repeat repetition, advice: "remove it. `--times 3` repeats the run with different seeds" }
     - words: time-limit time duration length runtime run-time for max-duration test-time iteration
       advice: remove it. The run lasts as long as its `phases`, and `--time 60s` scales them
     - words: rps qps tps throughput ops-per-second requests-per-second stagger think-time
@@ -205,7 +206,7 @@
     - { words: duplicate duplicated, advice: "use `type: log`, `type: queue` or `type: ids` without this limit. Their default checks reject duplicates" }
     - { words: throughput ops rps qps tps, advice: "remove it. Set the load with `rate`, and limit a latency such as `p99`" }
     - { words: availability, means: uptime available }
-    - { words: downtime unavailable unavailability, means: outage failover }
+    - { words: unavailable unavailability, means: downtime outage failover }
     - { words: recovery recovery-time, means: writes-back reads-back }
     - { words: rto, means: failover mttr }
     - { aliases: mean-time-to-recovery, means: mttr }

@@ -154,6 +154,37 @@ fn a_late_brief_outage_is_no_part_of_the_failover_after_a_restart() {
 }
 
 #[test]
+fn a_late_stall_counts_from_its_own_start() {
+    let faults = [("isolate", "n3", 2_000..14_000), ("isolate", "n1", 16_000..29_000)];
+    let with_stall = |nodes: &'static [&'static str], stall: Range<u64>| {
+        let is_down = move |node: &str, _, time| {
+            nodes.contains(&node) && stall.contains(&time) || (16_000..17_000).contains(&time)
+        };
+        run(&faults, |time| if time < 17_000 { "n1" } else { "n2" }, is_down)
+    };
+    for (run, exceeded, met) in [
+        // The follower's partition is no failover while the majority serves.
+        (with_stall(&["n2"], 3_000..13_000), "failover<900ms", "failover<1100ms"),
+        (with_stall(&NODES, 12_000..12_500), "failover<900ms", "failover<1100ms"),
+        (with_stall(&NODES, 10_000..13_000), "failover<2900ms", "failover<3100ms"),
+        (with_stall(&NODES, 3_000..6_000), "failover<3900ms", "failover<4100ms"),
+        (with_stall(&NODES, 24_000..27_000), "failover<2900ms", "failover<3100ms"),
+        // A relapse belongs to the failover.
+        (with_stall(&NODES, 18_000..19_000), "failover<2900ms", "failover<3100ms"),
+    ] {
+        assert_results(&run, &[(exceeded, Invalid), (met, Valid)]);
+    }
+}
+
+#[test]
+fn a_new_leader_in_the_fault_of_a_follower_is_a_failover() {
+    let is_down = |node: &str, _, time| node == "n2" && (5_000..7_000).contains(&time);
+    let leader = |time| if time < 7_000 { "n1" } else { "n2" };
+    let run = run(&[("isolate", "n3", 5_000..13_000)], leader, is_down);
+    assert_results(&run, &[("failover<1s", Invalid), ("failover<3s", Valid)]);
+}
+
+#[test]
 fn failover_is_unknown_if_only_a_follower_was_stopped() {
     let is_down = |node: &str, _, time| node == "n2" && (5_000..14_000).contains(&time);
     let mut run = run(&[("kill", "n2", 5_000..13_000)], |_| "n1", is_down);

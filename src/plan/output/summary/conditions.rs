@@ -126,10 +126,10 @@ pub(super) fn tolerated(plan: &RunSpec) -> Vec<String> {
     );
     all.extend(plan.hidden_loss().map(String::from));
     let limits_service = expect::limits(&workload.expect).any(|it| {
-        use Quantity::{Available, Errors, Failover, Mttr, Outage, Outages, Uptime};
+        use Quantity::{Available, Downtime, Errors, Failover, Mttr, Outage, Outages, Uptime};
         matches!(
             it.figure.quantity,
-            Available | Errors | Failover | Mttr | Outage | Outages | Uptime
+            Available | Downtime | Errors | Failover | Mttr | Outage | Outages | Uptime
         )
     });
     let is_asked = limits_service || expect::verdicts(&workload.expect).next().is_some();

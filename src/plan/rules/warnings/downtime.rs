@@ -64,8 +64,8 @@ impl Case<'_> {
     }
 
     pub(super) fn without_quorum(&self) -> Option<String> {
-        use Quantity::{Errors, Failover, Mttr, Outage, Outages, Uptime};
-        if !self.is(&[Errors, Failover, Mttr, Outage, Outages, Uptime])
+        use Quantity::{Downtime, Errors, Failover, Mttr, Outage, Outages, Uptime};
+        if !self.is(&[Downtime, Errors, Failover, Mttr, Outage, Outages, Uptime])
             || self.plan.workload.weak_verdict() == Some(Kind::AP)
         {
             return None;
@@ -126,7 +126,7 @@ impl Case<'_> {
                 let share = Amount::share(down.as_millis() as usize, running);
                 self.limit.allows(Amount::ZERO) && !self.limit.allows(share)
             }
-            Quantity::Uptime => self.is_violated_by(down),
+            Quantity::Uptime | Quantity::Downtime => self.is_violated_by(down),
             _ => false,
         };
         let hit = self.hits.iter().find(|hit| {

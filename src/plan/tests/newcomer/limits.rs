@@ -113,6 +113,13 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
             "expect: outage(majority)<5s",
         ),
         ("{ kill: all, for: 8s }", "expect: outage<5s", "`mttr`", "expect: mttr<5s"),
+        (
+            "{ kill: all, for: 8s }",
+            "expect: downtime<5s",
+            "stops every node",
+            "expect: downtime<15s",
+        ),
+        (majority, "expect: downtime<5s", "needs a quorum", "expect: downtime<20s"),
         (majority, "expect: failover<5s", "leaves no majority for 15s", "expect: recovery<5s"),
         (majority, "expect: uptime>99%", "needs a quorum", "expect: uptime>9%"),
         (KILL, "expect: uptime>99%", "`uptime(untouched)>99%`", "expect: uptime(untouched)>99%"),

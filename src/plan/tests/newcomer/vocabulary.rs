@@ -58,7 +58,8 @@ fn fields_and_values_of_a_workload() {
         ("expect: [p90<200ms]", "`p95`"),
         ("expect: [http_req_failed<0.01]", "`errors<1%`"),
         ("expect: [outage(survivors)<5s]", "`untouched`"),
-        ("expect: [downtime<1s]", "`outage`"),
+        ("times: 3", "`--times 3`"),
+        ("expect: [unavailable<1s]", "`downtime`"),
     ];
     check(&cases, |line, file| run(&file(&format!("{WORKLOAD}{line}")), "reference"));
 }

@@ -1,6 +1,7 @@
 //! Periods that are searched in logarithmic time, so that a limit does not cost operations times faults.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use splitbrain_checkers::history::Time;
 
@@ -12,18 +13,27 @@ impl FromIterator<Range<Time>> for Periods {
     fn from_iter<I: IntoIterator<Item = Range<Time>>>(periods: I) -> Periods {
         let mut all = Vec::from_iter(periods);
         all.sort_by_key(|period| period.start);
-        all.dedup_by(|next, kept| {
-            let continues = next.start <= kept.end;
+        Periods(all).bridged(Duration::ZERO)
+    }
+}
+
+impl Periods {
+    pub fn iter(&self) -> impl Iterator<Item = Range<Time>> {
+        self.0.iter().cloned()
+    }
+
+    /// Joins those that are at most `pause` apart.
+    pub fn bridged(mut self, pause: Duration) -> Periods {
+        self.0.dedup_by(|next, kept| {
+            let continues = next.start.since(kept.end) <= pause;
             if continues {
                 kept.end = kept.end.max(next.end);
             }
             continues
         });
-        Periods(all)
+        self
     }
-}
 
-impl Periods {
     /// Whether one has started by `to` and ends after `from`.
     pub fn overlap(&self, from: Time, to: Time) -> bool {
         self.0[..self.0.partition_point(|it| it.start <= to)].last().is_some_and(|it| from < it.end)
