@@ -123,12 +123,14 @@ pub(crate) enum CommandArgs {
     /// Turn a failed run into a portable directory for a bug report
     ///
     /// It has the workload, the target's files, the report and a text for an issue tracker. It is run
-    /// to measure how often the failure reproduces. Nothing is sent anywhere.
+    /// to measure how often the failure reproduces. For an existing cluster, it has only the text, the
+    /// report and the history. Nothing is sent anywhere.
     Bundle(BundleArgs),
     /// Show the differences between two recorded runs
     ///
     /// Both runs are checked again, so that the same rules apply to them. Their directories are not
-    /// modified.
+    /// modified. The summary has the changed settings, the loss, the downtime, the latency and the
+    /// verdict, and `-v` has all rows. The page is written to results/compare.html.
     Compare(CompareArguments),
     /// Remove old runs, audits and hunts from the results directory
     ///

@@ -1,17 +1,21 @@
 //! The comparison of two runs: a short summary of the differences, and a table.
 
+mod digest;
 mod inputs;
+pub(crate) mod page;
 
 use serde::Serialize;
+use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::ladder::Standing;
 use splitbrain_checkers::verdict::Kind;
 
-use crate::analysis::limits::{Measured, measure};
+use crate::analysis::limits::{Loss, Measured, measure};
 use crate::analysis::{RunData, Status, Summary};
 use crate::spec::expect::{FIGURES, Figure, Part, Quantity, Side};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text;
-use inputs::{CUTS, Difference, PHASES, Source};
+pub(crate) use digest::Digest;
+use inputs::{CUTS, Difference, PHASES};
 
 /// More inputs than this are counted in the sentence.
 const INPUTS_TOLD: usize = 3;
@@ -26,15 +30,24 @@ const PHASES_SHOWN: usize = 8;
 const NOT_KNOWN: &str = "not known";
 const NOT_CHECKED: &str = "not asked for";
 
-/// The sentence names the first metric of each line that differs. Every metric is in one.
+/// The price of a setting may be refused writes, although another node accepts some throughout.
+const FAILED_WRITES: &str = "errors(writes)";
+
+/// The sentence names the first metric of each line that differs.
 const TOLD: [&[&str]; 7] = [
-    &["ladder"],
-    &["available(majority)", "available(minority)", "failover", "uptime", "errors"],
-    &["writes-back", "reads-back", "outage", "mttr", "outages", "elections", "leader"],
+    &["lost", "loss-window"],
+    &["downtime", FAILED_WRITES],
+    &["failover"],
     &["stale", "stale-by", "versions-behind", "event-delay", "propagation-p50", "propagation-max"],
-    &["lost", "made-up", "agreed", "loss-window"],
+    &["made-up", "agreed"],
     &["p50", "p95", "p99"],
     &["conflicts", "messages-per-op", "memory"],
+];
+
+/// The other metrics, which it names only if none of those differs. They can improve while the service gets worse.
+const OF_NODES: [&[&str]; 2] = [
+    &["available(majority)", "available(minority)", "uptime", "errors"],
+    &["writes-back", "reads-back", "outage", "mttr", "outages", "elections", "leader"],
 ];
 
 /// What two runs have in common and what not.
@@ -78,6 +91,11 @@ impl Row {
             (Group::Ladder, _) => "strongest model",
             (_, name) => name,
         }
+    }
+
+    /// Whether it is known in both runs, and differs.
+    fn has_changed(&self) -> bool {
+        self.differs && !self.values.iter().any(|value| value == NOT_KNOWN)
     }
 
     /// The values for readers.
@@ -149,6 +167,10 @@ fn figures(runs: [&RunData; 2]) -> Vec<Row> {
             (figure, "available(majority)", side(Side::Majority)),
             (figure, "available(minority)", side(Side::Minority)),
         ],
+        Quantity::Errors => vec![
+            (figure, figure.name, whole()),
+            (figure, FAILED_WRITES, Part { classes: vec![Class::Write], ..whole() }),
+        ],
         _ => vec![(figure, figure.name, whole())],
     });
     let row = |(figure, name, part): (&Figure, &str, Part)| {
@@ -158,14 +180,18 @@ fn figures(runs: [&RunData; 2]) -> Vec<Row> {
             [Some(one), Some(other)] => one.amount.stands_out(other.amount, figure.unit),
             _ => true,
         };
-        let values = measured.map(|measured| value(figure, measured));
+        let values = [0, 1].map(|it: usize| value(figure, runs[it], measured[it].as_ref()));
         Some(Row { group: Group::Figure, name: name.to_string(), values, differs })
     };
     each.filter_map(row).collect()
 }
 
-fn value(figure: &Figure, measured: Option<Measured>) -> String {
-    measured.map_or_else(|| NOT_KNOWN.to_string(), |it| it.show(figure))
+fn value(figure: &Figure, run: &RunData, measured: Option<&Measured>) -> String {
+    let Some(measured) = measured else { return NOT_KNOWN.into() };
+    let hides_loss = figure.quantity == Quantity::Lost
+        && measured.open.is_none()
+        && Loss::of(run).is_some_and(|it| it.is_lower_bound);
+    format!("{}{}", if hides_loss { "≥ " } else { "" }, measured.show(figure))
 }
 
 /// `Outcome: pass → fail. CAP: CP → mixed. Changed inputs: read linearizable → serializable.
@@ -183,11 +209,22 @@ fn sentence(runs: [&RunData; 2], inputs: &[Difference], rows: &[Row]) -> String 
         [] => "Same inputs".to_string(),
         inputs => format!("Changed inputs: {}", inputs.join(", ")),
     });
-    let metrics = TOLD.iter().filter_map(|names| {
-        let mut rows = names.iter().filter_map(|name| rows.iter().find(|row| row.name == *name));
-        rows.find(|row| row.differs && !row.values.iter().any(|value| value == NOT_KNOWN))
-    });
-    parts.push(match metrics.map(change).collect::<Vec<_>>().as_slice() {
+    let changed = |names: &&[&str]| {
+        let mut rows = names.iter().filter_map(|name| {
+            rows.iter().find(|row| row.group != Group::Input && row.name == *name)
+        });
+        rows.find(|row| row.has_changed()).map(change)
+    };
+    let mut metrics = Vec::from_iter(TOLD.iter().filter_map(changed));
+    let is_alike = metrics.is_empty();
+    // Between two failures, the weaker model is mostly chance.
+    if is_alike || runs[0].outcome.status != runs[1].outcome.status {
+        metrics.extend(changed(&["ladder"].as_slice()));
+    }
+    if is_alike {
+        metrics.extend(OF_NODES.iter().filter_map(changed));
+    }
+    parts.push(match metrics.as_slice() {
         [] => "No significant difference in the metrics".to_string(),
         metrics => format!("Changed metrics: {}", metrics.join(", ")),
     });
@@ -213,17 +250,13 @@ fn input_row(input: &Difference) -> Row {
 
 /// Leaves out the inputs that follow from another one. The table has them all.
 fn changed_inputs(inputs: &[Difference]) -> Vec<String> {
-    let has_other_seed = inputs.iter().any(|it| it.source == Source::Run && it.name == "seed");
-    let has_other_target = inputs.iter().any(|it| it.source == Source::Target);
     let is_long = |row: &Row| row.values.iter().any(|value| value.len() > LONGEST_TOLD);
-    let changes = inputs.iter().filter_map(|input| match (input.name.as_str(), input_row(input)) {
-        (CUTS, _) if has_other_seed => None,
-        _ if has_other_target && input.source == Source::Recipe => None,
-        (name, row) if ["seed", PHASES].contains(&name) || is_long(&row) => {
-            Some(row.label().to_string())
-        }
-        (_, row) => Some(change(&row)),
-    });
+    let rows = inputs.iter().filter(|it| !inputs::is_derived(it, inputs)).map(input_row);
+    let changes =
+        rows.map(|row| match ["seed", PHASES].contains(&row.name.as_str()) || is_long(&row) {
+            true => row.label().to_string(),
+            false => change(&row),
+        });
     let mut changes: Vec<String> = changes.collect();
     if changes.len() > INPUTS_TOLD {
         let more = changes.split_off(INPUTS_TOLD - 1).len();
@@ -234,9 +267,12 @@ fn changed_inputs(inputs: &[Difference]) -> Vec<String> {
 
 /// The sentence and the table for a terminal; `names` are what the runs are called.
 pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> String {
-    let mut lines = wrap(&text::plain(&comparison.sentence), screen.columns);
-    lines.push(String::new());
-    let name = comparison.rows.iter().map(|row| text::columns(row.label())).max().unwrap_or(0);
+    let sentence = wrap(&text::plain(&comparison.sentence), screen.columns);
+    text::ended(&[sentence, vec![String::new()], lines(&comparison.rows, names, screen)].concat())
+}
+
+fn lines(rows: &[Row], names: [&str; 2], screen: Screen) -> Vec<String> {
+    let name = rows.iter().map(|row| text::columns(row.label())).max().unwrap_or(0);
     let name = name.min(screen.columns / 3) + 2;
     let value = (screen.columns - name) / 2;
     let line = |cells: [&str; 3]| {
@@ -245,8 +281,8 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
             + &text::left(&text::fit(&one, value - 2), value)
             + &text::fit(&other, value)
     };
-    lines.push(screen.soft(&line(["", names[0], names[1]])));
-    for row in &comparison.rows {
+    let mut lines = vec![screen.soft(&line(["", names[0], names[1]]))];
+    for row in rows {
         if row.name == PHASES {
             let rows = changed_phases(row.shown(), value - 2);
             lines.extend(
@@ -258,7 +294,7 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
         let line = line([row.label(), &first, &second]);
         lines.push(if row.differs { screen.bold(&line) } else { line });
     }
-    text::ended(&lines)
+    lines
 }
 
 /// The cells for the phases that differ, wrapped to `width`.
@@ -296,7 +332,11 @@ mod tests {
     #[test]
     fn the_sentence_can_name_every_metric() {
         for figure in &FIGURES[1..] {
-            assert!(TOLD.concat().contains(&figure.name), "{}", figure.name);
+            assert!(
+                [&TOLD[..], &OF_NODES[..]].concat().concat().contains(&figure.name),
+                "{}",
+                figure.name
+            );
         }
     }
 
@@ -305,12 +345,20 @@ mod tests {
     use super::*;
     use crate::analysis::synthetic;
     use crate::campaign::matrix::sample;
+    use crate::config::recorded::ServerSetting;
+    use crate::report::downtime::tests::{all_stopped, rated};
     use crate::spec::PhaseSpec;
     use crate::workload::AUTO_WRITES_PER_KEY;
 
     fn compared(first: &RunData, second: &RunData) -> Comparison {
         let summaries = [first, second].map(|data| sample::run(data.verdict.kind));
         compare([(first, &summaries[0]), (second, &summaries[1])])
+    }
+
+    fn page_of(runs: [&RunData; 2], comparison: Comparison, digest: Digest) -> String {
+        let summary = sample::run(Kind::CP);
+        let courses = [&summary.course; 2];
+        page::html(&[page::Compared { runs, courses, comparison, digest }]).unwrap()
     }
 
     #[test]
@@ -368,6 +416,55 @@ mod tests {
         ] {
             assert!(words.contains(part) && !words.contains("phase 1 "), "{part}: {table}");
         }
+    }
+
+    #[test]
+    fn the_digest_names_its_columns_by_the_setting_and_has_its_gain_and_price() {
+        let with = |mut data: RunData, value: &str| {
+            let values = [("n1".into(), value.to_string())].into();
+            data.recorded_settings.servers =
+                vec![ServerSetting { name: "min-replicas-to-write".into(), values }];
+            data
+        };
+        let first = with(rated(synthetic::lost_writes()), "0");
+        let mut second = with(all_stopped(), "1");
+        second.scope.seed = 7;
+        second.plan.target.driver_config["user"] = "admin".into();
+        let (runs, comparison) = ([&first, &second], compared(&first, &second));
+        let digest = Digest::of(runs, &comparison);
+        assert_eq!(digest.names, ["min-replicas-to-write=0", "min-replicas-to-write=1"]);
+        let lines = digest.lines(Screen::PLAIN);
+        assert!(lines.len() <= 16 && lines.iter().all(|it| text::columns(it) <= 80), "{lines:#?}");
+        let has = |start: &str| lines.iter().any(|it| it.starts_with(start));
+        for row in [
+            "min-replicas-to-write  0",
+            "lost writes",
+            "write downtime",
+            "failed writes",
+            "write latency",
+            "outcome",
+        ] {
+            assert!(has(row), "{row}: {lines:#?}");
+        }
+        assert!(!has("uptime") && !has("seed") && has("Also different: "), "{lines:#?}");
+        let sentence = &comparison.sentence;
+        assert!(sentence.contains("inputs: min-replicas-to-write 0 → 1, "), "{sentence}");
+        assert!(sentence.contains("downtime 1.") && !sentence.contains("uptime"), "{sentence}");
+        let html = page_of(runs, comparison, digest);
+        assert!(
+            html.contains("min-replicas-to-write=1") && html.contains("no node served"),
+            "{html}"
+        );
+    }
+
+    #[test]
+    fn text_from_a_run_is_no_markup_on_the_page() {
+        let (first, second) = (synthetic::hostile(), synthetic::consistent());
+        let (runs, comparison) = ([&first, &second], compared(&first, &second));
+        let digest = Digest::of(runs, &comparison);
+        assert!(!digest.lines(Screen::PLAIN).concat().contains('\x1b'));
+        let html = page_of(runs, comparison, digest);
+        assert!(!html.contains("<script"), "{html}");
     }
 
     #[test]

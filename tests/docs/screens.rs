@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::PROJECT;
-use crate::generated::samples::output;
+use crate::generated::samples::{output, with_runs};
 
 #[track_caller]
 fn assert_fits(summary: &str) {
@@ -17,12 +17,7 @@ fn assert_fits(summary: &str) {
     let is_plain = outcome.starts_with("PASS") && !summary.lines().any(is_caveat);
     let rows: usize = summary.lines().map(|it| it.chars().count().div_ceil(80).max(1)).sum();
     assert!(rows <= if is_plain { 13 } else { 24 }, "{summary}");
-    let has_remedy = outcome.starts_with("FAIL") && summary.contains("\nnext  ");
-    assert_eq!(
-        summary.contains("\nfix  "),
-        outcome.starts_with("UNKNOWN") || has_remedy,
-        "{summary}"
-    );
+    assert_eq!(summary.contains("\nfix  "), outcome.starts_with("UNKNOWN"), "{summary}");
 }
 
 fn names(directory: &str) -> impl Iterator<Item = String> + use<> {
@@ -52,6 +47,38 @@ fn an_unexpected_verdict_is_marked_as_the_violation() {
     let summary = output("report", &["etcd"], &["--expect", "AP"]);
     assert_fits(&summary);
     assert!(summary.contains("✗ CAP"), "{summary}");
+}
+
+#[test]
+fn a_comparison_fits_and_has_a_page() {
+    let runs = ["etcd", "etcd-serializable"];
+    let program = with_runs(&runs);
+    let shown = program.text(&["compare", runs[0], runs[1]]);
+    assert!(
+        shown.lines().count() < 22 && shown.lines().all(|it| it.chars().count() <= 80),
+        "{shown}"
+    );
+    let heads = Vec::from_iter(shown.lines().next().unwrap().split_whitespace());
+    assert_eq!(heads, ["read=linearizable", "read=serializable"], "{shown}");
+    for row in ["\nlost writes ", "\nwrite downtime ", "\nread latency ", "\nCAP ", "\noutcome "] {
+        assert!(shown.contains(row), "{row}: {shown}");
+    }
+    let page = fs::read_to_string(program.directory().join("results/compare.html")).unwrap();
+    assert!(page.contains("read=serializable") && page.contains("uptime"), "{page}");
+}
+
+#[test]
+fn the_bundle_of_an_existing_cluster_has_the_text_and_the_page() {
+    let program = with_runs(&["sentinel-url"]);
+    let rejected = program.output(&["bundle", "sentinel-url", "--control", "wait=1"]);
+    assert_eq!(rejected.status.code(), Some(254), "{rejected:?}");
+    let output = program.output(&["bundle", "sentinel-url"]);
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    let bundle = program.directory().join("bug-report");
+    let issue = fs::read_to_string(bundle.join("ISSUE.md")).unwrap();
+    assert!(issue.contains("an existing cluster") && issue.contains("\ndowntime   "), "{issue}");
+    assert!(!issue.contains("Reproduce") && !bundle.join("workload.yaml").exists(), "{issue}");
+    assert!(bundle.join("report.html").is_file());
 }
 
 #[test]

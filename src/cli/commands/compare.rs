@@ -1,7 +1,8 @@
 //! `splitbrain compare RUN1 RUN2`: what differs between two finished runs.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use serde::Serialize;
 use splitbrain_checkers::verdict::Kind;
@@ -10,50 +11,92 @@ use super::{harness_error, refuse};
 use crate::analysis::{Outcome, RunData, Status, Summary, Workloads, asks_for_cap};
 use crate::campaign::recorded;
 use crate::cli::CompareArguments;
-use crate::report::compare::{self as report, Comparison};
+use crate::report::compare::{self as report, Comparison, Digest, page};
 use crate::report::conclude::NoVerdict;
+use crate::report::frame::verbatim;
 use crate::spec::expect;
-use crate::store::RunFolder;
+use crate::store::{RunFolder, write_atomically};
 use crate::support::exit::Exit;
-use crate::support::screen::{Screen, say};
+use crate::support::screen::{Detail, Screen, say, wrap};
+use crate::support::text;
 
 type Pair<'a> = [&'a (RunData, Summary); 2];
 
+/// The name of the page, in the results directory.
+const PAGE: &str = "compare.html";
+
 pub fn compare(arguments: &CompareArguments) -> Exit {
-    let compared = match [&arguments.first, &arguments.second].map(|it| judged(it, arguments.json))
-    {
-        [Ok(first), Ok(second)] => compare_workloads([&first, &second], arguments.json),
+    compare_in(arguments, Path::new("results"))
+}
+
+/// `results` is the directory in which `latest` is looked up, and which gets the page.
+pub(crate) fn compare_in(arguments: &CompareArguments, results: &Path) -> Exit {
+    let runs = [&arguments.first, &arguments.second].map(|it| judged(it, results, arguments.json));
+    let compared = match runs {
+        [Ok(first), Ok(second)] => compare_workloads([&first, &second], results, arguments.json),
         [Err(exit), _] | [_, Err(exit)] => Err(exit),
     };
     compared.unwrap_or_else(|exit| exit)
 }
 
-fn compare_workloads(runs: [&Workloads; 2], json: bool) -> Result<Exit, Exit> {
-    let pairs = pairs(runs).map_err(refuse)?;
-    let comparison = |pair: &Pair| report::compare(pair.map(|(data, summary)| (data, summary)));
-    let stored = |pair: &Pair| comparison(pair).with_stored_names(pair.map(|(data, _)| data));
-    match &pairs[..] {
+fn compare_workloads(runs: [&Workloads; 2], results: &Path, json: bool) -> Result<Exit, Exit> {
+    let (mut all, mut exits) = (Vec::new(), Vec::new());
+    for pair in pairs(runs).map_err(refuse)? {
+        let runs = pair.map(|(data, _)| data);
+        let comparison = report::compare(pair.map(|(data, summary)| (data, summary)));
+        let digest = Digest::of(runs, &comparison);
+        exits.push(explained_exit(pair, &digest.names));
+        let courses = pair.map(|(_, summary)| &summary.course);
+        all.push(page::Compared { runs, courses, comparison, digest });
+    }
+    let stored = |it: &page::Compared| it.comparison.with_stored_names(it.runs);
+    match &all[..] {
         [only] if json => print_json(&stored(only))?,
         _ if json => {
             let each: BTreeMap<&str, Comparison> =
-                pairs.iter().map(|it| (it[0].0.workload_name(), stored(it))).collect();
+                all.iter().map(|it| (it.runs[0].workload_name(), stored(it))).collect();
             print_json(&BTreeMap::from([("workloads", each)]))?;
         }
-        _ => {
-            let tables = pairs.iter().map(|pair| {
-                let [first, second] = pair.map(|(data, _)| name(data));
-                let table = report::table(&comparison(pair), [&first, &second], Screen::stdout());
-                match pairs.len() {
-                    1 => table,
-                    _ => format!("{}\n{table}", Screen::stdout().bold(pair[0].0.workload_name())),
-                }
-            });
-            print!("{}", Vec::from_iter(tables).join("\n"));
-        }
+        _ => print(&all, write_page(&all, results)),
     }
-    let exits = Vec::from_iter(pairs.into_iter().map(explained_exit));
     let worst = [Exit::Invalid, Exit::Unknown].into_iter().find(|it| exits.contains(it));
     Ok(worst.unwrap_or(Exit::Valid))
+}
+
+/// The comparison is still printed if its page cannot be written.
+fn write_page(all: &[page::Compared<'_>], results: &Path) -> Option<PathBuf> {
+    let path = results.join(PAGE);
+    let written = page::html(all).map_err(io::Error::other).and_then(|html| {
+        fs::create_dir_all(results)?;
+        write_atomically(results, PAGE, html.as_bytes())
+    });
+    if let Err(error) = &written {
+        say(format!("splitbrain: cannot write {}: {error}", path.display()));
+    }
+    written.ok().map(|()| path)
+}
+
+/// Each sentence follows its table, so that it stays on the screen.
+fn print(all: &[page::Compared<'_>], path: Option<PathBuf>) {
+    let screen = Screen::stdout();
+    let mut sections = Vec::new();
+    for page::Compared { runs, comparison, digest, .. } in all {
+        let title = (all.len() > 1).then(|| screen.bold(runs[0].workload_name()) + "\n");
+        let body = match Detail::current() {
+            Detail::Full => {
+                report::table(comparison, digest.names.each_ref().map(String::as_str), screen)
+            }
+            Detail::Brief | Detail::Quiet => {
+                let sentence = wrap(&text::plain(&comparison.sentence), screen.columns);
+                text::ended(&[digest.lines(screen), vec![String::new()], sentence].concat())
+            }
+        };
+        sections.push(title.unwrap_or_default() + &body);
+    }
+    print!("{}", sections.join("\n"));
+    if let Some(path) = path {
+        println!("{}", verbatim("report", &path.to_string_lossy()));
+    }
 }
 
 /// Several workloads are matched by name.
@@ -75,15 +118,20 @@ fn pairs(runs: [&Workloads; 2]) -> Result<Vec<Pair<'_>>, String> {
 }
 
 /// Prints both headlines if the table does not explain the exit code.
-fn explained_exit(pair: Pair) -> Exit {
+fn explained_exit(pair: Pair, names: &[String; 2]) -> Exit {
     let runs = pair.map(|(data, summary)| Compared::of(data, summary));
     if runs[0].outcome != runs[1].outcome || runs.iter().any(|it| it.if_expected != Status::Pass) {
-        for (data, _) in pair {
+        for ((data, _), name) in pair.into_iter().zip(names) {
             let Outcome { status, headline, .. } = &data.outcome;
-            say(format!("{}: {}: {headline}", name(data), status.as_str()));
+            let line = text::plain(&format!("{name}: {}: {headline}", status.as_str()));
+            wrap(&line, Screen::stderr().columns).into_iter().for_each(say);
         }
     }
-    exit(runs)
+    let exit = exit(runs);
+    if exit == Exit::Unknown && runs.iter().any(|it| it.verdict == Kind::Inconclusive) {
+        say("the verdicts cannot be compared, because a run has no CAP verdict");
+    }
+    exit
 }
 
 fn print_json(value: &impl Serialize) -> Result<(), Exit> {
@@ -130,18 +178,11 @@ pub(crate) fn exit(runs @ [first, second]: [Compared; 2]) -> Exit {
     }
 }
 
-/// The time of the run, and the name of the workload if it has several.
-fn name(data: &RunData) -> String {
-    let time = data.scope.folder.rsplit('/').next();
-    Vec::from_iter(time.into_iter().chain(data.plan.member.as_deref())).join(" ")
-}
-
 /// A run of which nothing can be judged has no verdict either; that has been said then, as JSON if that
 /// was wanted.
-fn judged(path: &Path, json: bool) -> Result<Workloads, Exit> {
+fn judged(path: &Path, results: &Path, json: bool) -> Result<Workloads, Exit> {
     let (path, selected) = recorded::split_workload(path);
-    let path =
-        &recorded::resolve(path, Path::new("results"), &[recorded::Kind::Run]).map_err(refuse)?;
+    let path = &recorded::resolve(path, results, &[recorded::Kind::Run]).map_err(refuse)?;
     let shown = path.display();
     let folder = RunFolder::open(path).map_err(|error| refuse(format!("{shown}: {error}")))?;
     let plan = folder.spec().map_err(|error| refuse(format!("{shown}: {error}")))?;

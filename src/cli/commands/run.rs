@@ -75,7 +75,7 @@ pub(crate) fn execute(
         Err(exit) => return exit,
     };
     if let Some(original) = original.filter(|_| !arguments.progress_json) {
-        variation::compare_with(&original, &directory, arguments.json);
+        variation::compare_with(&original, &directory, &arguments.results, arguments.json);
     }
     exit
 }

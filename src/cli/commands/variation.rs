@@ -49,7 +49,7 @@ pub(super) fn original(workload: &str) -> Option<RunFolder> {
 
 /// Prints the comparison if the settings of the two runs differ, or may differ. If standard output is not for
 /// people, it prints the command instead.
-pub(super) fn compare_with(original: &RunFolder, replay: &Path, is_json: bool) {
+pub(super) fn compare_with(original: &RunFolder, replay: &Path, results: &Path, is_json: bool) {
     let Ok(replay) = RunFolder::open(replay) else { return };
     let runs = [original, &replay];
     if !may_differ(runs) {
@@ -68,7 +68,7 @@ pub(super) fn compare_with(original: &RunFolder, replay: &Path, is_json: bool) {
     }
     println!();
     // The exit code is that of the replay.
-    let _ = compare::compare(&CompareArguments { first, second, json: false });
+    let _ = compare::compare_in(&CompareArguments { first, second, json: false }, results);
 }
 
 /// On an existing cluster, the user may have changed an option that the login cannot read.

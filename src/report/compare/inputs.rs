@@ -27,6 +27,8 @@ pub const CUTS: &str = "cuts";
 /// Where an input comes from. Names are unique only within one source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
+    /// What the servers and the clients reported.
+    Recorded,
     Run,
     /// The choice of the target: its name, size and settings.
     Target,
@@ -63,7 +65,34 @@ pub fn differences(runs: [&RunData; 2]) -> Vec<Difference> {
         }
     }
     all.retain(|it| it.values[0] != it.values[1]);
-    all
+    let changes = runs[0].recorded_settings.changes(&runs[1].recorded_settings).into_iter();
+    let is_chosen =
+        |name: &str| all.iter().any(|it| it.source == Source::Target && it.name == name);
+    let recorded = changes.filter(|(name, _)| !is_chosen(name)).map(|(name, values)| Difference {
+        source: Source::Recorded,
+        name,
+        values: values.map(Value::String),
+    });
+    let recorded = Vec::from_iter(recorded);
+    recorded.into_iter().chain(all).collect()
+}
+
+/// Whether it is a setting or an option of `config` that the servers reported too.
+fn is_repeated(input: &Difference, all: &[Difference]) -> bool {
+    let name = input.name.strip_prefix("config ").unwrap_or(&input.name).replace('_', "-");
+    let mut recorded = all.iter().filter(|it| it.source == Source::Recorded);
+    input.source == Source::Target && recorded.any(|it| it.name.replace('_', "-") == name)
+}
+
+/// Whether it probably follows from another input that differs. The faults also follow from who led.
+pub fn is_derived(input: &Difference, all: &[Difference]) -> bool {
+    match (input.source, input.name.as_str()) {
+        (Source::Run, CUTS) => all.len() > 1,
+        (Source::Recipe, _) => {
+            all.iter().any(|it| matches!(it.source, Source::Target | Source::Recorded))
+        }
+        _ => is_repeated(input, all),
+    }
 }
 
 /// The value of [`CUTS`] in JSON output.

@@ -4,7 +4,7 @@
 
 mod cookbook;
 mod fields;
-mod program;
+pub mod program;
 mod reference;
 pub mod samples;
 

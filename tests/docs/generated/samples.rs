@@ -12,13 +12,18 @@ pub const ANY_OUTCOME: &str = "";
 
 /// Runs a command on copies of stored runs.
 pub fn output(command: &str, runs: &[&str], flags: &[&str]) -> String {
+    with_runs(runs).text(&[&[command], runs, flags].concat())
+}
+
+/// The program in a directory with copies of stored runs.
+pub fn with_runs(runs: &[&str]) -> Program {
     let program = Program::new();
     for run in runs {
         let file = File::open(PROJECT.root.join(format!("tests/docs/runs/{run}.tar.zst")));
         let archive = ruzstd::decoding::StreamingDecoder::new(file.expect(run)).unwrap();
         tar::Archive::new(archive).unpack(program.directory().join(run)).unwrap();
     }
-    program.text(&[&[command], runs, flags].concat())
+    program
 }
 
 /// A run's summary. Naming the outcome, such as `PASS`, keeps an update from contradicting the page's prose.
