@@ -100,11 +100,12 @@ pub(super) fn sides(data: &RunData) -> Vec<Vec<Side>> {
         let mut groups = Vec::from_iter(groups.into_values());
         // A single group has no name, so it must not report one node's downtime as that of all.
         if let [all] = &mut groups[..] {
-            let up =
-                Vec::from_iter(all.extract_if(.., |(_, down)| {
-                    down.iter().flatten().all(|it| it.total.is_zero())
-                }));
-            groups.push(up);
+            let longest = |(_, down): &NodeDowntime| {
+                down.iter().flatten().map(|it| it.total).max().unwrap_or_default()
+            };
+            let worst = all.iter().map(longest).max().unwrap_or_default();
+            let others = Vec::from_iter(all.extract_if(.., |it| longest(it) < worst / 4));
+            groups.push(others);
             groups.retain(|group| !group.is_empty());
         }
         let sides: Vec<Side> = groups.iter().map(|group| Side::of(group)).collect();
@@ -336,6 +337,28 @@ pub(super) mod tests {
         data.partitions.clear();
         data.availability = check(&data);
         assert!(of_cuts_a_year(&data, 1).contains("unknown"));
+    }
+
+    #[test]
+    fn a_short_outage_of_another_node_does_not_hide_the_name_of_the_worst() {
+        let mut data = synthetic::consistent();
+        data.partitions.truncate(1);
+        data.partitions[0].components = vec![data.availability.nodes.clone()];
+        data.history.operations.retain(|it| it.invoke < Time(16_000_000_000));
+        for operation in &mut data.history.operations {
+            let is_down = match operation.node.as_deref() {
+                Some("n3") => (6_000..9_000).contains(&(operation.invoke.0 / 1_000_000)),
+                _ => (6_000..6_400).contains(&(operation.invoke.0 / 1_000_000)),
+            };
+            (operation.outcome, operation.error) =
+                if is_down { (Outcome::Fail, Some("refused".into())) } else { (Outcome::Ok, None) };
+            operation.complete = Some(operation.invoke + Duration::from_millis(1));
+        }
+        let nodes = data.availability.nodes.clone();
+        data.availability =
+            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
+        let words = in_words(&sides(&data)[0]);
+        assert!(words.starts_with("n3 down"), "{words}");
     }
 
     #[test]
