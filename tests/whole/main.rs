@@ -82,8 +82,8 @@ mod shared;
 mod shell;
 #[cfg(feature = "cassandra")]
 mod shop;
-#[cfg(feature = "postgres")]
 mod soak;
+#[cfg(feature = "postgres")]
 mod sql;
 mod suite;
 mod support;
