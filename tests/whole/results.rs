@@ -80,6 +80,10 @@ fn every_kind_of_result_has_the_notes_of_its_parts_in_every_output() {
         let screen = run(&scene, &format!("report {}", directory.display()), 0).0;
         assert_eq!(text(&files[1]), written[1], "{line}");
         assert_eq!(screen.matches(note).count(), 1, "{line}: {screen}");
+        if line.starts_with("hunt") {
+            let headline = stored["outcome"]["headline"].as_str().unwrap();
+            assert!(headline.contains(", seed") && screen.contains(headline), "{screen}");
+        }
 
         let suites = junit(&directory).test_suites;
         let properties = suites.iter().flat_map(|it| &it.properties);

@@ -29,6 +29,8 @@ const LABEL: usize = 14;
 const REASONS: usize = 3;
 /// Crash points without a crash that are named.
 const POINTS: usize = 3;
+/// Untested faults or effects that a headline names. The table has all.
+const GAPS: usize = 3;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -208,9 +210,9 @@ impl Coverage {
     }
 
     /// The effects and the states that no verified episode had.
-    fn not_reached(&self) -> String {
+    fn not_reached(&self) -> Vec<String> {
         let states = self.reach.missed_states().into_iter().map(|it| format!("faults while {it}"));
-        joined(self.reach.missed_effects().into_iter().chain(states))
+        self.reach.missed_effects().into_iter().chain(states).collect()
     }
 
     pub(crate) fn add_notes(&mut self, seed: u64, notes: Vec<Note>) {
@@ -236,18 +238,18 @@ impl Coverage {
 
     /// Adds to the headline of a pass what was not tested, and how long that would take.
     pub fn qualify(&self, headline: &str) -> String {
-        let (names, unreached) = (self.not_covered(), self.not_reached());
-        let unreached =
-            if unreached.is_empty() { unreached } else { format!(". Not reached: {unreached}") };
-        if names.is_empty() {
-            return format!("{headline}{unreached}");
-        }
         let time = match self.opening_left_ms.div_ceil(1000) {
             0 => String::new(),
             seconds @ ..=90 => format!(" (about {} s more)", seconds.next_multiple_of(10)),
             seconds => format!(" (about {} min more)", seconds.div_ceil(60)),
         };
-        format!("{headline}. Not tried{time}: {}{unreached}", names.join(", "))
+        let sentence = |label: &str, names: Vec<String>| match names.len() {
+            0 => String::new(),
+            1..=GAPS => format!(". {label}: {}", names.join(", ")),
+            all => format!(". {label}: {} and {} more", names[..GAPS].join(", "), all - GAPS),
+        };
+        let untried = sentence(&format!("Not tried{time}"), self.not_covered());
+        format!("{headline}{untried}{}", sentence("Not reached", self.not_reached()))
     }
 
     pub fn add_unknown(&mut self, reason: &str) {
@@ -364,7 +366,7 @@ impl Coverage {
             ));
         }
         rows.push(("not covered", self.not_covered().join(", ")));
-        rows.push(("not reached", self.not_reached()));
+        rows.push(("not reached", self.not_reached().join(", ")));
         if self.unverified > 0 {
             let faults = text::count(self.unverified, "fault", "faults");
             rows.push(("not counted", format!("{faults} without a verified effect")));
@@ -424,6 +426,9 @@ mod tests {
         assert_eq!(all.qualify("ok"), "ok. Not tried (about 2 min more): pause, audit/clock-jump");
         all.merge(&part(1, 0));
         assert_eq!(all.qualify("ok"), "ok");
+        all.faults.extend(["a", "b", "c", "d", "e"].map(|it| (it.to_string(), 0)));
+        assert!(all.qualify("ok").ends_with(": a, b, c and 2 more"));
+        assert!(all.table(80).contains("a, b, c, d, e"));
     }
 
     #[test]

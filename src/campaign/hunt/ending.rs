@@ -3,34 +3,29 @@
 use std::io;
 use std::path::Path;
 
-use crate::analysis::Status;
 use crate::campaign::hunt::{Coverage, Record, report};
 use crate::report::frame::{Content, Frame, fixes, verbatim};
 use crate::report::terminal::paragraph;
 use crate::support::exit::Exit;
 use crate::support::screen::Detail;
 
-/// The summary of a hunt without findings. `headline` replaces that of the outcome.
+/// The summary of a hunt without findings.
 pub(crate) fn without_findings(
     coverage: &Coverage,
-    headline: Option<&str>,
     footer: Vec<String>,
     frame: Frame<'_>,
 ) -> String {
     let Frame { result, detail, screen } = frame;
-    let has_passed = result.outcome.status == Status::Pass;
     let content = Content {
         above: vec![coverage.table(screen.columns).lines().map(String::from).collect()],
         end: [footer, fixes(&result.outcome, detail, screen)].concat(),
-        headline: headline.map(|it| if has_passed { coverage.qualify(it) } else { it.into() }),
         ..Content::default()
     };
     frame.print(content).to_string()
 }
 
-/// Prints the result of the hunt in this directory, and writes its reports. `headline` replaces the stored
-/// outcome's if there is no finding.
-pub fn conclude(directory: &Path, headline: Option<&str>, json: bool) -> io::Result<Exit> {
+/// Prints the result of the hunt in this directory, and writes its reports.
+pub fn conclude(directory: &Path, json: bool) -> io::Result<Exit> {
     let record = Record::read(directory)?.ok_or(io::ErrorKind::NotFound)?;
     let (result, findings) =
         (report::result(&record, directory), report::findings(&record, directory));
@@ -42,7 +37,7 @@ pub fn conclude(directory: &Path, headline: Option<&str>, json: bool) -> io::Res
     if json {
         println!("{}", report::json(&record, directory)?);
     } else if findings.is_empty() {
-        print!("{}", without_findings(coverage, headline, footer, frame));
+        print!("{}", without_findings(coverage, footer, frame));
     } else {
         if asked.keep_going && frame.detail == Detail::Full {
             println!("{}", coverage.table(frame.screen.columns));

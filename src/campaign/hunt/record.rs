@@ -85,6 +85,9 @@ pub struct Record {
     /// Why the search could not continue, unless it was interrupted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
+    /// The runs and seeds of a search that has ended without a finding or an error. Older records lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub searched: Option<String>,
     /// The findings after the first, which is in `ended`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub more: Vec<Shown>,

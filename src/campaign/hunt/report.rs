@@ -12,7 +12,7 @@ use splitbrain_checkers::finding::Validity;
 
 use super::coverage::Coverage;
 use super::failure::Failure;
-use super::record::{Asked, Ended, Part, Record, Shown, found};
+use super::record::{Asked, Part, Record, Shown, found};
 use super::table;
 use crate::analysis::violations::ViolationKind;
 use crate::analysis::{Outcome, Reason, RunData, Source, Status, judge_run};
@@ -27,6 +27,7 @@ use crate::support::text::{self, direction};
 pub const PAGE: &str = "hunt.html";
 /// The name of the JUnit case and of the reason that stand for the whole hunt.
 const SEARCH: &str = "search";
+const UNFINISHED: &str = "it has not finished, or most of its runs had no result";
 
 /// A finding with what its files add.
 pub struct Finding<'a> {
@@ -77,14 +78,12 @@ pub(crate) fn result(record: &Record, directory: &Path) -> TestResult {
         name: Some(format!("hunt of {}", subject(asked))),
         properties: vec![("seed".into(), asked.seed.to_string())],
         cases: vec![Case { evidence: Vec::from_iter(stopped.clone()), ..search }],
-        outcome,
-        ..of_search(asked, coverage, Status::Unknown)
+        ..of_search(asked, coverage, outcome)
     }
 }
 
-/// Enough for the terminal, where the content has the headline.
-pub(crate) fn of_search(asked: &Asked, coverage: &Coverage, status: Status) -> TestResult {
-    let outcome = Outcome { status, ..Outcome::default() };
+/// Enough for the terminal.
+pub(crate) fn of_search(asked: &Asked, coverage: &Coverage, outcome: Outcome) -> TestResult {
     TestResult {
         subject: subject(asked),
         outcome,
@@ -95,22 +94,18 @@ pub(crate) fn of_search(asked: &Asked, coverage: &Coverage, status: Status) -> T
 
 fn outcome(record: &Record) -> Outcome {
     let findings = record.findings();
-    let (status, headline) =
-        match (findings.first(), record.passed_runs(), &record.stopped, &record.ended) {
-            (Some(first), ..) => {
-                let count = text::count(findings.len(), "finding", "findings");
-                (Status::Fail, format!("{count}: {}", first.witness))
-            }
-            (_, Some(runs), ..) => {
-                let headline = format!("no failures in {}", text::count(runs, "run", "runs"));
-                (Status::Pass, record.coverage.qualify(&headline))
-            }
-            (_, _, Some(why), _) => (Status::Unknown, why.clone()),
-            (.., Ended::CutShort) if record.coverage.unknown_runs() == 0 => {
-                (Status::Unknown, "it was interrupted, or is still running".into())
-            }
-            _ => (Status::Unknown, "it did not finish, or most of its runs had no result".into()),
-        };
+    let words = record.stopped.clone().or_else(|| record.searched.clone());
+    let (status, headline) = match (findings.first(), record.passed_runs()) {
+        (Some(first), _) => {
+            let count = text::count(findings.len(), "finding", "findings");
+            (Status::Fail, format!("{count}: {}", first.witness))
+        }
+        (None, Some(runs)) => {
+            let older = format!("no failures in {}", text::count(runs, "run", "runs"));
+            (Status::Pass, record.coverage.qualify(&words.unwrap_or(older)))
+        }
+        (None, None) => (Status::Unknown, words.unwrap_or_else(|| UNFINISHED.into())),
+    };
     let fix = match record.coverage.unknown_runs() {
         0 => "hunt again, and let it finish",
         _ => {

@@ -109,11 +109,22 @@ impl Search<'_> {
         let is_complete = stop.is_none() && has_result(tally.clean, tally.runs - tally.clean);
         let ended =
             if is_complete { Ended::Nothing { runs: tally.clean } } else { Ended::CutShort };
-        let record = self.record(ended, stop.as_ref());
-        findings.store(record)?;
-        if !findings.is_empty() {
-            return conclude(self.directory.path(), None, self.json);
+        let mut record = self.record(ended, stop.as_ref());
+        if findings.is_empty() && record.stopped.is_none() {
+            record.searched = Some(self.searched(&tally, stop.is_some()));
         }
+        findings.store(record)?;
+        match stop {
+            Some(Stop::Error(error)) if findings.is_empty() => {
+                say(format!("splitbrain: {error}"));
+                conclude(self.directory.path(), self.json).map(|_| Exit::HarnessFault)
+            }
+            _ => conclude(self.directory.path(), self.json),
+        }
+    }
+
+    /// `no failures in 8 runs, seeds 1 to 8`.
+    fn searched(&self, tally: &Tally, was_interrupted: bool) -> String {
         let runs = text::count(tally.runs, "run", "runs");
         let (first, last) = (self.seed(0), self.seed(tally.started.saturating_sub(1)));
         let seeds = if first == last {
@@ -121,24 +132,16 @@ impl Search<'_> {
         } else {
             format!("seeds {first} to {last}")
         };
-        let heading = match (stop, tally.runs - tally.clean) {
-            (Some(Stop::Error(error)), _) => {
-                say(format!("splitbrain: {error}"));
-                return conclude(self.directory.path(), None, self.json)
-                    .map(|_| Exit::HarnessFault);
-            }
-            (Some(Stop::Interrupted), _) => format!("interrupted after {runs} without a failure"),
-            (Some(stop), _) => text::plain(&stop.to_string()),
-            (None, unknown) if !is_complete => {
+        match tally.runs - tally.clean {
+            _ if was_interrupted => format!("interrupted after {runs} without a failure"),
+            unknown if !has_result(tally.clean, unknown) => {
                 format!("{unknown} of {runs} had no result, {seeds}")
             }
-            (None, unknown) => {
-                let unknown =
-                    (unknown > 0).then(|| format!(". The result of {unknown} is unknown"));
-                format!("no failures in {runs}, {seeds}{}", unknown.unwrap_or_default())
+            0 => format!("no failures in {runs}, {seeds}"),
+            unknown => {
+                format!("no failures in {runs}, {seeds}. The result of {unknown} is unknown")
             }
-        };
-        conclude(self.directory.path(), Some(&heading), self.json)
+        }
     }
 
     /// Checks that the command passes without faults, and fits the drawn schedules to it.
@@ -390,6 +393,7 @@ impl Search<'_> {
             part: self.part.number,
             ended,
             stopped,
+            searched: None,
             more: Vec::new(),
             coverage,
             origin: None,

@@ -158,7 +158,7 @@ fn hunted(
 
 /// `splitbrain report` for the directory of a hunt.
 pub(super) fn reopen(directory: &Path, json: bool) -> Exit {
-    ending::conclude(directory, None, json).unwrap_or_else(|error| match error.kind() {
+    ending::conclude(directory, json).unwrap_or_else(|error| match error.kind() {
         io::ErrorKind::InvalidData => refuse(format!("{}: {error}", directory.display())),
         _ => harness_error(format!("{}: {error}", directory.display())),
     })

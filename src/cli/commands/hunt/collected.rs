@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::analysis::Status;
+use crate::analysis::{Outcome, Status};
 use crate::campaign::hunt::ending::without_findings;
 use crate::campaign::hunt::report::{self, Finding};
 use crate::campaign::hunt::{Collection, Together, collect};
@@ -61,26 +61,24 @@ fn print_parts(hunt: &Together) {
         let again = command(&asked.words(**part, "results"));
         say(format!("splitbrain: part {part} {what}. To run it: {again}"));
     }
-    if !hunt.found.is_empty() {
-        let (distinct, result) =
-            (hunt.distinct(), report::of_search(asked, coverage, Status::Fail));
-        let findings =
-            Vec::from_iter(distinct.iter().map(|(it, file)| Finding::new(asked, it, file.clone())));
-        return print!(
-            "{}",
-            report::summary(asked, &findings, coverage, Vec::new(), Frame::stdout(&result))
-        );
-    }
-    let parts = count(asked.parts as usize, "part", "parts");
-    let runs = count(*runs, "run", "runs");
-    let heading = match open.len() as u64 {
-        0 => format!("no failures in {runs} of {parts}"),
-        all if all == asked.parts => format!("{all} of {parts} had no result"),
-        some => {
-            format!("{some} of {parts} had no result. No failures in the others' {runs}")
-        }
+    let (parts, runs) = (count(asked.parts as usize, "part", "parts"), count(*runs, "run", "runs"));
+    let (status, headline) = match open.len() as u64 {
+        // The findings have their own headlines.
+        _ if !hunt.found.is_empty() => (Status::Fail, String::new()),
+        0 => (Status::Pass, coverage.qualify(&format!("no failures in {runs} of {parts}"))),
+        all if all == asked.parts => (Status::Unknown, format!("{all} of {parts} had no result")),
+        some => (
+            Status::Unknown,
+            format!("{some} of {parts} had no result. No failures in the others' {runs}"),
+        ),
     };
-    let status = if open.is_empty() { Status::Pass } else { Status::Unknown };
-    let result = report::of_search(asked, coverage, status);
-    print!("{}", without_findings(coverage, Some(&heading), Vec::new(), Frame::stdout(&result)));
+    let result =
+        report::of_search(asked, coverage, Outcome { status, headline, ..Outcome::default() });
+    let (frame, distinct) = (Frame::stdout(&result), hunt.distinct());
+    let findings =
+        Vec::from_iter(distinct.iter().map(|(it, file)| Finding::new(asked, it, file.clone())));
+    match findings.is_empty() {
+        true => print!("{}", without_findings(coverage, Vec::new(), frame)),
+        false => print!("{}", report::summary(asked, &findings, coverage, Vec::new(), frame)),
+    }
 }

@@ -227,8 +227,11 @@ fn episodes_without_a_result_or_a_start_are_repeated_until_every_kind_of_fault_w
     explorer.draw(0, &measured).unwrap();
     explorer.finish(0, &observation(1, false), &mut measured, &mut coverage);
     assert_eq!((explorer.time_left(&measured), &coverage), (whole, &untouched));
+    let gaps = |coverage: &Coverage| {
+        String::from_iter(coverage.table(10_000).lines().filter(|it| it.starts_with("not ")))
+    };
     for expected in ["audit/pause-leader", "fsync error", "faults while electing"] {
-        assert!(coverage.qualify("").contains(expected), "{expected}");
+        assert!(gaps(&coverage).contains(expected), "{expected}");
     }
     let mut cases = Vec::new();
     for seed in 1..40 {
@@ -240,8 +243,8 @@ fn episodes_without_a_result_or_a_start_are_repeated_until_every_kind_of_fault_w
     }
     assert!(explorer.time_left(&measured).is_zero());
     assert_eq!(names(&cases).len(), families(false).count());
-    let headline = coverage.qualify("");
-    assert!(!headline.contains("audit/") && !headline.contains("Not reached"), "{headline}");
+    let left = gaps(&coverage);
+    assert!(!left.contains("audit/") && !left.contains("not reached"), "{left}");
 }
 
 #[test]
