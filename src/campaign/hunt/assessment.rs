@@ -2,29 +2,23 @@
 
 use crate::analysis::{Reason, Recorded, Role, ServerFailure, Source, Status, Summary};
 use crate::spec::hunt::light_load_recovery;
-use crate::support::screen::say;
+use crate::spec::{Note, NoteKind};
 use crate::support::text;
 
-/// Whether the load was too much for the cluster. A recovery under light load gets a note.
-pub fn report_overload(summary: &Summary, run: &Recorded) -> bool {
-    let needed_light_load = light_load_recovery(&run.reading.history).is_some();
-    if needed_light_load {
-        say(format!(
-            "splitbrain: seed {}: the cluster recovered under light load. It was overloaded or slow, \
-             which is not a finding",
-            run.plan.seed
-        ));
-    }
+/// Whether the load was too much for the cluster.
+pub fn was_overloaded(summary: &Summary, run: &Recorded) -> bool {
     let mut reasons = summary.outcome.iter().flat_map(|outcome| &outcome.reasons);
-    needed_light_load || reasons.any(|reason| reason.source == Source::Responses)
+    light_load_recovery(&run.reading.history).is_some()
+        || reasons.any(|reason| reason.source == Source::Responses)
 }
 
 /// A note on a node that may need an operator. That is no finding, so a failure of the same run would hide it.
-pub fn undecided_exit(summary: &Summary) -> Option<String> {
+pub(super) fn undecided_exit(summary: &Summary) -> Option<Note> {
     let reason = summary.outcome.as_ref()?.reasons.iter().find(|it| {
         it.status == Status::Unknown && it.role() == Some(Role::Server(ServerFailure::Crash))
     })?;
-    Some(format!("{}. See {}", text::fit(&text::plain(&reason.message), 200), summary.report))
+    let exit = text::fit(&text::plain(&reason.message), 200);
+    Some(NoteKind::Untested.about("exit", format!("not a finding: {exit}. See {}", summary.report)))
 }
 
 /// Why a run without a failure does not count as clean. A hunt needs neither a CAP verdict nor a result

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use indicatif::{FormattedDuration, ProgressBar, ProgressStyle};
 use splitbrain_checkers::history::Time;
 
-use super::assessment::{doubt, report_overload, undecided_exit};
+use super::assessment::{doubt, undecided_exit, was_overloaded};
 use super::clusters::Clusters;
 use super::ending::conclude;
 use super::findings::{Finding, Findings, failures};
@@ -25,7 +25,7 @@ use crate::plan::name_drawn_nodes;
 use crate::spec::RunRequest;
 use crate::store::{CrashPoint, RunFolder};
 use crate::support::exit::Exit;
-use crate::support::screen::{say, warn};
+use crate::support::screen::say;
 use crate::support::text;
 
 /// A drawn schedule can be fitted to a command that takes at least this long.
@@ -60,7 +60,6 @@ struct Tally {
     /// Consecutive runs that could not be carried out.
     errors: usize,
     severe: SevereLines,
-    undecided_exits: Vec<String>,
 }
 
 /// A run that is about to start or active.
@@ -94,10 +93,6 @@ impl Search<'_> {
         }
         if let Some(lines) = tally.severe.in_short() {
             say(format!("splitbrain: {}", text::fit(&lines, 200)));
-        }
-        if let Some(first) = tally.undecided_exits.first() {
-            let runs = text::count(tally.undecided_exits.len(), "run", "runs");
-            say(format!("splitbrain: not a finding, in {runs}: {first}"));
         }
         // Every smaller case would fail on a cluster that has not recovered.
         if !self.asked.no_shrink && !matches!(stop, Some(Stop::NoRecovery(_))) {
@@ -230,7 +225,9 @@ impl Search<'_> {
         };
         tally.runs += 1;
         tally.errors = 0;
-        self.coverage.add_notes(seed, result.notes());
+        let mut notes = result.notes();
+        notes.extend(undecided_exit(&summary));
+        self.coverage.add_notes(seed, notes);
         tally.severe.merge(&summary.severe_log_lines);
         let folder = RunFolder::open(Path::new(&summary.scope.folder))?;
         let points = folder.crash_points()?;
@@ -248,7 +245,6 @@ impl Search<'_> {
         let mut failures = Failure::distinct(failures(&summary, &folder, self.asked.keep_going)?);
         let has_failed = !failures.is_empty();
         let counted = self.count(&summary, &workloads, &folder, &points, has_failed)?;
-        tally.undecided_exits.extend(undecided_exit(&summary));
         let is_clean = counted.is_some() && !has_failed;
         tally.clean += usize::from(is_clean);
         if self.is_done(findings) {
@@ -260,7 +256,7 @@ impl Search<'_> {
             failures.retain(|failure| failure.command.is_none());
         }
         let (is_complete, was_overloaded) =
-            (summary.incomplete.is_none(), report_overload(&summary, run));
+            (summary.incomplete.is_none(), was_overloaded(&summary, run));
         self.coverage.add_time(took, episode_time(run));
         self.measured.add_times(run, took, is_complete);
         if was_overloaded {
@@ -308,14 +304,6 @@ impl Search<'_> {
         // Without clients, nothing is tested once the command has exited.
         let exit = CommandExit::read(folder)?.filter(|_| run.plan.workload.clients == 0);
         let faults = verified_faults(run, exit.map_or(Time::MAX, |exit| exit.time));
-        let missed = verified_faults(run, Time::MAX).len() - faults.len();
-        if missed > 0 && !has_failed {
-            let missed = text::count(missed, "fault", "faults");
-            warn(format!(
-                "the command exited early and missed {missed}. Repeat it \
-                 until the file $SPLITBRAIN_DONE exists"
-            ));
-        }
         // A drawn fault that had no effect only fails to add to the coverage.
         let tolerates_unverified = self.explorer.is_some() && !faults.is_empty();
         if let Some(reason) = doubt(summary, tolerates_unverified).filter(|_| !has_failed) {
