@@ -7,6 +7,7 @@ use quick_junit::{NonSuccessKind, Report, SerializeError, TestCase, TestCaseStat
 use super::result::{Case, TestResult};
 use crate::analysis::{RunData, Status};
 pub use crate::report::compat::junit::without_verdict;
+use crate::spec::Note;
 use crate::support::text::{self, is_xml};
 
 /// The file of a run.
@@ -21,14 +22,19 @@ pub(crate) fn document(result: &TestResult) -> Result<String, SerializeError> {
     Ok(report.to_string()?.replace(|c| !is_xml(c), "\u{fffd}"))
 }
 
-/// A result with a name is one suite, with the cases of its parts. Any other has the suites of its parts, and
-/// hands its own notes down to them.
+/// A result with a name is one suite, with the cases of its parts. Any other has the suites of its parts. Its own
+/// notes hold for all its parts.
 fn suites(result: &TestResult, inherited: &[String]) -> Vec<TestSuite> {
     let parts = result.parts.iter().map(|(_, part)| part);
+    let own = Note::condensed(result.own_notes.clone()).into_iter().map(|it| it.message);
+    let shared = Vec::from_iter(inherited.iter().cloned().chain(own));
     let Some(name) = &result.name else {
-        let own = result.own_notes.iter().map(|it| it.message.clone());
-        let inherited = Vec::from_iter(inherited.iter().cloned().chain(own));
-        return parts.flat_map(|part| suites(part, &inherited)).collect();
+        return parts.flat_map(|part| suites(part, &shared)).collect();
+    };
+    let caveats = |of: &TestResult| {
+        let mut all = of.caveats();
+        all.retain(|it| !shared.contains(it));
+        [shared.clone(), all].concat()
     };
     let mut suite = TestSuite::new(name.as_str());
     suite.time = result.duration;
@@ -36,7 +42,6 @@ fn suites(result: &TestResult, inherited: &[String]) -> Vec<TestSuite> {
     suite.add_property(("headline", result.outcome.headline.as_str()));
     suite.add_properties(result.properties.iter().map(|(name, it)| (name.as_str(), it.as_str())));
     suite.add_property(("command", result.command.as_str()));
-    let caveats = |of: &TestResult| [&of.caveats(), inherited].concat();
     suite.add_properties(caveats(result).iter().map(|it| ("caveat", it.as_str())));
     for owner in parts.chain([result]) {
         let mut footer = Vec::from_iter(caveats(owner).iter().map(|it| format!("caveat: {it}")));
@@ -101,6 +106,25 @@ mod tests {
             report.test_suites[0].test_cases.iter().filter(failed).collect();
         assert_eq!(failed.len(), 1, "{failed:?}");
         assert_eq!(failed[0].name.as_str(), "stale<1%");
+    }
+
+    #[test]
+    fn the_case_of_a_part_has_its_own_notes_and_those_of_the_whole_once() {
+        let notes = |all: &[&str]| Vec::from_iter(all.iter().map(|it| Note::warning(*it)));
+        let part = |own: &[&str]| {
+            let cases = vec![Case::new("case", None, "", "")];
+            (String::new(), TestResult { own_notes: notes(own), cases, ..TestResult::default() })
+        };
+        let whole = TestResult {
+            name: Some("hunt".into()),
+            own_notes: notes(&["whole"]),
+            parts: vec![part(&[]), part(&["part", "whole"])],
+            ..TestResult::default()
+        };
+        let report = Report::deserialize_from_str(&document(&whole).unwrap()).unwrap();
+        let cases = report.test_suites[0].test_cases.iter();
+        let outputs = Vec::from_iter(cases.map(|it| it.system_out.as_ref().unwrap().as_str()));
+        assert_eq!(outputs, ["caveat: whole", "caveat: whole\ncaveat: part"]);
     }
 
     #[test]
