@@ -219,14 +219,18 @@ impl NoteTally {
 
     pub fn merge(&mut self, other: NoteTally) {
         let repeats = self.kind.repetitions().is_some();
-        let is_same = |a: &Note, b: &Note| if repeats { a.is_like(b) } else { a == b };
+        let is_same = |a: &Note, b: &Note| a.is_like(b) && (repeats || a.message == b.message);
         // The notes of one part never hide each other.
         let mut unmatched = other.entries;
         for entry in &mut self.entries {
             if let Some(at) = unmatched.iter().position(|it| is_same(&it.note, &entry.note)) {
-                let Occurrences { names, count, .. } = unmatched.remove(at);
+                let Occurrences { note, names, count } = unmatched.remove(at);
                 entry.count += count;
-                entry.names.extend((!repeats).then(|| format!(", {names}")));
+                if !repeats {
+                    entry.names += &format!(", {names}");
+                    // It has the figures of one test.
+                    entry.note.long.take_if(|it| note.long.as_ref() != Some(&*it));
+                }
             }
         }
         self.entries.extend(unmatched);
@@ -284,6 +288,14 @@ mod tests {
         let lines = merged(PartKind::Workloads, &[&[lost(4)], &[lost(7)], &[lost(4)]]);
         assert_eq!(lines, ["4 lost (a, c)", "7 lost (b)"]);
         assert_eq!(merged(PartKind::Workloads, &[&[lost(4)], &[lost(4)]]), ["4 lost."]);
+    }
+
+    #[test]
+    fn separate_tests_share_a_message_but_not_its_long_form() {
+        let busy =
+            |long: &str| vec![Note { long: Some(long.into()), ..NoteKind::BusyHost.with("busy") }];
+        let all = PartKind::Files.merge([("a".into(), busy("2 s")), ("b".into(), busy("3 s"))]);
+        assert_eq!(all, [NoteKind::BusyHost.with("busy")]);
     }
 
     #[test]
