@@ -55,13 +55,15 @@ pub(crate) struct RoundCheck {
 }
 
 impl RoundResult {
-    pub fn of(record: RoundRecord, workloads: &Workloads) -> RoundResult {
+    /// `notes` are those of all workloads.
+    pub fn of(record: RoundRecord, workloads: &Workloads, mut notes: Vec<Note>) -> RoundResult {
         let mut outcome = workloads.outcome();
         let status = |it: &RunData| {
             if it.lacks_only_random_faults() { Status::Pass } else { it.outcome.status }
         };
         if workloads.data().all(|it| status(it) == Status::Pass) {
             (outcome.status, outcome.reasons) = (Status::Pass, Vec::new());
+            notes = Note::without_reasons(notes);
         }
         let mut faults = workloads.worst().fault_stats.clone();
         for data in workloads.data() {
@@ -76,7 +78,6 @@ impl RoundResult {
         latencies.sort_unstable();
         let operations = workloads.data().flat_map(|it| &it.history.operations);
         let members = workloads.data().filter_map(|it| Some((it.plan.member.clone()?, status(it))));
-        let notes = workloads.notes();
         RoundResult {
             record: RoundRecord { probed_keys: BTreeSet::new(), ..record },
             outcome,

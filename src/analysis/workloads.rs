@@ -41,10 +41,6 @@ impl Workloads {
         self.0.iter().map(|(data, _)| data)
     }
 
-    pub fn notes(&self) -> Vec<Note> {
-        PartKind::Workloads.merge(self.data().map(|it| (it.plan.part_name(), super::notes(it))))
-    }
-
     /// The position of the first workload with the worst status.
     fn worst_position(&self) -> usize {
         let worst = self.data().enumerate().min_by_key(|(_, it)| Reverse(it.outcome.status));
@@ -112,12 +108,13 @@ impl Workloads {
         };
         scope.settings.retain(|name, _| self.share_setting(name));
         let unexcused = self.0.iter().filter_map(|(data, it)| Some((data, it.unexcused.as_ref()?)));
+        let notes = self.data().map(|it| (it.plan.part_name(), super::notes(it)));
         Summary {
             kind: outcome.cap.unwrap_or(Kind::Inconclusive),
             sentence: format!("{}: {}", scope.target_and_version(), outcome.headline),
             outcome: Some(outcome),
             unexcused: Some(merged(unexcused)),
-            warnings: Note::warnings(&self.notes()),
+            warnings: Note::warnings(&PartKind::Workloads.merge(notes)),
             report: folder.report().to_string_lossy().into_owned(),
             scope,
             ..worst.clone()

@@ -149,8 +149,8 @@ fn judge(folder: &RunFolder, options: Options<'_>) -> anyhow::Result<(RoundResul
         apply(&mut views);
     }
     let conclusion = conclude_views(folder, views, None)?;
-    let mut result =
-        RoundResult::of(folder.read_json(ROUND).context(ROUND)?, &conclusion.workloads);
+    let record = folder.read_json(ROUND).context(ROUND)?;
+    let mut result = RoundResult::of(record, &conclusion.workloads, conclusion.result.notes());
     for data in conclusion.workloads.data() {
         // `retained` reports an unreadable file.
         let OldKeyReads { counts, suspects } =
