@@ -168,8 +168,11 @@ impl Batch {
             _ => (Status::Fail, format!("{failed} of {all} failed")),
         };
         let errors = runs.iter().filter(|run| run.error.is_some()).count();
+        // After "2 of 4 runs failed", it would seem to be one of those.
+        let known =
+            if failed == 0 { "with a known failure" } else { "passed with a known failure" };
         for (count, label) in [
-            (runs.iter().filter(|it| it.is_known_failure()).count(), "with a known failure"),
+            (runs.iter().filter(|it| it.is_known_failure()).count(), known),
             (unknown - errors, "unknown"),
             (errors, "with an error"),
             (planned - runs.len(), "not completed"),

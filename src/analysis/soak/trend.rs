@@ -1,7 +1,6 @@
 //! Compares the first and the last round of a soak.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -42,26 +41,25 @@ impl Trend {
             errors: both(&|it| it.errors),
         })
     }
-}
 
-/// `Round 1 → 6: memory 33 MB → 155 MB at n1, p50 13 ms → 118 ms, ...`, for the node that grew most.
-impl fmt::Display for Trend {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// `Round 1 → 6: memory 33 MB → 155 MB at n1`, for the node that grew most, and `p50 13 ms → 118 ms, ...`.
+    pub fn lines(&self) -> Vec<String> {
         let change = |name: &str, [first, last]: [String; 2]| format!("{name} {first} → {last}");
         let time = |millis: f64| text::duration(Duration::from_secs_f64(millis / 1e3));
         let grown =
             self.memory.iter().max_by_key(|(_, [first, last])| *last as i64 - *first as i64);
-        let changes = [
-            grown.map(|(node, it)| {
-                format!("{} at {node}", change("memory", it.map(bytes::megabytes)))
-            }),
+        let memory = grown
+            .map(|(node, it)| format!("{} at {node}", change("memory", it.map(bytes::megabytes))));
+        let of_clients = [
             self.p50_ms.map(|it| change("p50", it.map(time))),
             self.p99_ms.map(|it| change("p99", it.map(time))),
             self.errors.map(|it| change("errors", it.map(|it| format!("{} %", text::percent(it))))),
         ];
-        let changes = Vec::from_iter(changes.into_iter().flatten()).join(", ");
-        let changes = if changes.is_empty() { "no metric was measured in both" } else { &changes };
-        write!(f, "Round {} → {}: {changes}", self.rounds[0], self.rounds[1])
+        let of_clients = of_clients.into_iter().flatten().reduce(|all, it| format!("{all}, {it}"));
+        let mut lines = memory.into_iter().chain(of_clients);
+        let first = lines.next().unwrap_or_else(|| "no metric was measured in both".into());
+        let first = format!("Round {} → {}: {first}", self.rounds[0], self.rounds[1]);
+        [first].into_iter().chain(lines).collect()
     }
 }
 
@@ -95,7 +93,7 @@ mod tests {
         let all =
             [round(1, [33, 500], 13), round(2, [1, 1], 1), round(3, [155, 510], 118), interrupted];
         assert_eq!(
-            Trend::of(&Rounds(all.to_vec())).unwrap().to_string(),
+            Trend::of(&Rounds(all.to_vec())).unwrap().lines().join(", "),
             "Round 1 → 3: memory 33 MB → 155 MB at n1, p50 13 ms → 118 ms, p99 26 ms → 236 ms, \
              errors 1.3 % → 11.8 %"
         );

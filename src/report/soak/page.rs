@@ -45,7 +45,7 @@ pub(super) fn html(all: &Rounds, result: &TestResult, is_live: bool) -> askama::
     let page = Page {
         result,
         checks: super::terminal::checks(all),
-        comparison: Trend::of(all).map(|it| it.to_string()),
+        comparison: Trend::of(all).map(|it| it.lines().join(", ")),
         downtime: fault_stats::sentence(&all.faults()),
         is_live,
         tables: [problems, rounds.iter().collect()],

@@ -2,7 +2,7 @@
 
 use crate::analysis::soak::{RoundCheck, Rounds, Trend};
 use crate::analysis::{RunData, Source, Status, Summary};
-use crate::report::frame::{Content, Density, Frame, Printout, verbatim};
+use crate::report::frame::{Content, Density, Frame, Printout, field, verbatim};
 use crate::report::labels::State;
 use crate::report::overview::CheckRow;
 use crate::report::terminal::{self, SENTENCE, brief, paragraph};
@@ -21,8 +21,9 @@ pub(crate) fn printout(
 ) -> Printout {
     let Frame { result, detail, screen } = frame;
     let round = rounds.decisive().filter(|it| it.outcome.status != Status::Pass);
-    let trend = Trend::of(rounds).map(|it| paragraph("", &it.to_string(), SENTENCE, screen));
-    let mut end = trend.unwrap_or_default();
+    let trend = Trend::of(rounds).map(|it| it.lines()).unwrap_or_default();
+    let trend = ["trend", ""].into_iter().zip(&trend);
+    let mut end = Vec::from_iter(trend.flat_map(|(label, it)| field(label, it, SENTENCE, screen)));
     end.extend(service::lines(fault_stats::sentence(&rounds.faults()).as_deref(), screen));
     end.extend(round.map(|it| {
         let (number, folder) = (it.record.number, &scope.folder);

@@ -54,7 +54,7 @@ pub fn page(card: &Scorecard) -> askama::Result<String> {
     };
     let counts = ["leader changes", "operations"].into_iter().filter(|_| card.has_clients());
     let page = Page {
-        result: result(card),
+        result: TestResult { subject: format!("Audit of {}", card.subject.name()), ..result(card) },
         card,
         verdict: verdict(card),
         effort: effort(card),
@@ -80,8 +80,7 @@ fn row(card: &Scorecard, score: Option<Score>) -> Vec<Cell> {
 fn schedule<'c>(card: &Scorecard, result: &'c ScheduleResult) -> ScheduleRow<'c> {
     let is_violated = !result.anomalies().is_empty();
     let link = result.run.as_ref().map(|run| {
-        // A target is named after its file, which may have any of these characters.
-        let path = run.report.replace('%', "%25").replace('#', "%23").replace('?', "%3F");
+        let path = text::url_path(run.report.as_bytes());
         match is_violated {
             true => (format!("./{path}#why"), "counterexample"),
             false => (format!("./{path}"), "report"),
