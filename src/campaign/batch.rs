@@ -1,12 +1,11 @@
 //! Plays the runs of a suite on the [`Queue`], and combines their outcomes into one.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::child_runs::{ChildRun, Outcome, REPEATS};
+use super::child_runs::{ChildRun, REPEATS, RunError};
 use super::pool::{Finished, Pool};
 use super::queue::{Attempt, Queue};
 use super::suite::known_failure::KnownFailure;
@@ -49,13 +48,13 @@ pub struct Batch {
 }
 
 /// The main fields of an outcome.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Brief {
     pub status: Status,
     pub headline: String,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub struct BatchRun {
     pub workload: String,
     /// The workload's `name`.
@@ -87,30 +86,33 @@ impl BatchRun {
         self.known_failure.is_some() && self.outcome.status == Status::Pass
     }
 
-    fn new(workload: &str, seed: u64, took: Duration, outcome: Outcome) -> BatchRun {
-        let (status, headline, directory, error) = match outcome {
-            Ok(summary) => {
-                let outcome = summary.outcome.unwrap_or_default();
-                (outcome.status, outcome.headline, Some(summary.scope.folder), None)
+    /// The stored fields follow from the run's result.
+    fn new(job: &Job, Finished { outcome, mut result, took, .. }: Finished) -> BatchRun {
+        let (plan, error) = (&job.run.plan, outcome.err());
+        let mut known_failure = None;
+        match &error {
+            Some(RunError { reason, directory }) => {
+                let directory = directory.as_deref().map(Path::new);
+                result = TestResult::without_verdict(plan, directory, reason);
+                result.has_error = true;
             }
-            Err(error) => {
-                let headline = error.reason.lines().next().unwrap_or_default().into();
-                (Status::Unknown, headline, error.directory, Some(error.reason))
-            }
-        };
-        let directory = directory.map(PathBuf::from);
-        let (workload, seconds) = (workload.into(), took.as_secs_f64());
+            None => known_failure = KnownFailure::apply(plan, &mut result),
+        }
+        result.duration.get_or_insert(took);
         BatchRun {
-            workload,
-            name: None,
-            known_failure: None,
-            seed,
-            seconds,
-            outcome: Brief { status, headline },
-            directory,
-            error,
-            caveats: Vec::new(),
-            result: TestResult::default(),
+            workload: job.workload.clone(),
+            name: plan.decisions.title.clone(),
+            seed: plan.seed,
+            seconds: took.as_secs_f64(),
+            outcome: Brief {
+                status: result.outcome.status,
+                headline: result.outcome.headline.clone(),
+            },
+            known_failure,
+            directory: Some(result.directory.clone()).filter(|it| !it.as_os_str().is_empty()),
+            error: error.map(|it| it.reason),
+            caveats: result.caveats(),
+            result,
         }
     }
 }
@@ -124,16 +126,8 @@ impl Batch {
         while let Some((Attempt { number, .. }, finished)) =
             queue.next(|it| Ok(jobs[it.number].run.clone()))
         {
-            let (job, Finished { outcome, result: tree, was_stopped, took }) =
-                (&jobs[number], finished);
-            let plan = &job.run.plan;
-            let own = outcome.as_ref().ok().and_then(|it| it.outcome.as_ref());
-            let known = own.and_then(|it| KnownFailure::judge(plan, it));
-            let mut result = BatchRun::new(&job.workload, plan.seed, took, outcome);
-            result.name.clone_from(&plan.decisions.title);
-            if let Some((known, outcome)) = known {
-                (result.known_failure, result.outcome) = (Some(known), outcome);
-            }
+            let (job, was_stopped) = (&jobs[number], finished.was_stopped);
+            let result = BatchRun::new(job, finished);
             if was_stopped && result.error.is_some() {
                 continue;
             }
@@ -147,7 +141,7 @@ impl Batch {
             if job.is_attached() && !was_stopped && result.may_have_damaged_cluster() {
                 was_halted = queue.cancel(|it| jobs[it.number].is_attached());
             }
-            results[number] = Some(BatchRun { caveats: tree.caveats(), result: tree, ..result });
+            results[number] = Some(result);
         }
         Batch { was_halted, ..Batch::new(jobs.len(), results.into_iter().flatten().collect()) }
     }
@@ -196,20 +190,21 @@ impl Batch {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use Status::{Fail, Pass, Unknown};
 
     use super::*;
-    use crate::campaign::child_runs::RunError;
     use crate::campaign::suite::result::of_suite;
     use crate::support::exit::Exit;
 
     #[test]
     fn a_batch_passes_only_if_every_planned_run_does() {
-        let error = || BatchRun::new("a", 0, Duration::ZERO, Err(RunError::new("n1 exited")));
-        let run = |status| {
-            let outcome = Brief { status, headline: String::new() };
-            BatchRun { outcome, error: None, ..error() }
+        let run = |status| BatchRun {
+            outcome: Brief { status, headline: String::new() },
+            ..BatchRun::default()
         };
+        let error = || BatchRun { error: Some("n1 exited".into()), ..run(Unknown) };
         for (runs, exit, headline) in [
             (vec![run(Pass), run(Pass)], Exit::Valid, "2 of 2 runs passed"),
             (vec![run(Fail), run(Pass)], Exit::Invalid, "1 of 2 runs failed"),

@@ -4,10 +4,13 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 
-use crate::analysis::{Outcome, Reason, Source, Status, checks};
-use crate::campaign::batch::Brief;
+use crate::analysis::{Reason, Source, Status, checks};
+use crate::report::result::{Case, TestResult};
 use crate::spec::RunSpec;
 use crate::support::text;
+
+/// The name of the JUnit case that says whether the run failed as it must.
+const CASE: &str = "known-failure";
 
 /// `known_failure` of a run in the JSON of a suite.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -22,9 +25,10 @@ pub struct KnownFailure {
 }
 
 impl KnownFailure {
-    /// With the outcome that counts in the suite. `None` if the workload has no known failure.
-    pub fn judge(plan: &RunSpec, outcome: &Outcome) -> Option<(KnownFailure, Brief)> {
+    /// Gives the run the outcome that counts in the suite. `None` if the workload has no known failure.
+    pub(crate) fn apply(plan: &RunSpec, run: &mut TestResult) -> Option<KnownFailure> {
         let names = Some(&plan.decisions.known_failure).filter(|it| !it.is_empty())?;
+        let outcome = &run.outcome;
         let has_failed = |name: &String, reason: &Reason| {
             reason.status == Status::Fail && is_named(plan, name, reason)
         };
@@ -52,8 +56,24 @@ impl KnownFailure {
         };
         let is_of_server = outcome.reasons.iter().any(Reason::is_of_server);
         let known = KnownFailure { checks: names.clone(), status: outcome.status, is_of_server };
-        Some((known, Brief { status, headline }))
+        (run.outcome.status, run.outcome.headline) = (status, headline);
+        mark_cases(run);
+        Some(known)
     }
+}
+
+/// The failed cases are skipped, as pytest reports an `xfail`, unless the run fails the suite.
+fn mark_cases(run: &mut TestResult) {
+    let (status, headline) = (run.outcome.status, &run.outcome.headline);
+    let cases = run.parts.iter_mut().flat_map(|(_, part)| &mut part.cases).chain(&mut run.cases);
+    for case in cases.filter(|_| status != Status::Fail) {
+        if let Some(reason) = case.reason.as_ref().filter(|it| it.status == Status::Fail) {
+            case.skipped = Some(format!("known failure: {}", reason.message));
+        }
+    }
+    let reason = Reason { status, ..Reason::failure(Source::Check, CASE, headline.clone()) };
+    let reason = (status != Status::Pass).then_some(&reason);
+    run.cases.push(Case::new(CASE, reason, "invalid", headline));
 }
 
 /// A check may have one name in the workload and another in the reports.
@@ -69,7 +89,7 @@ mod tests {
     use Status::{Fail, Pass, Unknown};
 
     use super::*;
-    use crate::analysis::synthetic;
+    use crate::analysis::{Outcome, synthetic};
 
     fn judged(names: &[&str], reasons: &[(&str, Status)]) -> Option<Status> {
         let mut plan = synthetic::consistent().plan;
@@ -81,7 +101,8 @@ mod tests {
         let status = reasons.iter().map(|it| it.1).max().unwrap_or(Pass);
         let outcome =
             Outcome { status, reasons: reasons.iter().map(reason).collect(), ..Outcome::default() };
-        KnownFailure::judge(&plan, &outcome).map(|(_, brief)| brief.status)
+        let mut run = TestResult { outcome, ..TestResult::default() };
+        KnownFailure::apply(&plan, &mut run).map(|_| run.outcome.status)
     }
 
     #[test]

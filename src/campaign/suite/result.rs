@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::analysis::{Outcome, Reason, Source, Status};
-use crate::campaign::batch::{Batch, BatchRun, Brief, Job};
+use crate::analysis::{Outcome, Status};
+use crate::campaign::batch::{Batch, BatchRun, Job};
 use crate::campaign::rate::Rate;
-use crate::report::result::{Case, TestResult};
+use crate::report::result::TestResult;
 use crate::spec::{Note, NoteKind, PartKind};
 use crate::support::text;
 
 const NOT_COMPLETED: &str = "not completed";
-const KNOWN: &str = "known-failure";
 const HALTED: &str = "the existing cluster may need repair, so its other runs did not start";
 
 pub(crate) fn of_suite(jobs: &[Job], batch: &Batch, took: Duration) -> TestResult {
@@ -59,11 +58,7 @@ fn of_file(jobs: &[Job], batch: &Batch) -> TestResult {
 fn of_run(job: &Job, run: Option<&BatchRun>) -> TestResult {
     let plan = &job.run.plan;
     let mut result = match run {
-        Some(BatchRun { error: None, result, .. }) => result.clone(),
-        Some(BatchRun { error: Some(error), directory, .. }) => TestResult {
-            has_error: true,
-            ..TestResult::without_verdict(plan, directory.as_deref(), error)
-        },
+        Some(run) => run.result.clone(),
         None => TestResult {
             lacks_status: true,
             ..TestResult::without_verdict(plan, None, NOT_COMPLETED)
@@ -72,35 +67,11 @@ fn of_run(job: &Job, run: Option<&BatchRun>) -> TestResult {
     let settings = text::aside(&plan.request.set);
     let title = plan.decisions.title.as_ref().map(|it| format!("{it}: ")).unwrap_or_default();
     result.subject = format!("{title}{} on {}{settings}", job.run.name, plan.target.name);
-    result.duration = result.duration.or(run.map(|it| Duration::from_secs_f64(it.seconds)));
-    if let Some(run) = run.filter(|it| it.known_failure.is_some()) {
-        mark_known_failure(&mut result, &run.outcome);
-    }
     let of_parts = result.parts.iter_mut().map(|(_, part)| &mut part.name);
     for name in of_parts.chain([&mut result.name]).flatten() {
         *name = format!("{}: {name}", job.stable_name);
     }
     result
-}
-
-/// The failed cases are skipped, as pytest reports an `xfail`, unless the run fails the suite. A further case says
-/// whether it failed as it must.
-fn mark_known_failure(run: &mut TestResult, Brief { status, headline }: &Brief) {
-    (run.outcome.status, run.outcome.headline) = (*status, headline.clone());
-    let cases = run.parts.iter_mut().flat_map(|(_, part)| &mut part.cases).chain(&mut run.cases);
-    for case in cases.filter(|_| *status != Status::Fail) {
-        if let Some(reason) = case.reason.as_ref().filter(|it| it.status == Status::Fail) {
-            case.skipped = Some(format!("known failure: {}", reason.message));
-        }
-    }
-    let reason =
-        Reason { status: *status, ..Reason::failure(Source::Check, KNOWN, headline.clone()) };
-    let case = Case::new(KNOWN, (*status != Status::Pass).then_some(&reason), "invalid", headline);
-    match run.parts.first_mut() {
-        // Several workloads each have a JUnit suite, and the run has none.
-        Some((_, first)) if run.name.is_none() => first.cases.push(case),
-        _ => run.cases.push(case),
-    }
 }
 
 /// The first of the worst runs of a file that were completed.
