@@ -114,7 +114,7 @@ struct PortCheck<'a> {
 impl<'a> PortCheck<'a> {
     /// A node that this shell code would not reach.
     fn missed(&self, code: &str) -> Option<&'a Node> {
-        let lines = code.lines().filter(|it| !it.trim_start().starts_with('#'));
+        let lines = code.lines().map(without_comment);
         let code = &Vec::from_iter(lines).join("\n").replace("\\\n", " ");
         let calls = Vec::from_iter(calls(code));
         let by_client = calls.iter().find_map(|(client, call)| self.missed_by(client, call, code));
@@ -125,7 +125,7 @@ impl<'a> PortCheck<'a> {
             return by_client;
         }
         // The program is unknown, so it may have a default of its own.
-        match self.usual {
+        match self.usual.or_else(|| named_port(code)) {
             Some(usual) if !calls.iter().any(|it| has_host(it.1)) => self.not_at(&[usual]),
             _ => self.sharing_a_host(),
         }
@@ -137,6 +137,9 @@ impl<'a> PortCheck<'a> {
             _ if client.has_port(call, code) => false,
             Some(usual) if client.port != HTTP => {
                 usual == client.port && (has_host(call) || self.is_local(call))
+            }
+            None if client.port != HTTP && self.nodes.iter().all(|it| it.ip.is_loopback()) => {
+                has_host(call) || self.is_local(call)
             }
             _ => has_host(call),
         };
@@ -172,6 +175,29 @@ impl Client {
         };
         has_port(call) || words(call).any(is_option) || self.port_variables.iter().any(is_set)
     }
+}
+
+/// The default port of a database's client that the code names anywhere, as in `CLI="redis-cli -h $HOST"`.
+fn named_port(code: &str) -> Option<u16> {
+    let mut words = code.split(|it: char| it.is_whitespace() || "\"'=/(".contains(it));
+    let client =
+        |word: &str| CLIENTS.iter().find(|it| it.port != HTTP && it.programs.contains(&word));
+    words.find_map(client).map(|it| it.port)
+}
+
+/// A comment begins with a `#` at the start of a word, outside quotes.
+fn without_comment(line: &str) -> &str {
+    let (mut quote, mut previous) = (None, ' ');
+    for (at, character) in line.char_indices() {
+        match (quote, character) {
+            (None, '#') if previous.is_whitespace() => return &line[..at],
+            (None, '"' | '\'') => quote = Some(character),
+            (Some(open), _) if open == character && previous != '\\' => quote = None,
+            _ => {}
+        }
+        previous = character;
+    }
+    line
 }
 
 /// The calls of known clients, each with its arguments.
@@ -258,12 +284,12 @@ fn with_scripts(command: &str, directory: &Path) -> String {
 mod tests {
     use super::*;
 
-    /// Each node is the last byte of its address, and its port.
+    /// Each node is the last byte of its address, or 0 for loopback, and its port.
     fn is_rejected(code: &str, nodes: &[(u8, u16)], usual: Option<u16>) -> bool {
         let node = |&(host, port): &(u8, u16)| Node {
             name: "n".into(),
             index: 1,
-            ip: [10, 0, 0, host].into(),
+            ip: if host == 0 { [127, 0, 0, 1] } else { [10, 0, 0, host] }.into(),
             port: Some(port),
         };
         let nodes = Vec::from_iter(nodes.iter().map(node));
@@ -282,6 +308,7 @@ mod tests {
             "echo 'set a 1' | redis-cli -u redis://$HOST",
             "# needs no $PORT\nredis-cli \\\n -h $HOST ping",
             "for host in $HOSTS; do redis-cli -h $host ping; done",
+            "redis-cli -h $HOST ping # $PORT",
             "redis-cli -h $SPLITBRAIN_LEADER_HOST ping",
             r#"python3 -c 'redis.Redis(os.environ["HOST"]).ping()'"#,
         ] {
@@ -298,6 +325,7 @@ mod tests {
             r#"redis-cli -h "$HOST" -p 26379 sentinel masters"#,
             r#"redis-cli -h "$(echo $HOST)" -p $PORT ping"#,
             "redis-cli -u redis://$ADDRESS ping",
+            "redis-cli -h $HOST -a 'a #b' -p $PORT ping",
             "redis-cli -h cache.example ping",
             r#"redis-cli -u "$CACHE_URL" ping"#,
             "docker exec cache redis-cli ping",
@@ -320,6 +348,14 @@ mod tests {
         assert!(is_rejected("curl http://$HOST/", &apart, None));
         assert!(!is_rejected("curl https://$HOST/", &[(1, 443)], None));
         assert!(is_rejected("mariadb -h $HOST -psecret", &apart, None));
+        for code in [r#"R="redis-cli -h $HOST"; $R ping"#, "for h in $HOSTS; do psql -h $h; done"] {
+            assert!(is_rejected(code, &apart, None), "{code}");
+        }
+        for code in ["redis-cli ping", "redis-cli -h 127.0.0.1 ping", "etcdctl put a 1"] {
+            assert!(is_rejected(code, &[(0, 7001)], None), "{code}");
+            assert!(!is_rejected(code, &apart, None), "{code}");
+        }
+        assert!(!is_rejected("redis-cli -p 6379 ping", &[(0, 7001)], None));
     }
 
     #[test]
