@@ -11,13 +11,14 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::examine::{PATIENCE, answers, connects, explained, leads, only_leader_answers, request};
 use super::keeper::{self, KeeperError};
-use super::{detours, open_machines, pods, processes, supervision};
+use super::{detours, discovery, open_machines, pods, processes, supervision};
 use crate::backend::access::local::LocalMachine;
 use crate::backend::doctor::{Check, Status};
 use crate::drivers::{self, NewTables};
 use crate::spec::{Clients, RunSpec};
-use crate::support::netns;
-use crate::workload::shell::check_ports;
+use crate::support::moves::AddressBook;
+use crate::support::{netns, text};
+use crate::workload::shell::{addressed_write, check_ports};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -40,6 +41,30 @@ pub(crate) fn check_safety(RunSpec { workload, target, .. }: &RunSpec) -> Result
         check_ports(shell, &drivers::serving(target, &cluster), usual)?;
     }
     drivers::check(target)
+}
+
+/// Rejects `shell` commands that would write at a MySQL replica, whose `read_only` is off by default. Unlike the
+/// driver's clients, they write wherever they are sent. Call after the survey.
+pub(crate) async fn check_shell_writes(plan: &RunSpec) -> Result<(), String> {
+    const OVERRIDE: &str = "write-to-replicas";
+    let (survey, each) = (&plan.target.survey, plan.workload.each());
+    let command = each.iter().find_map(|it| addressed_write(it.shell.as_ref()?));
+    let has_replicas = matches!(survey.product.as_deref(), Some("mysql" | "mariadb"));
+    let is_allowed = plan.target.driver_config[OVERRIDE].as_bool() == Some(true);
+    let Some(command) = command.filter(|_| has_replicas && !is_allowed) else { return Ok(()) };
+    // With the override, every server that accepts writes claims to be a primary.
+    let mut target = plan.target.clone();
+    target.driver_config[OVERRIDE] = true.into();
+    let writable = discovery::primaries(&target, &AddressBook::default()).await;
+    let is_replica = |node: &&Name| survey.health.report(node).is_some_and(|it| !it.is_primary());
+    let Some(replica) = writable.iter().find(is_replica) else { return Ok(()) };
+    Err(format!(
+        "the command `{}` would run against {replica}, which replicates from another server but accepts writes. \
+         A write there can stop replication. None was run\n\
+         help: turn on `read_only` there, or give the command the address of the primary or a proxy. If it only \
+         reads, set `mysql: {{ {OVERRIDE}: true }}` in a target file",
+        text::plain(command)
+    ))
 }
 
 fn for_workload(plan: &RunSpec) -> Result<(), String> {
@@ -164,8 +189,12 @@ impl Preflight<'_> {
 
     async fn has_leader(&self) -> Result<(), String> {
         let nodes = self.plan.target.nodes.database_names();
+        // The leader may be the missing voter, for which the run ends with the command that includes it.
+        let ends_early =
+            self.plan.missing_voters().is_some() && !self.plan.request.overrides.consent.force;
         // Kafka's leaders are those of its topics, which the run has yet to create.
-        if self.plan.target.has_driver("kafka")
+        if ends_early
+            || self.plan.target.has_driver("kafka")
             || !self.plan.workload.faults().any(|fault| fault.has_roles(&nodes))
         {
             return Ok(());

@@ -112,6 +112,7 @@ fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
 /// Surveys an existing cluster, and fits the plan to its roles and to the login's permissions.
 pub(super) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), String> {
     runtime.block_on(discovery::survey(&mut plan.target))?;
+    runtime.block_on(attach::check_shell_writes(plan))?;
     runtime.block_on(drivers::emulation::fit_to_login(plan));
     plan_file::fit_to_shards(plan);
     plan_file::fit_to_roles(plan)

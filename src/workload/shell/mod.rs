@@ -17,7 +17,7 @@ use super::DataType;
 use super::script::{Script, Text};
 use crate::support::text;
 pub use commands::COMMANDS;
-pub(crate) use ports::check_ports;
+pub(crate) use ports::{addressed_write, check_ports};
 
 /// The exit code of a definite refusal. curl's codes end near 100, grpcurl's at 80, and those for signals at 192.
 pub const REFUSED: i32 = 222;

@@ -105,6 +105,16 @@ pub fn check_ports(shell: &Shell, nodes: &[&Node], usual: Option<u16>) -> Result
     ))
 }
 
+/// The name of a command that may write, and that is given the address of a node.
+pub fn addressed_write(shell: &Shell) -> Option<&str> {
+    let is_addressed = |command: &str| {
+        let code = with_scripts(command, &shell.directory);
+        has_host(&code) || names(&code).any(|it| matches!(it, "PORT" | "ADDRESS" | "ADDRESSES"))
+    };
+    let mut writes = shell.commands().filter(|(name, _)| !["read", "replica-read"].contains(name));
+    writes.find(|(_, command)| is_addressed(&command.text)).map(|(name, _)| name)
+}
+
 struct PortCheck<'a> {
     nodes: &'a [&'a Node],
     usual: Option<u16>,

@@ -174,8 +174,7 @@ fn sql(host: &Host, port: u16, statements: &str) -> Result<String, String> {
     host.execute(&format!("mariadb --no-defaults --socket {port}.socket -N -e \"{statements}\""))
 }
 
-#[test]
-fn only_the_named_server_of_a_pair_gets_writes() {
+fn pair() -> Topology {
     need("mariadbd", "mariadb-server");
     let server = |port, source| Server {
         port,
@@ -193,5 +192,32 @@ fn only_the_named_server_of_a_pair_gets_writes() {
         uses_own_database: false,
         has_partition: true,
     }
-    .check();
+}
+
+#[test]
+fn only_the_named_server_of_a_pair_gets_writes() {
+    pair().check();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn commands_are_not_sent_to_a_replica_that_accepts_writes() {
+    let (topology, host) = (pair(), &Host::new());
+    topology.start(host);
+    let write = "mariadb -h $HOST -P $PORT -u dba -pdba shop -e 'REPLACE INTO orders VALUES (7)'";
+    let workload = format!(
+        "shell: {{ order: \"{write}\" }}\ninvariants: {{ none: exit 0 }}\nphases: [healthy: 1s]"
+    );
+    host.shell.write("w.yaml", &workload);
+    let run = || {
+        let line = "splitbrain run w.yaml --yes --attach mysql://dba:dba@127.0.0.1:3307/shop";
+        let output = host.shell.output(line);
+        (output.status.code(), String::from_utf8_lossy(&output.stderr).into_owned())
+    };
+    let (code, error) = run();
+    assert!(code == Some(254) && error.contains("`order` would run against n2"), "{error}");
+    assert_eq!(sql(host, 3306, "SELECT id FROM shop.orders").unwrap(), "");
+    sql(host, 3306, "SET GLOBAL read_only = 1").unwrap();
+    let (code, error) = run();
+    assert_ne!(code, Some(254), "{error}");
 }
