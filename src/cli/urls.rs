@@ -86,6 +86,7 @@ mod tests {
         for arguments in [
             &["--attach", "host=h", "password=hush"][..],
             &["--attach=app:hush@h:1"],
+            &["--attach", "mysql -h h -u app -phush"],
             &["run", "amqp://app:hush@h"],
             &["run", "DATABASE_URL=postgres://app:hush@h:x"],
             &["run", "host=/run password=hush"],

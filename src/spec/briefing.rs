@@ -40,7 +40,7 @@ impl Caution {
 }
 
 impl TargetSpec {
-    /// The primary, the replicas and the connected programs, each with its label.
+    /// The daemons, the primary, the replicas and the connected programs, each with its label.
     pub fn overview(&self) -> Vec<(&'static str, String)> {
         let (health, neighbours) = (&self.survey.health, &self.survey.neighbours);
         let programs = |is_proxy: bool| {
@@ -64,8 +64,16 @@ impl TargetSpec {
         };
         let has_ring = health.reports().any(|(_, it)| it.is_primary() && !it.streams.is_empty());
         let of_ring = if has_ring { ", the only server of its ring that gets writes" } else { "" };
+        let primaries = match self.survey.primaries.is_empty() {
+            true => health.primaries().join(", "),
+            false => Vec::from_iter(self.survey.primaries.iter().map(|it| it.as_str())).join(", "),
+        };
+        let daemons = self.nodes.all().iter().flat_map(|node| {
+            node.daemons.iter().map(|daemon| format!("{} with {}", daemon.describe(), node.name))
+        });
         let rows = [
-            ("primary", health.primaries().join(", ") + of_ring),
+            ("daemons", Vec::from_iter(daemons).join(", ")),
+            ("primary", primaries + of_ring),
             (
                 if health.primaries().is_empty() { "replicating" } else { "replicas" },
                 health.replicas().join(", "),

@@ -191,6 +191,12 @@ impl Comparison {
             comparison.add_extra_primaries(&[old.as_str()], &primaries);
             return comparison;
         }
+        if let ([old], [new]) = (&survey.primaries[..], &end.primaries[..])
+            && old != new
+            && before.reports().next().is_none()
+        {
+            comparison.changed.push(format!("new leader {new} (before: {old})"));
+        }
         if before.reports().next().is_none() {
             let why = survey.refusal.as_deref().unwrap_or("the driver cannot ask");
             comparison.unchecked.push(format!("members, roles and replication ({why})"));

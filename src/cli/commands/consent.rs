@@ -310,15 +310,11 @@ fn cluster_rows(
     let nodes: Vec<String> = target.nodes.all().iter().map(node).collect();
     let container = target.nodes.all().iter().find(|node| matches!(node.site, Site::Docker { .. }));
     let socket = container.and_then(|node| engine::socket(node.site.engine_socket()).ok());
-    let daemons = Vec::from_iter(target.nodes.all().iter().flat_map(|node| {
-        node.daemons.iter().map(|daemon| format!("{} with {}", daemon.describe(), node.name))
-    }));
     let stopped = stopped_containers(plan);
     let stopped = (!stopped.is_empty()).then(|| stopped.join(", "));
     let cluster = [
         ("engine", socket.map(|socket| socket.display().to_string())),
         ("nodes", (!target.has_pods()).then(|| nodes.join(", "))),
-        ("daemons", (!daemons.is_empty()).then(|| daemons.join(", "))),
         ("not running", stopped),
     ];
     pod_rows(plan, may_partition).into_iter().chain(cluster).collect()

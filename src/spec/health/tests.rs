@@ -204,4 +204,6 @@ fn two_primaries_are_found_even_if_the_login_may_not_list_the_members() {
     };
     assert_eq!(losses(&["n1", "n3"]), ["n1 and n3 are primaries at once: n1 was replaced by n3"]);
     assert!(losses(&["n3"]).is_empty());
+    let end = FinalHealth { primaries: vec!["n3".into()], ..FinalHealth::default() };
+    assert_eq!(Comparison::of(&survey, &end).changed, ["new leader n3 (before: n1)"]);
 }

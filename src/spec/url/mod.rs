@@ -76,7 +76,12 @@ pub(crate) fn variable(name: &str) -> Option<String> {
 /// Whether a value of `--attach` is more than a list of addresses, and may thus have a password.
 pub(crate) fn is_url(value: &str) -> bool {
     let first = value.split(',').next().unwrap_or_default();
-    first.contains("//") || first.starts_with("jdbc:") || value.contains(['@', '=', '('])
+    // As in `mysql -h HOST -pPASSWORD`.
+    let is_command = value.contains(" -");
+    first.contains("//")
+        || first.starts_with("jdbc:")
+        || value.contains(['@', '=', '('])
+        || is_command
 }
 
 /// Whether a text begins with the scheme of a database.

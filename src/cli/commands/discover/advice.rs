@@ -70,7 +70,7 @@ fn next_step(
             .map_or_else(|| login_in_file(address, listed, protocol), |it| login_in_url(&it));
     }
     if hints::is_refused(error) {
-        return "start the server, or correct the address".into();
+        return "start the server, or correct the address. In a list of addresses, you can also remove it".into();
     }
     if hints::names_a_grant(error) || error.contains("requires the") {
         return "grant that, or use a login that has it".into();
@@ -101,8 +101,8 @@ fn next_step(
             "correct the group's name in the URL. `SENTINEL MASTERS` lists the groups"
         }
         Some(fix) if url.is_some() && fix.contains("`tls") => {
-            "the URL's TLS options may not fit the server. Check its host name, `sslmode` (disable, require or \
-             verify-full), `sslrootcert`, `sslcert` and `sslkey`"
+            "the URL's TLS options may not fit the server. Check its host name, `sslmode` (disable, require, \
+             verify-ca or verify-full), `sslrootcert`, `sslcert` and `sslkey`"
         }
         Some(fix) if url.is_some() && fix.contains("`database`") => {
             "name an existing database in the URL's path, and not a pooler's alias"

@@ -103,15 +103,20 @@ impl Explorer<'_> {
         self.streams().iter().filter_map(other_end).filter_map(address).find(is_new)
     }
 
-    /// Whether every WAL sender and receiver of the known servers is connected to another of them.
+    /// Whether every WAL sender and receiver of the known servers is connected to another of them, or to a
+    /// logical subscriber on this host, which is no member.
     fn streams_only_within(&self) -> bool {
         let known = self.known_processes();
         let ends = self.streams().into_iter().filter_map(|it| Some([it.process, it.peer?]));
         let within = BTreeSet::from_iter(
             ends.filter(|ends| ends.iter().all(|it| known.contains(it))).flatten(),
         );
-        let is_streaming =
-            |id: &&u32| has_title(**id, "walreceiver") || has_title(**id, "walsender");
+        let mut publishers = self.inquiry.host().connections();
+        publishers.retain(|it| it.peer.is_some_and(|peer| has_title(peer, "logical")));
+        let is_streaming = |id: &&u32| {
+            (has_title(**id, "walreceiver") || has_title(**id, "walsender"))
+                && publishers.iter().all(|it| it.process != **id)
+        };
         !within.is_empty() && known.iter().filter(is_streaming).all(|it| within.contains(it))
     }
 }
