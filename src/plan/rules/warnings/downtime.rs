@@ -217,6 +217,22 @@ impl Case<'_> {
         ))
     }
 
+    /// No request can show that an outage has ended.
+    pub(super) fn ends_in_a_fault(&self) -> Option<String> {
+        use Quantity::{Downtime, Mttr, Outage, Outages, Uptime};
+        let hit = self.hits.iter().find(|hit| {
+            self.is(&[Downtime, Mttr, Outage, Outages, Uptime])
+                && (hit.stops() || hit.is_partition())
+                && self.covers(hit)
+                && hit.earliest_end() >= self.running_time()
+        })?;
+        Some(format!(
+            "cannot pass if a node is still down when `{}` ends, because the clients stop then. Add \
+             `healthy: 5s` after it",
+            hit.name
+        ))
+    }
+
     /// The run stops measuring before the bound, so a system that exceeds it is unknown.
     pub(super) fn exceeds_the_run(&self) -> Option<String> {
         let workload = &self.plan.workload;

@@ -40,6 +40,11 @@ impl Hit<'_> {
         self.leader.as_ref().is_some_and(|leader| self.nodes.contains(leader))
     }
 
+    /// Since the start of the run.
+    pub fn earliest_end(&self) -> Duration {
+        self.start + self.shortest
+    }
+
     /// Whether it is in effect for as long as the other, and their nodes can be compared.
     pub fn spans(&self, other: &Hit) -> bool {
         self.leader == other.leader

@@ -83,6 +83,7 @@ impl Case<'_> {
             .or_else(|| self.cannot_bound_a_loss())
             .or_else(|| self.spares_the_leader())
             .or_else(|| self.lacks_samples())
+            .or_else(|| self.ends_in_a_fault())
     }
 
     fn note(&self) -> Option<String> {

@@ -87,6 +87,15 @@ fn a_region_in_a_limit_stands_for_its_nodes() {
 }
 
 #[test]
+fn plan_warns_if_no_request_can_show_the_end_of_an_outage() {
+    for (ending, warnings) in [("", 1), (", { settle: 5s }", 1), (", { healthy: 5s }", 0)] {
+        let text = format!("type: register\nexpect: outage<20s\nphases: [{KILL}{ending}]");
+        let lines = limit_warnings(&plan(&text, "etcd", &[]).unwrap_or_else(|it| panic!("{it}")));
+        assert_eq!(lines.iter().filter(|it| it.contains("clients stop")).count(), warnings);
+    }
+}
+
+#[test]
 fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
     let thrice = "{ repeat: 3, phases: [{ kill: leader, for: 8s }, { healthy: 5s }] }";
     let (follower, majority) = ("{ pause: follower, for: 8s }", "{ stop: majority, for: 15s }");
