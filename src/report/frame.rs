@@ -8,7 +8,7 @@ use super::overview::CheckRow;
 use super::result::TestResult;
 use super::terminal::{LINES, SENTENCE, STEP, checks, joined, paragraph, status_lines};
 use crate::analysis::{Outcome, Status};
-use crate::spec::{Note, PartKind, Severity};
+use crate::spec::{Note, NoteKind, PartKind, Severity};
 use crate::support::screen::{Detail, Screen, wrap_command, wrap_with_command};
 use crate::support::text;
 
@@ -154,10 +154,16 @@ impl<'a> Frame<'a> {
     fn brief_notes(
         self,
         mut remarks: Vec<String>,
-        notes: Vec<Note>,
+        mut notes: Vec<Note>,
         density: Density,
     ) -> Vec<String> {
         let (status, mut caveats) = (self.result.outcome.status, Vec::new());
+        let is_cut = (status, density) == (Status::Fail, Density::Dense);
+        if is_cut {
+            use NoteKind::{DiscardedWrites, Excused, UncheckedLoss};
+            // Only the first are shown.
+            notes.sort_by_key(|it| !matches!(it.kind, UncheckedLoss | DiscardedWrites | Excused));
+        }
         for note in notes {
             match note.kind.severity() {
                 // A failure holds whatever was not covered.
@@ -165,7 +171,7 @@ impl<'a> Frame<'a> {
                 _ => caveats.push(note.message),
             }
         }
-        if (status, density) == (Status::Fail, Density::Dense) && caveats.len() > CAVEATS {
+        if is_cut && caveats.len() > CAVEATS {
             let omitted = caveats.split_off(CAVEATS - 1).len();
             caveats.push(format!("{omitted} more caveats, which `splitbrain report -v` shows"));
         }
@@ -204,7 +210,10 @@ fn files(suite: &TestResult, screen: Screen) -> Vec<String> {
             true => lines[0] += &headline,
             false => lines.extend(paragraph("      ", &headline, usize::MAX, screen)),
         }
-        lines.extend(file.caveats().iter().flat_map(|it| caveat("    ! ", it, usize::MAX, screen)));
+        lines.extend(file.shown_notes().iter().flat_map(|it| match it.kind.severity() {
+            Severity::Info => paragraph("    – ", &it.message, usize::MAX, screen),
+            _ => caveat("    ! ", &it.message, usize::MAX, screen),
+        }));
         lines
     };
     files.into_iter().flat_map(row).collect()

@@ -25,6 +25,8 @@ pub(crate) struct TestResult {
     pub outcome: Outcome,
     /// Without those of its parts. Outputs use [`TestResult::notes`].
     pub own_notes: Vec<Note>,
+    /// Its own headline and checks show this, so it is a note only in the results that contain it.
+    pub excused: Option<Note>,
     pub part_kind: PartKind,
     pub parts: Vec<(String, TestResult)>,
     pub duration: Option<Duration>,
@@ -92,11 +94,16 @@ impl TestResult {
     /// Its own notes and those of all its parts.
     pub fn notes(&self) -> Vec<Note> {
         let of_part = |(name, part): &(String, TestResult)| {
-            let mut notes = part.notes();
+            let mut notes = part.notes_as_part();
             notes.retain(|it| !self.own_notes.contains(it));
             (name.clone(), notes)
         };
         [self.own_notes.clone(), self.part_kind.merge(self.parts.iter().map(of_part))].concat()
+    }
+
+    /// The notes that it gives a result of which it is a part.
+    pub fn notes_as_part(&self) -> Vec<Note> {
+        self.excused.iter().cloned().chain(self.notes()).collect()
     }
 
     /// The notes as people read them.
@@ -126,5 +133,25 @@ impl TestResult {
             Status::Unknown if self.has_error => Exit::HarnessFault,
             status => status.into(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::synthetic;
+
+    #[test]
+    fn an_excused_violation_is_a_note_only_of_the_whole() {
+        let whole = |run: TestResult| TestResult {
+            parts: vec![("seed 1".into(), run)],
+            ..TestResult::default()
+        };
+        let is_noted = |it: &TestResult| it.caveats().iter().any(|it| it.starts_with("excused: "));
+        let mut data = synthetic::stale_reads();
+        assert!(!is_noted(&whole(TestResult::of_run(&data))));
+        data.plan.workload.expect = vec!["neither".parse().unwrap()];
+        let run = TestResult::of_run(&synthetic::decided(data));
+        assert!(!is_noted(&run) && is_noted(&whole(run)));
     }
 }

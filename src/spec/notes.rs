@@ -52,6 +52,8 @@ pub(crate) enum NoteKind {
     EarlyEnd,
     /// How the replay of a finding failed.
     Symptom,
+    /// The violations that a part was expected to have.
+    Excused,
     DiscardedWrites,
     IgnoredSync,
     LoweredRate,
@@ -89,7 +91,7 @@ impl NoteKind {
             }
             Warning | RejectedWrites | Errors | UncheckedLoss | Untested | UnverifiedFault
             | RestartLoop | OutsideFiles | Replicas => Severity::Warning,
-            Reason | Symptom | DiscardedWrites | IgnoredSync | LoweredRate | Slowdown
+            Reason | Symptom | Excused | DiscardedWrites | IgnoredSync | LoweredRate | Slowdown
             | BusyHost | LightLoad | SlowNetwork => Severity::Caveat,
             Info | EarlyEnd => Severity::Info,
         }

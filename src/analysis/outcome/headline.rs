@@ -12,7 +12,7 @@ use crate::analysis::checks::convergent::undone_deletes;
 use crate::analysis::requests::Retries;
 use crate::analysis::violations::Proof;
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable, story};
-use crate::spec::Check;
+use crate::spec::{Check, Note, NoteKind};
 use crate::support::text;
 
 pub struct Headline {
@@ -92,6 +92,25 @@ pub fn of_pass(data: &RunData, cap: Option<Kind>, excused: &[Excused]) -> Headli
         headline.text += &format!(", at a rate lowered from {} to {}/s", rate.planned, rate.used);
     }
     headline
+}
+
+impl RunData {
+    /// The excused violations, for a result that contains this run and does not show its headline.
+    pub(crate) fn excused_note(&self) -> Option<Note> {
+        let violated = Vec::from_iter(self.findings.iter().filter(|it| {
+            it.validity.is_invalid()
+                && it.role() != Role::Availability
+                && self.outcome.excuse(&it.check).is_some()
+        }));
+        let names = Vec::from_iter(violated.iter().map(|it| format!("`{}`", it.check)));
+        let lost = violated.iter().filter(|it| counts_loss(it)).map(|it| it.lost_writes).max();
+        let message = format!("excused: violations of {}", text::list(&names));
+        // A repetition without a loss must not hide a later one that has it.
+        (!names.is_empty()).then(|| match lost.and_then(|it| loss(self, it)) {
+            Some(loss) => NoteKind::Excused.about("loss", format!("{message}, with {loss}")),
+            None => NoteKind::Excused.about(&names.concat(), message),
+        })
+    }
 }
 
 /// ` in 973 operations`.

@@ -226,6 +226,12 @@ impl Coverage {
         all.extend(stress.map(|name| {
             Note::warning(format!("the stress setting `{name}` had no visible effect"))
         }));
+        if self.unverified > 0 {
+            let faults = text::count(self.unverified, "fault", "faults");
+            all.push(NoteKind::UnverifiedFault.with(format!(
+                "the effect of {faults} could not be verified. Only verified faults count as tried"
+            )));
+        }
         // Older records have only this count.
         if self.lowered_rate_runs > 0 && all.iter().all(|it| it.kind != NoteKind::LoweredRate) {
             let runs = text::count(self.lowered_rate_runs, "run", "runs");
@@ -367,10 +373,6 @@ impl Coverage {
         }
         rows.push(("not covered", self.not_covered().join(", ")));
         rows.push(("not reached", self.not_reached().join(", ")));
-        if self.unverified > 0 {
-            let faults = text::count(self.unverified, "fault", "faults");
-            rows.push(("not counted", format!("{faults} without a verified effect")));
-        }
         rows.extend(self.skipped.iter().map(|(name, why)| ("skipped", format!("{name}: {why}"))));
         let mut unknown: Vec<_> = self.unknown.values().collect();
         unknown.sort_by_key(|(_, runs)| std::cmp::Reverse(*runs));

@@ -225,7 +225,7 @@ impl Search<'_> {
         };
         tally.runs += 1;
         tally.errors = 0;
-        let mut notes = result.notes();
+        let mut notes = result.notes_as_part();
         notes.extend(undecided_exit(&summary));
         self.coverage.add_notes(seed, notes);
         tally.severe.merge(&summary.severe_log_lines);

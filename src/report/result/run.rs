@@ -38,6 +38,7 @@ impl TestResult {
             },
             description: scope.name.clone(),
             own_notes: notes(data),
+            excused: data.excused_note(),
             duration: Some(Duration::from_nanos(data.history.end.0)),
             directory: scope.folder.clone().into(),
             command: scope.command.clone(),

@@ -150,7 +150,8 @@ fn judge(folder: &RunFolder, options: Options<'_>) -> anyhow::Result<(RoundResul
     }
     let conclusion = conclude_views(folder, views, None)?;
     let record = folder.read_json(ROUND).context(ROUND)?;
-    let mut result = RoundResult::of(record, &conclusion.workloads, conclusion.result.notes());
+    let mut result =
+        RoundResult::of(record, &conclusion.workloads, conclusion.result.notes_as_part());
     for data in conclusion.workloads.data() {
         // `retained` reports an unreadable file.
         let OldKeyReads { counts, suspects } =
