@@ -41,6 +41,7 @@ fn suites(result: &TestResult, inherited: &[String]) -> Vec<TestSuite> {
     suite.add_property(("outcome", result.outcome.status.as_str()));
     suite.add_property(("headline", result.outcome.headline.as_str()));
     suite.add_properties(result.properties.iter().map(|(name, it)| (name.as_str(), it.as_str())));
+    suite.add_properties(result.description.iter().map(|it| ("name", it.as_str())));
     suite.add_property(("command", result.command.as_str()));
     suite.add_properties(caveats(result).iter().map(|it| ("caveat", it.as_str())));
     for owner in parts.chain([result]) {

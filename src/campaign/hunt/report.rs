@@ -57,23 +57,27 @@ pub fn subject(asked: &Asked) -> String {
 /// It has a JUnit case for each finding, and one for the search.
 pub(crate) fn result(record: &Record, directory: &Path) -> TestResult {
     let Record { asked, coverage, origin, stopped, .. } = record;
+    let millis = origin.as_ref().map(|it| it.updated_ms.abs_diff(it.started_ms));
+    let duration = millis.map(Duration::from_millis);
     let finding = |(at, shown): (usize, &Shown)| {
         let name = format!("finding {}", at + 1);
         let reason = Reason::failure(Source::Check, &name, shown.witness.clone());
         let result = TestResult {
-            duration: Some(shown.length),
+            duration,
             command: asked.again(&found(directory, at), shown),
-            cases: vec![Case::new(&name, Some(&reason), "invalid", &shown.to_string())],
+            cases: vec![Case {
+                evidence: vec![smallest_case(shown)],
+                ..Case::new(&name, Some(&reason), "invalid", "")
+            }],
             ..TestResult::default()
         };
         (name, result)
     };
     let outcome = outcome(record);
     let search = Case::new(SEARCH, outcome.reasons.first(), "invalid", &outcome.headline);
-    let millis = origin.as_ref().map(|it| it.updated_ms.abs_diff(it.started_ms));
     TestResult {
         parts: record.findings().into_iter().enumerate().map(finding).collect(),
-        duration: millis.map(Duration::from_millis),
+        duration,
         command: command(&asked.words(Part { number: record.part, of: asked.parts }, "results")),
         name: Some(format!("hunt of {}", subject(asked))),
         properties: vec![("seed".into(), asked.seed.to_string())],
@@ -167,6 +171,18 @@ pub(crate) fn summary(
         .to_string()
 }
 
+/// `1 fault, 3 nodes, 1 client per node, 4 keys. It failed in 5 of 6 runs.`
+fn smallest_case(shown: &Shown) -> String {
+    let rate = shown.rate;
+    // The releases stored no rate.
+    let rate = (rate.runs > 0).then(|| format!(" {rate}"));
+    let others = shown.identity.iter().flat_map(|it| &it.also);
+    let others = Vec::from_iter(others.map(|it| it.name.as_str()));
+    let also =
+        (!others.is_empty()).then(|| format!(" It also failed with: {}.", others.join("; ")));
+    format!("{shown}.{}{}", rate.unwrap_or_default(), also.unwrap_or_default())
+}
+
 fn shown<'a>(findings: &[Finding<'a>]) -> Vec<&'a Shown> {
     findings.iter().map(|it| it.shown).collect()
 }
@@ -223,18 +239,6 @@ impl<'a> Finding<'a> {
         self.run.as_ref().map(|(_, directory)| directory.as_path())
     }
 
-    /// `1 fault, 3 nodes, 1 client per node, 4 keys. It failed in 5 of 6 runs.`
-    fn case(&self) -> String {
-        let rate = self.shown.rate;
-        // The releases stored no rate.
-        let rate = (rate.runs > 0).then(|| format!(" {rate}"));
-        let others = self.shown.identity.iter().flat_map(|it| &it.also);
-        let others = Vec::from_iter(others.map(|it| it.name.as_str()));
-        let also =
-            (!others.is_empty()).then(|| format!(" It also failed with: {}.", others.join("; ")));
-        format!("{}.{}{}", self.shown, rate.unwrap_or_default(), also.unwrap_or_default())
-    }
-
     fn duplicates(&self) -> Option<String> {
         let count = Some(self.shown.duplicates.len()).filter(|count| *count > 0)?;
         Some(format!("{} failed in the same way.", text::count(count, "other seed", "other seeds")))
@@ -248,7 +252,7 @@ impl<'a> Finding<'a> {
 
     /// The summary of the run, with the size of the case and the command that reproduces it.
     fn terminal(&self, footer: Vec<String>, hunt: Frame<'_>) -> String {
-        let mut end = field("smallest", &self.case(), 4, hunt.screen);
+        let mut end = field("smallest", &smallest_case(self.shown), 4, hunt.screen);
         end.extend(self.duplicates().map(|it| verbatim("", &it)));
         let folder = self.run.as_ref().map(|(data, _)| &data.scope.folder);
         end.extend(folder.map(|it| verbatim("report", &format!("{it}/{REPORT}"))));

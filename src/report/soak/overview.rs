@@ -5,7 +5,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_checkers::verdict::Kind;
 
 use crate::analysis::soak::{RoundResult, Rounds, Trend};
-use crate::analysis::{RandomFaults, Scope, Source, Status, Summary, from_here};
+use crate::analysis::{Outcome, RandomFaults, Reason, Scope, Source, Status, Summary, from_here};
 use crate::report::conclude::write_overview;
 use crate::report::files::{Details, SummaryFile};
 use crate::report::result::{Case, TestResult};
@@ -76,17 +76,19 @@ fn result(run: &RunFolder, views: &[RunSpec], rounds: &Rounds, scope: &Scope) ->
             own_notes: notes.clone().unwrap_or_default(),
             duration: Some(record.length),
             command: views[0].replay(&run.round(record.number).path().to_string_lossy()),
-            cases: vec![Case::new(&name, outcome.reasons.first(), "invalid", &outcome.headline)],
+            cases: vec![round_case(&name, outcome)],
             ..TestResult::default()
         };
         (name, result)
     };
+    let mut all = Case::new("all rounds", outcome.reasons.first(), "invalid", &outcome.headline);
+    all.evidence.extend(Trend::of(rounds).map(|it| it.lines().join(", ")));
     let subject = format!("{} on {}", scope.workload, scope.target_and_version());
     TestResult {
         name: Some(subject.clone()),
         subject,
         description: scope.name.clone(),
-        cases: vec![Case::new("all rounds", outcome.reasons.first(), "invalid", &outcome.headline)],
+        cases: vec![all],
         outcome,
         own_notes: notes(rounds, views),
         part_kind: PartKind::Rounds,
@@ -98,9 +100,24 @@ fn result(run: &RunFolder, views: &[RunSpec], rounds: &Rounds, scope: &Scope) ->
     }
 }
 
+/// One case stands for all checks and limits of a round, so it names each that did not hold.
+fn round_case(name: &str, outcome: &Outcome) -> Case {
+    let first = outcome.reasons.first();
+    let first = first.map(|it| Reason { message: outcome.headline.clone(), ..it.clone() });
+    let mut case = Case::new(name, first.as_ref(), "invalid", &outcome.headline);
+    for Reason { name, message, next_step, .. } in outcome.reasons.iter().skip(1) {
+        case.evidence.push(format!("also `{name}`: {message}"));
+        case.evidence.extend(next_step.iter().map(|step| format!("fix: {step}")));
+    }
+    case
+}
+
 /// Those of the whole run.
 fn notes(rounds: &Rounds, views: &[RunSpec]) -> Vec<Note> {
     let mut all = Vec::from_iter(coverage(rounds, views).iter().map(Note::info));
+    if rounds.0.len() == 1 {
+        all.push(Note::info("With only one round, no trend was measured."));
+    }
     all.extend(PartKind::Workloads.merge(views.iter().map(|it| (it.part_name(), it.changes()))));
     all.extend(RandomFaults::of(&rounds.faults()).tolerated);
     let paused: std::time::Duration = rounds.0.iter().map(|it| it.record.paused).sum();
@@ -170,4 +187,25 @@ fn coverage(rounds: &Rounds, views: &[RunSpec]) -> Vec<String> {
         if has_limits { ", and all limits," } else { "" }
     ));
     all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_case_of_a_round_names_every_reason() {
+        let limit = |name, message: &str| Reason::failure(Source::Limit, name, message.into());
+        let next_step = Some("raise `rate`".into());
+        let undecided =
+            Reason { status: Status::Unknown, next_step, ..limit("p99<1s", "few reads") };
+        let outcome = Outcome {
+            headline: "limit memory<5MB violated: 13 MB".into(),
+            reasons: vec![limit("memory<5MB", "13 MB"), undecided],
+            ..Outcome::default()
+        };
+        let case = round_case("round 1", &outcome);
+        assert_eq!(case.reason.unwrap().message, outcome.headline);
+        assert_eq!(case.evidence, ["also `p99<1s`: few reads", "fix: raise `rate`"]);
+    }
 }
