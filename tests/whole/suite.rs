@@ -133,8 +133,12 @@ fn a_quiet_run_or_suite_prints_only_its_outcome() {
 #[test]
 fn a_known_failure_passes_only_if_exactly_that_check_fails() {
     let known = format!("{WORKLOAD}name: Exits with 7\nknown-failure: command\ncommand: exit 7");
-    let scene = scene_with(&[("a.yaml", &known)]);
+    let scene = scene_with(&[("a.yaml", &known), ("c.yaml.off", WORKLOAD)]);
     let printed = run(&scene, "run tests", 0);
+    for file in ["suite.json", "index.html", "junit.xml"] {
+        let written = text(&scene.results().join("suite").join(file));
+        assert!(written.contains("c.yaml.off has "), "{written}");
+    }
     assert!(printed.contains("Exits with 7: known failure of command"), "{printed}");
     assert!(text(&scene.results().join("suite/index.html")).contains("Exits with 7"));
     let report = junit(&scene);

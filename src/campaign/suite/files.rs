@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use crate::campaign::recorded::{LATEST, has_generated_name, split_workload, stored_plan};
 use crate::plan::{Kind, Registry, has_phases, kind_of_file};
-use crate::spec::built_in;
+use crate::spec::{Note, built_in};
 use crate::store::PLAN;
 use crate::support::screen::{say, warn};
 use crate::support::text;
@@ -100,17 +100,23 @@ impl Files {
             say(format!("splitbrain: not run as workloads: {}", text::plain(&skipped)));
         }
         files.misnamed.retain(|it| !seen.contains(&identity(it.as_ref())));
-        for file in &files.misnamed {
-            warn(format!(
-                "{} has `phases`, but is not run. A workload's name must end in .yaml or \
-                 .yml, and must not start with a dot",
-                text::plain(file)
-            ));
-        }
+        files.notes().into_iter().for_each(|it| warn(it.message));
         if files.workloads.is_empty() && errors.is_empty() {
             errors.push("none of these files is a workload. Name one with `phases`".into());
         }
         if errors.is_empty() { Ok(files) } else { Err(errors.join("\n")) }
+    }
+
+    /// A workload that was renamed by accident must not vanish from the results.
+    pub(crate) fn notes(&self) -> Vec<Note> {
+        let note = |file: &String| {
+            Note::warning(format!(
+                "{} has `phases`, but is not run. A workload's name must end in .yaml or \
+                 .yml, and must not start with a dot",
+                text::plain(file)
+            ))
+        };
+        self.misnamed.iter().map(note).collect()
     }
 
     /// The files and directories that are not run.

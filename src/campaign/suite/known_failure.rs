@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 
-use crate::analysis::{Reason, Source, Status, checks};
+use crate::analysis::{Outcome, Reason, Source, Status, checks};
 use crate::report::result::{Case, TestResult};
 use crate::spec::RunSpec;
 use crate::support::text;
@@ -41,6 +41,12 @@ impl KnownFailure {
                 format!("`{}` is not a known failure: {}", other.name, other.message),
             ),
             // The failure may be missing because the run lacks evidence.
+            (Some(Reason { source: Source::Check, name, message, .. }), _) => {
+                (Status::Unknown, format!("`{name}` is unknown: {message}"))
+            }
+            (Some(Reason { source: Source::Limit, name, message, .. }), _) => {
+                (Status::Unknown, format!("limit {name}: {message}"))
+            }
             (Some(other), _) => (Status::Unknown, other.message.clone()),
             (None, _) if outcome.status == Status::Unknown => {
                 (Status::Unknown, outcome.headline.clone())
@@ -57,23 +63,29 @@ impl KnownFailure {
         let is_of_server = outcome.reasons.iter().any(Reason::is_of_server);
         let known = KnownFailure { checks: names.clone(), status: outcome.status, is_of_server };
         (run.outcome.status, run.outcome.headline) = (status, headline);
-        mark_cases(run);
+        mark_cases(run, |reason| names.iter().any(|name| has_failed(name, reason)));
         Some(known)
     }
 }
 
-/// The failed cases are skipped, as pytest reports an `xfail`, unless the run fails the suite.
-fn mark_cases(run: &mut TestResult) {
-    let (status, headline) = (run.outcome.status, &run.outcome.headline);
-    let cases = run.parts.iter_mut().flat_map(|(_, part)| &mut part.cases).chain(&mut run.cases);
-    for case in cases.filter(|_| status != Status::Fail) {
-        if let Some(reason) = case.reason.as_ref().filter(|it| it.status == Status::Fail) {
-            case.skipped = Some(format!("known failure: {}", reason.message));
+/// The known failures are skipped, as pytest reports an `xfail`.
+fn mark_cases(run: &mut TestResult, is_known: impl Fn(&Reason) -> bool) {
+    let Outcome { status, headline, .. } = run.outcome.clone();
+    // The case of a round stands for all its checks, so it may also have another failure.
+    if status != Status::Fail || run.parts.is_empty() {
+        let of_rounds = run.parts.iter_mut().flat_map(|(_, part)| &mut part.cases);
+        for case in of_rounds.chain(&mut run.cases) {
+            if let Some(reason) = case.reason.as_ref().filter(|it| is_known(it)) {
+                case.skipped = Some(format!("known failure: {}", reason.message));
+            }
         }
     }
-    let reason = Reason { status, ..Reason::failure(Source::Check, CASE, headline.clone()) };
+    let mut doubts = run.outcome.reasons.iter().filter(|_| status == Status::Unknown);
+    let next_step = doubts.find_map(|it| it.next_step.clone());
+    let reason =
+        Reason { status, next_step, ..Reason::failure(Source::Check, CASE, headline.clone()) };
     let reason = (status != Status::Pass).then_some(&reason);
-    run.cases.push(Case::new(CASE, reason, "invalid", headline));
+    run.cases.push(Case::new(CASE, reason, "invalid", &headline));
 }
 
 /// A check may have one name in the workload and another in the reports.
@@ -89,7 +101,7 @@ mod tests {
     use Status::{Fail, Pass, Unknown};
 
     use super::*;
-    use crate::analysis::{Outcome, synthetic};
+    use crate::analysis::synthetic;
 
     fn judged(names: &[&str], reasons: &[(&str, Status)]) -> Option<Status> {
         let mut plan = synthetic::consistent().plan;
@@ -103,6 +115,22 @@ mod tests {
             Outcome { status, reasons: reasons.iter().map(reason).collect(), ..Outcome::default() };
         let mut run = TestResult { outcome, ..TestResult::default() };
         KnownFailure::apply(&plan, &mut run).map(|_| run.outcome.status)
+    }
+
+    #[test]
+    fn a_known_failure_stays_skipped_beside_another_failure() {
+        let mut plan = synthetic::consistent().plan;
+        plan.decisions.known_failure = vec!["linearizable".into()];
+        let reasons =
+            ["linearizable", "durable"].map(|it| Reason::failure(Source::Check, it, String::new()));
+        let mut run = TestResult {
+            cases: reasons.iter().map(|it| Case::new(&it.name, Some(it), "", "")).collect(),
+            outcome: Outcome { status: Fail, reasons: reasons.to_vec(), ..Outcome::default() },
+            ..TestResult::default()
+        };
+        KnownFailure::apply(&plan, &mut run).unwrap();
+        let skipped = Vec::from_iter(run.cases.iter().map(|it| it.skipped.is_some()));
+        assert_eq!((run.outcome.status, skipped), (Fail, vec![true, false, false]));
     }
 
     #[test]

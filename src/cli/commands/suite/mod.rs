@@ -106,7 +106,8 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
         }
     });
     batch.skipped = files.left_out();
-    let suite = result::of_suite(&jobs, &batch, started.elapsed());
+    let mut suite = result::of_suite(&jobs, &batch, started.elapsed());
+    suite.own_notes.extend(files.notes());
     let json = reports::json(&batch, &suite).map_err(harness_error)?;
     let page = reports::store(&directory, &json, &suite);
     match run.json {
