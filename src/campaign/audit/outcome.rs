@@ -103,6 +103,8 @@ pub fn decide(results: &[ScheduleResult], subject: &Subject) -> Outcome {
         reasons.push(Reason::unknown(Source::Verdict, VERDICT, doubt, None));
     }
     reasons.sort_by_key(|reason| Reverse(reason.status));
+    // Several checks of a schedule may report the same loss.
+    reasons.dedup();
     let status = reasons.first().map_or(Status::Pass, |reason| reason.status);
     let cap = (kind != Kind::Inconclusive).then_some(kind);
     // Divergence is what fails a store whose stale reads and lost writes were expected.
@@ -214,12 +216,21 @@ fn anomalies(results: &[ScheduleResult], first: Option<Anomaly>) -> Vec<String> 
     let mut occasions: BTreeMap<Anomaly, Vec<&str>> = BTreeMap::new();
     for result in results {
         if let Some(worst) = result.anomalies().iter().min_by_key(|it| Some(**it) != first) {
-            let when = Schedule::named(&result.name).map_or(&*result.name, |it| it.when);
+            // Stale reads that need no fault may come with a loss or a divergence that does.
+            let needs_no_fault = matches!(worst, Anomaly::StaleReads | Anomaly::NotLinearizable)
+                && result.run.as_ref().is_some_and(|run| run.failed_before_faults);
+            let when = match needs_no_fault {
+                true => "before any fault",
+                false => Schedule::named(&result.name).map_or(&*result.name, |it| it.when),
+            };
             occasions.entry(*worst).or_default().push(when);
         }
     }
-    let phrase = |(anomaly, when): (Anomaly, Vec<&str>)| match when.len() {
-        ..=NAMED => format!("{} {}", anomaly.as_str(), text::list(&when)),
+    let phrase = |(anomaly, mut when): (Anomaly, Vec<&str>)| match when.len() {
+        ..=NAMED => {
+            when.dedup();
+            format!("{} {}", anomaly.as_str(), text::list(&when))
+        }
         count => format!("{} in {count} schedules", anomaly.as_str()),
     };
     let leading = first.and_then(|it| occasions.remove_entry(&it));

@@ -14,6 +14,7 @@ use super::battery::{CLEAN_PARTITIONS, FaultClass, Schedule};
 use crate::analysis::checks::ModelKind;
 use crate::analysis::checks::convergent::lost_updates;
 use crate::analysis::downtime::Estimate;
+use crate::analysis::story::Pattern;
 use crate::analysis::succession::Succession;
 use crate::analysis::unknown;
 use crate::analysis::{
@@ -141,6 +142,9 @@ pub struct Run {
     /// No fault killed or stopped a node, so an expected verdict can excuse lost writes.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub nodes_stayed_up: bool,
+    /// Its main violation needed no fault.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub failed_before_faults: bool,
     /// By weak verdict, the reasons of the clients' checks that it does not excuse.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) unexcused: BTreeMap<Assumed, Vec<Reason>>,
@@ -291,6 +295,7 @@ impl ScheduleResult {
             command_exited_early,
             leader_unknown: data.plan.decisions.rotates_leader,
             nodes_stayed_up: !data.plan.workload.ends_nodes(),
+            failed_before_faults: data.diagnosis.story.patterns.contains(&Pattern::NoFaultNeeded),
             unexcused: unexcused(data),
             counterexample: counterexample(data),
             report: report.to_string_lossy().into_owned(),

@@ -145,6 +145,20 @@ fn other_classes_fail_the_audit_but_keep_the_verdict() {
 }
 
 #[test]
+fn no_fault_is_blamed_for_stale_reads_that_preceded_it() {
+    let early = |name: &str, data: RunData| {
+        let mut result = result(name, data);
+        result.run.iter_mut().for_each(|run| run.failed_before_faults = true);
+        result
+    };
+    let results =
+        [early("kill-all", synthetic::stale_reads()), early("power-cut", synthetic::lost_writes())];
+    let headline = card(&results, &[]).outcome.headline;
+    assert!(headline.contains("; stale reads before any fault"), "{headline}");
+    assert!(headline.contains("; lost writes after a power cut"), "{headline}");
+}
+
+#[test]
 fn lost_writes_are_counted_and_named_first() {
     let lossy = result("power-cut", synthetic::lost_writes());
     assert_eq!(lossy.anomalies(), [Anomaly::LostWrites, Anomaly::StaleReads]);
