@@ -1,5 +1,7 @@
 //! Warnings of the limits and checks on lost writes and stale reads.
 
+use splitbrain_checkers::history::Function;
+
 use super::Case;
 use crate::spec::expect::{Amount, Quantity};
 use crate::spec::{Check, Note, RunSpec};
@@ -77,6 +79,16 @@ impl Case<'_> {
             )
         })
     }
+}
+
+/// The weaker models and staleness require that each read has one possible writer.
+pub(super) fn ambiguous_deletes(plan: &RunSpec) -> Option<Note> {
+    let deletes = plan.workload.operations.get(&Function::DELETE) > Some(&0);
+    let subject = plan.asks_about_lag().filter(|_| deletes)?;
+    Some(Note::warning(format!(
+        "`{subject}` is usually unknown with `delete`, because a read of a missing key does not show \
+         which delete it saw. Remove `delete` from `operations`"
+    )))
 }
 
 /// For a workload that asks how far replicas lag.

@@ -25,6 +25,7 @@ pub fn warnings(plan: &RunSpec) -> Vec<Note> {
     }
     lines.extend(leader::counts_from_the_heal(&plan.workload, &hits));
     lines.extend(consistency::reads_no_replica(plan).filter(|_| plan.workload.shell.is_none()));
+    lines.extend(consistency::ambiguous_deletes(plan));
     lines.extend(only_final_reads(plan));
     lines.extend(plan.blind_spots());
     lines.extend(requests::warnings(plan).map(Note::warning));

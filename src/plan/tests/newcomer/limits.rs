@@ -96,6 +96,15 @@ fn plan_warns_if_no_request_can_show_the_end_of_an_outage() {
 }
 
 #[test]
+fn plan_warns_of_a_weaker_model_with_deletes() {
+    for (check, warnings) in [("read-your-writes", 1), ("linearizable", 0)] {
+        let fields = format!("operations: [read, write, delete]\ncheck: [{check}]");
+        let lines = limit_warnings(&planned(KILL, &fields, "etcd"));
+        assert_eq!(lines.iter().filter(|it| it.contains("`delete`")).count(), warnings);
+    }
+}
+
+#[test]
 fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
     let thrice = "{ repeat: 3, phases: [{ kill: leader, for: 8s }, { healthy: 5s }] }";
     let (follower, majority) = ("{ pause: follower, for: 8s }", "{ stop: majority, for: 15s }");
