@@ -2,9 +2,14 @@
 
 use std::collections::HashSet;
 
+use splitbrain_checkers::history::{Operation, Outcome};
+use splitbrain_checkers::partition::Partition;
+
+use super::describe::is_write;
 use super::replicas::Cause;
 use super::story::Pattern;
-use super::{Role, RunData, Status};
+use super::succession::Succession;
+use super::{CheckResult, Role, RunData, Status};
 use crate::config::remedy::{Remedy, Symptom};
 use crate::config::value;
 use crate::spec::expect::Quantity;
@@ -65,6 +70,10 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
     if !run.is_cut() || losses.iter().any(|it| it.cause >= Cause::Unexplained) {
         return false;
     }
+    // Replicas that still differ have no final values from which a write could be missing.
+    if has_diverged(run) && has_writes_without_successor(run) {
+        return true;
+    }
     let mut rollbacks = losses.iter().filter(|it| it.cause == Cause::Rollback);
     if run.faults.is_empty() {
         return rollbacks.next().is_some()
@@ -76,4 +85,26 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
     writes.any(|write| {
         run.partition_records.iter().any(|it| (it.began..it.heal_commanded).contains(&write.invoke))
     })
+}
+
+/// No remedy is about that.
+pub(crate) fn has_diverged(run: &RunData) -> bool {
+    run.findings.iter().any(CheckResult::shows_divergence)
+}
+
+/// Whether a partition led to a failover, and the side without the new leader acknowledged writes meanwhile.
+fn has_writes_without_successor(run: &RunData) -> bool {
+    let succession = Succession::of(run);
+    let shows = |partition: &Partition| {
+        let Some(successor) = succession.during(partition) else { return false };
+        let is_isolated = |write: &Operation| {
+            let side = write.node.as_ref().and_then(|node| partition.side(node));
+            side.is_some_and(|it| Some(it) != partition.side(&successor.node))
+                && partition.began <= write.invoke
+                && write.complete < Some(partition.heal_commanded)
+        };
+        let mut all = run.history.operations.iter();
+        all.any(|it| it.outcome == Outcome::Ok && is_write(it) && is_isolated(it))
+    };
+    run.partition_records.iter().any(shows)
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::frame::{command_lines, field, verbatim};
 use crate::analysis::RunData;
-use crate::analysis::remedy::{Match, find};
+use crate::analysis::remedy::{Match, find, has_diverged};
 use crate::config::remedy::{Effect, Remedy, Symptom};
 use crate::support::screen::{Detail, Screen};
 
@@ -27,7 +27,8 @@ pub(crate) struct Advice {
 impl Advice {
     pub fn of(data: &RunData) -> Option<Advice> {
         let Match { remedy, current } = find(data)?;
-        let mut text = format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref()));
+        let rest = if has_diverged(data) { ", which does not explain the divergence" } else { "" };
+        let mut text = format!("{}{rest}. {}", remedy.behaviour, trade(remedy, current.as_deref()));
         if remedy.is_manual {
             let usual = || format!("Set {} to {} on every server", remedy.name(), remedy.to);
             text += &format!(" {}.", remedy.apply.clone().unwrap_or_else(usual));
@@ -44,19 +45,11 @@ impl Advice {
     }
 }
 
-/// The remedy for the first run's failure with its gain and its price, if the second run changed that setting.
-pub(super) fn tried_in(first: &RunData, second: &RunData) -> Option<String> {
-    let Match { remedy, current } = find(first)?;
-    let changes = first.recorded_settings.changes(&second.recorded_settings);
-    let was_tried = changes.iter().any(|(name, _)| name == remedy.name());
-    was_tried.then(|| format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref())))
-}
-
 /// `wait is 0; 1 prevents such a loss. The price: ...`
 fn trade(remedy: &Remedy, current: Option<&str>) -> String {
     let current = current.map_or("could not be read".into(), |it| format!("is {it}"));
     let gain = match (remedy.effect, remedy.symptom) {
-        (Effect::Prevents, Symptom::LostWrites) => "prevents this loss",
+        (Effect::Prevents, Symptom::LostWrites) => "prevents such a loss",
         (Effect::Prevents, Symptom::StaleReads) => "prevents these stale reads",
         (Effect::Bounds, Symptom::LostWrites) => "bounds the loss but does not prevent it",
         (Effect::Bounds, Symptom::StaleReads) => "bounds stale reads but does not prevent them",

@@ -160,7 +160,7 @@ remedies:
     from: "false"
     to: "true"
     effect: prevents
-    caveat: It is still not linearizable, and 3.0.2 can lose commits at the heal
+    caveat: It is still not linearizable, and 3.0.2 can diverge and lose commits at the heal
     price: commits block while the standby is unreachable
     apply: Run `patronictl edit-config --set synchronous_mode=true`, and wait until `patronictl list` shows a Sync Standby
 errors:

@@ -119,7 +119,7 @@ remedies:
     to: "1"
     effect: prevents
     caveat: Redis does not guarantee that
-    price: each write waits for a replica (WAIT), and times out without one
+    price: writes wait for a replica, or time out
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 # The first node starts as the primary. Sentinels start monitoring after the replicas have
 # connected, or they would discover them only ten seconds later. Without the rewrite, a replica

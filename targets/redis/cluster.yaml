@@ -101,7 +101,7 @@ remedies:
     to: "1"
     effect: prevents
     caveat: Redis does not guarantee that
-    price: each write waits for a replica (WAIT), and times out without one
+    price: writes wait for a replica, or time out
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do

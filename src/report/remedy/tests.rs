@@ -1,12 +1,16 @@
 use std::collections::BTreeMap;
 
+use splitbrain_checkers::history::{Function, Outcome, Time};
+
 use super::*;
+use crate::analysis::checks::Anomaly;
 use crate::analysis::replicas::{Cause, Loss, Replicas};
 use crate::analysis::story::Pattern;
 use crate::analysis::synthetic;
 use crate::cli::commands::loading::registry;
 use crate::config::recorded::ServerSetting;
 use crate::plan::load_target_spec;
+use crate::store::LeaderSample;
 
 const OPTION: &str = "min-replicas-to-write";
 
@@ -103,4 +107,30 @@ fn a_loss_that_no_failover_explains_is_not_called_documented() {
         });
         assert_eq!(proposed(&data).as_deref(), expected);
     }
+}
+
+#[test]
+fn a_divergence_has_a_remedy_only_for_the_writes_of_a_replaced_leader() {
+    let at = |seconds: u64| Time(seconds * 1_000_000_000);
+    let sample = |seconds, leader: &str| LeaderSample {
+        asked: at(seconds),
+        responded: at(seconds),
+        node: None,
+        leader: Some(leader.into()),
+    };
+    // n1 is isolated from 5 to 13 s.
+    let advice = |successor: &str, outcome: Outcome| {
+        let mut data = sentinel_with(["0", "0"]);
+        data.diagnosis.story.patterns = vec![Pattern::Divergence];
+        data.findings[0].anomaly = Some(Anomaly::Divergence);
+        data.measurements.leaders = vec![sample(0, "n1"), sample(8, successor)];
+        data.history.operations.truncate(1);
+        let write = &mut data.history.operations[0];
+        (write.f, write.node, write.outcome) = (Function::Write, Some("n1".into()), outcome);
+        (write.invoke, write.complete) = (at(6), Some(at(7)));
+        Advice::of(&data).map(|it| it.text)
+    };
+    let text = advice("n2", Outcome::Ok).unwrap();
+    assert!(text.contains("lose writes, which does not explain the divergence."), "{text}");
+    assert_eq!([advice("n1", Outcome::Ok), advice("n2", Outcome::Info)], [None, None]);
 }

@@ -63,9 +63,14 @@ impl Recipe {
             reader.refuse(place, format!("unknown setting `{setting}`"), accepted);
             return None;
         };
+        // An extended file may name a value that the extending one has ruled out.
+        let mut valid = known.clone();
+        if reader.is_inherited(place) {
+            valid.extend(reader.inherited_values(&setting).concat());
+        }
         let new = (to.clone(), fields.get("to")?.value.bytes.clone());
         for (value, bytes) in from.iter().filter(|it| it.0 != Remedy::UNSET).chain([&new]) {
-            if !range::allows(known, value) {
+            if !range::allows(&valid, value) {
                 let (message, accepted) = range::rejection(&setting, known, value);
                 reader.refuse(bytes, message, accepted);
             }
