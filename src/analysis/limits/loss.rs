@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
+use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::Time;
 
 use super::measure::{Answer, Measured, final_count};
-use crate::analysis::RunData;
 use crate::analysis::durable::{self, Durability};
 use crate::analysis::evidence::missing_work;
 use crate::analysis::unknown::{Cause, Doubt};
+use crate::analysis::{Role, RunData};
 use crate::spec::expect::{self, Amount};
 use crate::support::text;
 use crate::workload::audit;
@@ -81,8 +82,21 @@ fn fault_periods(run: &RunData) -> Vec<Range<Time>> {
     run.partitions.iter().map(|it| it.commanded..it.heal_commanded).collect()
 }
 
+/// As [`assess`], and open if the replicas diverged. Each may then lack writes, so any repair can lose some.
+fn assess_for_limit(run: &RunData) -> Durability {
+    let mut found = assess(run);
+    if let Some(durable) = run.result(Role::Durability)
+        && let Validity::Unknown { reason } = &durable.validity
+        && durable.cause() == Cause::Anomaly
+        && !run.plan.may_diverge(run.plan.workload.weak_verdict().is_some())
+    {
+        found.open.get_or_insert_with(|| Cause::Anomaly.doubt(reason));
+    }
+    found
+}
+
 pub(super) fn lost(run: &RunData) -> Answer {
-    let found = assess(run);
+    let found = assess_for_limit(run);
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
     let bound = if most(run, &found) > found.lost { ", at least" } else { "" };
     final_count(found.lost, &(writes + bound), found.open)
@@ -102,7 +116,7 @@ fn most(run: &RunData, found: &Durability) -> usize {
 }
 
 pub(super) fn loss_window(run: &RunData) -> Answer {
-    let found = assess(run);
+    let found = assess_for_limit(run);
     let is_partial = found.lost_writes.len() < most(run, &found);
     let Durability { lost, lost_writes, open, .. } = found;
     if lost == 0 {

@@ -153,6 +153,7 @@ mod tests {
     use std::time::Duration;
 
     use splitbrain_checkers::availability::{self, FirstSuccess, Level, Period};
+    use splitbrain_checkers::finding::Validity;
     use splitbrain_checkers::history::{Operation, Outcome, Time};
 
     use super::*;
@@ -194,6 +195,21 @@ mod tests {
         assert_eq!(judged("lost=0", &lossy).0, Held::Invalid);
         assert_eq!(judged("lost<=3", &lossy).0, Held::Unknown, "some keys had not settled");
         assert_eq!(judged("agreed<1s", &lossy).0, Held::Invalid);
+    }
+
+    #[test]
+    fn no_limit_on_loss_holds_while_the_replicas_differ() {
+        let mut run = synthetic::with_a_retired_key(synthetic::stale_reads());
+        let reason = "the nodes disagree on the final value of 2 keys".into();
+        let mut durable = run.findings[0].finding.clone();
+        (durable.check, durable.validity) = ("durable".into(), Validity::Unknown { reason });
+        run.findings.insert(0, synthetic::result(durable));
+        run.findings[0].cause = Some(Cause::Anomaly);
+        for limit in ["lost=0", "loss-window<1s"] {
+            assert_eq!(judged(limit, &run).0, Held::Unknown, "{limit}");
+        }
+        run.plan.workload.tolerance.diverges = Some(crate::spec::Diverges::Always(true));
+        assert_eq!(judged("lost=0", &run).0, Held::Valid);
     }
 
     #[test]
