@@ -11,6 +11,7 @@ use splitbrain_checkers::response::Response;
 use crate::drivers::errors::tagged;
 use crate::faults::FaultRecord;
 use crate::support::text;
+use crate::workload::shell::output::has_error;
 
 /// How curl and `timeout` report a timeout.
 const TIMEOUTS: [&str; 2] = ["exit 28", "exit 124"];
@@ -18,7 +19,7 @@ const TIMEOUTS: [&str; 2] = ["exit 28", "exit 124"];
 /// The first invariant that exited with an error outside the fault windows, while its node's commands were served.
 ///
 /// The command before it must have started after the last heal. If that fault restarted a server, the invariant
-/// must also have succeeded since, because it may read from another server than the commands.
+/// may read from another one than the commands, so a client's error counts only after its next success.
 pub(super) fn find<'a>(
     operations: &'a [Operation],
     windows: &[Partition],
@@ -52,8 +53,15 @@ pub(super) fn find<'a>(
                     .iter()
                     .any(|it| it.may_lose_data() && (since..=calm).contains(&it.commanded))
         };
-        is_served && exit(check).is_some() && !may_be_starting()
+        is_served && exit(check).is_some_and(|it| is_assertion(it) || !may_be_starting())
     })
+}
+
+/// Whether it may be the exit of `test`, `diff` or `jq -e`: code 1, without a client's error.
+fn is_assertion(exit: &str) -> bool {
+    (exit.starts_with("exit 1 ") || exit.starts_with("exit 1:"))
+        && Response::from_tag(&tagged(exit)) == Response::Error
+        && !has_error(exit)
 }
 
 /// Its exit status and output, unless it timed out.
@@ -116,8 +124,11 @@ mod tests {
             (2, "exit 1: context deadline exceeded", "pause", false),
             (5, "exit 1 without output", "pause", false),
             (6, "exit 1 without output", "pause", true),
-            (6, "exit 1 without output", "kill", false),
-            (7, "exit 1 without output", "kill", true),
+            (6, "exit 1 without output", "kill", true),
+            (6, "exit 7 without output", "kill", false),
+            (6, "unavailable: exit 1: Could not connect", "kill", false),
+            (6, "exit 1: ERROR: recovering", "kill", false),
+            (7, "exit 7 without output", "kill", true),
         ] {
             assert_eq!(counts(second, error, fault, |_| {}), expected, "{second} {error} {fault}");
         }
