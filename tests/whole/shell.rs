@@ -175,6 +175,7 @@ shell:
         ("type: set\nshell: { add: echo READONLY, read: 'true' }", "| exit 0: READONLY"),
         ("type: lock\nshell: { acquire: echo no host; exit 222, release: 'true' }", "222: no host"),
         (register, "always refused"),
+        ("type: queue\nshell: { enqueue: echo READONLY, dequeue: 'true' }", "| exit 0: READONLY"),
     ];
     for (fields, text) in tier::sample(2, cases) {
         let scene = Scene::new();

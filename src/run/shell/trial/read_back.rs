@@ -9,8 +9,7 @@ use splitbrain_targets::exchange::ClientId;
 use super::{ALWAYS_REFUSED, Trial};
 
 /// The operations after which an empty object is no longer empty.
-const WRITES: [&str; 3] = ["write", "add", "send"];
-const NEVER_READ: &str = "it exits with 0, but `read` returns nothing afterwards, at any node";
+const WRITES: [&str; 4] = ["write", "add", "send", "enqueue"];
 
 impl Trial<'_> {
     pub(super) async fn read_back(&mut self, random: &mut ChaCha8Rng) {
@@ -22,13 +21,16 @@ impl Trial<'_> {
         let Some(key) = objects.keys().get(objects.slots().saturating_sub(1)).cloned() else {
             return;
         };
-        let Some(read) = workload.data_type.read(&key) else { return };
+        let dequeue = || workload.data_type.last.as_ref().map(|last| (last.request)(&key));
+        let Some(read) = workload.data_type.read(&key).or_else(dequeue) else { return };
+        let never_read =
+            format!("it exits with 0, but `{}` returns nothing afterwards, at any node", read.f);
         let mut draw = || Request { key: key.clone(), ..objects.request_for(&key, &f, random) };
         let mut candidates = Vec::new();
         self.repeat(async |trial, node| {
             let write = draw();
             trial.send(node, ClientId::default(), &write).await?;
-            let mut failure = trial.without_effect(node, &write, NEVER_READ);
+            let mut failure = trial.without_effect(node, &write, &never_read);
             let mut errors = Vec::new();
             for &reader in &trial.nodes {
                 match trial.send(reader, ClientId::default(), &read).await {
