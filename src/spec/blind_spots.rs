@@ -1,8 +1,9 @@
-//! Faults that may leave a check or the user's command untested. `plan` and the summary of a pass both report them.
+//! Faults and commands that may leave something untested. `plan` and the summary of a pass both report them.
 
 use super::expect::{self, Quantity};
 use super::{Note, READ_REPLICA, RunSpec};
 use crate::faults::FaultSpec;
+use crate::support::text;
 
 /// The models that a lagging replica violates, although they do not require one copy.
 const OF_SESSIONS: [&str; 8] = [
@@ -18,6 +19,9 @@ const OF_SESSIONS: [&str; 8] = [
 /// The settings with which a client itself sends its writes to the leader, and its reads to a replica.
 const SPLIT_ROUTING: [(&str, &str); 3] =
     [READ_REPLICA, ("read", "own"), ("read-preference", "nearest")];
+/// Clients that exit with 0 after an error response, unless they get this short option or this long one.
+const LENIENT: [(&str, char, &str); 3] =
+    [("curl", 'f', "--fail"), ("redis-cli", 'e', "-e"), ("valkey-cli", 'e', "-e")];
 
 impl RunSpec {
     /// The first limit or check that asks how far replicas lag.
@@ -33,7 +37,20 @@ impl RunSpec {
     }
 
     pub(crate) fn blind_spots(&self) -> impl Iterator<Item = Note> + use<> {
-        [self.hidden_lag(), self.unaffected_command()].into_iter().flatten().map(Note::warning)
+        let of_faults = [self.hidden_lag(), self.unaffected_command()].into_iter().flatten();
+        of_faults.chain(self.lenient_commands()).map(Note::warning)
+    }
+
+    fn lenient_commands(&self) -> Vec<String> {
+        let commands = self.workload.shell.iter().flat_map(|it| it.all());
+        let warnings = commands.filter_map(|(name, command)| {
+            let ((program, option), name) = (missing_option(&command.text)?, text::plain(name));
+            Some(format!(
+                "`{name}` counts an error response as success, because {program} then exits with 0. \
+                 Add `-{option}`"
+            ))
+        });
+        warnings.collect()
     }
 
     /// The link faults and partitions that do not distinguish clients from servers.
@@ -79,4 +96,15 @@ impl RunSpec {
         };
         Some(format!("the command {effect} between nodes. {advice}"))
     }
+}
+
+/// The program and its missing option. A longer script may examine the response itself.
+fn missing_option(command: &str) -> Option<(&'static str, char)> {
+    let words = shlex::split(command).filter(|_| !command.trim().contains(['|', '\n', ';']))?;
+    let (program, arguments) = words.split_first()?;
+    let (program, short, long) = LENIENT.into_iter().find(|it| it.0 == program)?;
+    let is_option = |it: &String| {
+        it.starts_with(long) || it.starts_with('-') && !it.starts_with("--") && it.contains(short)
+    };
+    (!arguments.iter().any(is_option)).then_some((program, short))
 }

@@ -8,20 +8,12 @@ use crate::support::text;
 use crate::workload::script::{Text, Transaction};
 use crate::workload::shell::{mentions, operations_of};
 
-/// Clients that exit with 0 after an error response, unless they get this short option or this long one.
-const LENIENT: [(&str, char, &str); 3] =
-    [("curl", 'f', "--fail"), ("redis-cli", 'e', "-e"), ("valkey-cli", 'e', "-e")];
-
 pub(super) fn warnings(plan: &RunSpec) -> impl Iterator<Item = String> {
     let shell = plan.workload.shell.as_ref();
     let stays = shell.filter(|_| plan.target.is_attached()).map(|_| {
         "the data that the `shell` commands write stays in this cluster after the run".to_string()
     });
-    let lenient = shell.into_iter().flat_map(|it| it.all()).filter_map(|(name, command)| {
-        let ((program, option), name) = (missing_option(&command.text)?, text::plain(name));
-        Some(format!("`{name}` counts an error response as success, because {program} then exits with 0. Add `-{option}`"))
-    });
-    retries(plan).into_iter().chain(stays).chain(lenient).chain(unused_variables(plan))
+    retries(plan).into_iter().chain(stays).chain(unused_variables(plan))
 }
 
 pub(super) fn unretried_conflicts(RunSpec { workload, .. }: &RunSpec) -> Option<&'static str> {
@@ -85,15 +77,4 @@ fn retries(RunSpec { workload, target, .. }: &RunSpec) -> Option<String> {
         )),
         _ => None,
     }
-}
-
-/// The program and its missing option. A longer script may examine the response itself.
-fn missing_option(command: &str) -> Option<(&'static str, char)> {
-    let words = shlex::split(command).filter(|_| !command.trim().contains(['|', '\n', ';']))?;
-    let (program, arguments) = words.split_first()?;
-    let (program, short, long) = LENIENT.into_iter().find(|it| it.0 == program)?;
-    let is_option = |it: &String| {
-        it.starts_with(long) || it.starts_with('-') && !it.starts_with("--") && it.contains(short)
-    };
-    (!arguments.iter().any(is_option)).then_some((program, short))
 }
