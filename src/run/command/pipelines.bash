@@ -22,10 +22,11 @@ _splitbrain_report() {
     local count=${#_splitbrain_stages[@]} stage
     ((count == $#)) || return 0
     for ((stage = 0; stage < count - 1; stage++)); do
-        local program=${_splitbrain_stages[stage]} next=${_splitbrain_stages[stage + 1]}
+        local program=${_splitbrain_stages[stage]} next
+        printf -v next ' | %s' "${_splitbrain_stages[@]:stage+1}"
         case "${codes[stage]} $program " in
         '0 '* | '141 '* | '1 '*'grep '* | '1 rg '*) ;;
-        *) echo "splitbrain: ignored exit code ${codes[stage]} of \`$program\`, which is piped to \`$next\`" ;;
+        *) echo "splitbrain: ignored exit code ${codes[stage]} of \`$program\`, which is piped to \`${next# | }\`" ;;
         esac
     done >&"$_splitbrain_notes"
 }
