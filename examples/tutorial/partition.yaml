@@ -8,4 +8,5 @@ phases:
   - partition: { isolate: n3 }
     for: 8s
   - healthy: 2s
+  - settle: 5s
 check: [linearizable, available]

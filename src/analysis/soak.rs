@@ -13,7 +13,7 @@ use super::fault_stats::FaultStats;
 use super::unknown::Cause;
 use super::{Outcome, RandomFaults, Reason, Role, RunData, Source, Status, Workloads};
 use crate::spec::expect::{FIGURES, Part, Quantity};
-use crate::spec::{Note, RunSpec};
+use crate::spec::{Note, NoteKind, RunSpec};
 use crate::store::Ending;
 use crate::store::rounds::{OldKeyCounts, RoundRecord};
 use crate::support::text::{self, seconds};
@@ -249,9 +249,14 @@ impl Rounds {
         }
         let is_excused = held().flat_map(|it| &it.checks).any(|it| it.status == Status::Fail);
         let verified = held().flat_map(|it| &it.faults).filter(|it| it.unverified.is_none());
+        let mut notes = held().flat_map(|it| it.notes.iter().flatten());
+        let (claim, loss) = match notes.any(|it| it.kind == NoteKind::UncheckedLoss) {
+            true => ("the checks hold", "; not checked: acknowledged writes were lost"),
+            false if is_excused => ("no unexpected violations", ""),
+            false => ("no violations", ""),
+        };
         format!(
-            "no {}violations in {}, with {} and {}",
-            if is_excused { "unexpected " } else { "" },
+            "{claim} in {}, with {} and {}{loss}",
             seconds::clock(Time(0) + held().map(|it| it.record.length).sum(), 0),
             text::count(held().map(|it| it.operations).sum(), "operation", "operations"),
             text::count(verified.count(), "fault", "faults")

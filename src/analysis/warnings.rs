@@ -27,7 +27,9 @@ use crate::workload::shell::UNREADABLE;
 
 pub(super) fn all(data: &RunData) -> Vec<Note> {
     let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
-    let unchecked = data.unchecked_loss.as_ref().map(|loss| {
+    // `eventual` is for stores that discard writes by design.
+    let unchecked = data.unchecked_loss.as_ref().filter(|_| !data.plan.workload.checks_agreement());
+    let unchecked = unchecked.map(|loss| {
         format!("the final reads show {loss}. Add `durable` to `check` to fail such a run.")
     });
     let mut all = vec![

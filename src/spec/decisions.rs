@@ -20,6 +20,9 @@ pub(crate) struct Decisions {
     /// `available` is only a default check, so the run passes without a CAP verdict.
     #[serde(skip_serializing_if = "Not::not")]
     pub advisory_available: bool,
+    /// `convergent` is only a default check, so the run passes on shards without replicas.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub advisory_convergent: bool,
     /// Why a partition cannot be judged, and the fix.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub short_partition: Option<String>,

@@ -19,12 +19,8 @@ impl WorkloadSpec {
 }
 
 impl RunSpec {
-    /// Whether it looks for a loss that later operations on a key could hide.
-    fn loss_can_hide(&self) -> bool {
-        self.decisions.tracks_loss && self.workload.data_type.can_hide_loss()
-    }
-
-    /// `None` if the run has no write-once keys. Canaries need some too, which stay unread until the final reads.
+    /// `None` if the run has no write-once keys. One that checks no loss has a few, so that it can still report an
+    /// erased store. Canaries need some too, which stay unread until the final reads.
     pub fn write_once_share(&self) -> Option<Share> {
         let workload = &self.workload;
         let are_cheap = workload.data_type.properties().overwrites
@@ -32,9 +28,9 @@ impl RunSpec {
             && !self.is_emulated();
         if self.decisions.writes_once {
             Some(Share::All)
-        } else if !self.loss_can_hide() || self.may_have_one_object() {
+        } else if !workload.data_type.can_hide_loss() || self.may_have_one_object() {
             self.has_canaries().then_some(Share::Sparse)
-        } else if !are_cheap {
+        } else if !are_cheap || !self.decisions.tracks_loss {
             Some(Share::Sparse)
         } else if workload.limits_loss() {
             Some(Share::Dense)
@@ -43,9 +39,10 @@ impl RunSpec {
         }
     }
 
-    /// The loss that a pass does not rule out, because the store has no room for write-once keys.
+    /// The loss that a check of loss does not rule out, because the store has no room for write-once keys.
     pub fn hidden_loss(&self) -> Option<&'static str> {
-        (self.loss_can_hide() && self.write_once_share().is_none())
+        let can_hide = self.workload.data_type.can_hide_loss() && self.write_once_share().is_none();
+        (self.decisions.tracks_loss && can_hide)
             .then_some("a loss that later writes hide, because the store has a single object")
     }
 }

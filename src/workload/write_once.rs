@@ -27,7 +27,8 @@ const ONE_WRITE: Transaction =
 /// How many writes take a new key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Share {
-    /// For keys that cost more than a row: a queue, an object that is created in advance, or a process per read.
+    /// For a run that checks no loss, and for keys that cost more than a row: a queue, an object that is created in
+    /// advance, or a process per read.
     Sparse,
     Usual,
     /// For a limit on lost writes.

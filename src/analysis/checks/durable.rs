@@ -128,7 +128,9 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
         _ if contested(run, diverged.iter().copied()) > 0 => {
             Some(Cause::Anomaly.doubt("the replicas of a counter differ"))
         }
-        Some(replicas) if tracks_loss => unread_replicas(run, replicas),
+        Some(replicas) if tracks_loss => {
+            disagreement(run, replicas).or_else(|| unread_replicas(run, replicas))
+        }
         Some(replicas) => unsettled(replicas),
         None => unread(&audits),
     };
@@ -158,13 +160,8 @@ fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> CheckRe
             let has_lost = |key: &&Name| lossy.contains(key);
             found.keys = convergent.keys.iter().filter(has_lost).cloned().collect();
         }
-        if let Agreement::Refuted { keys } = &replicas.agreement
-            && let keys @ 1.. = contested(run, keys.iter())
-        {
-            let keys = text::count(keys, "key", "keys");
-            found.open = Some(
-                Cause::Anomaly.doubt(format!("the nodes disagree on the final value of {keys}")),
-            );
+        if !run.plan.decisions.tracks_loss {
+            found.open = disagreement(run, replicas).or(found.open);
         }
     }
     let mut writes = text::count(found.acknowledged, "write", "writes");
@@ -206,21 +203,17 @@ pub(super) fn loss_in_words(plan: &RunSpec, lost: usize, acknowledged: usize) ->
 
 /// The loss that the final reads show although the workload's checks do not count it.
 pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> Option<String> {
+    let (plan, replicas) = (&context.recorded.plan, context.replicas.as_ref().map(|it| &it.0));
     let is_shown =
-        results.iter().any(|it| it.role() == Role::Durability) || context.replicas.is_some();
-    let workload = &context.recorded.plan.workload;
-    let has_final_reads = workload.stores_data() && context.recorded.plan.settle_limit().is_some();
-    if is_shown || !has_final_reads || workload.allows_eviction() {
+        plan.workload.checks_loss() || results.iter().any(|it| it.role() == Role::Durability);
+    let has_final_reads = plan.workload.stores_data() && plan.settle_limit().is_some();
+    if is_shown || !has_final_reads || plan.workload.allows_eviction() {
         return None;
     }
-    let found = assess(&Run::of(context), None);
+    let found = assess(&Run::of(context), replicas);
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
     (found.lost > 0).then(|| {
-        format!(
-            "{}{} of {writes} lost",
-            at_least(&context.recorded.plan),
-            text::thousands(found.lost as u64)
-        )
+        format!("{}{} of {writes} lost", at_least(plan), text::thousands(found.lost as u64))
     })
 }
 
@@ -256,6 +249,14 @@ fn unread(audits: &[(&Name, Audit)]) -> Option<Doubt> {
         Cause::ShortSettle
             .doubt(format!("the final reads of {keys} did not complete within `settle`")),
     )
+}
+
+/// A write that only some nodes have is neither lost nor safe: a repair may discard it.
+fn disagreement(run: &Run<'_>, replicas: &Convergence) -> Option<Doubt> {
+    let Agreement::Refuted { keys } = &replicas.agreement else { return None };
+    let keys = Some(contested(run, keys.iter())).filter(|keys| *keys > 0)?;
+    let keys = text::count(keys, "key", "keys");
+    Some(Cause::Anomaly.doubt(format!("the nodes disagree on the final value of {keys}")))
 }
 
 /// Replicas that cannot be compared leave a loss open, unless a node that responded has all writes of the key.

@@ -126,9 +126,10 @@ impl<'d> Excuses<'d> {
                 Ok(Some(self.by_design().ok_or_else(|| self.reason(result))?))
             }
             Validity::Unknown { reason } => {
-                let has_verdict =
-                    self.weak.is_some() || self.confirmed.is_some() && self.data.is_sharded();
-                let undecidable = replicas.undecidable.filter(|_| has_verdict).map(String::from);
+                let accepts_shards =
+                    self.confirmed.is_some() || self.data.plan.decisions.advisory_convergent;
+                let is_accepted = self.weak.is_some() || accepts_shards && self.data.is_sharded();
+                let undecidable = replicas.undecidable.filter(|_| is_accepted).map(String::from);
                 undecidable.or_else(|| self.by_design()).map(Some).ok_or(reason)
             }
         };

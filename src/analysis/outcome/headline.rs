@@ -135,6 +135,8 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
             && (result.role() != Role::Durability || result.validity.is_invalid())
     };
     let is_excused = data.findings.iter().any(is_expected);
+    let unchecked = data.unchecked_loss.as_deref().filter(|_| !data.plan.workload.limits_loss());
+    let unchecked = unchecked.or(data.plan.hidden_loss());
     let (text, names_verdict) = match (cap, &data.plan.workload.promise) {
         _ if is_excused && data.verdict.expected.is_none() => {
             (format!("no unexpected violations{extent}"), false)
@@ -154,7 +156,7 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
         Some(loss) => format!("{text}; excused: {loss}"),
         None => text,
     };
-    let text = match &data.unchecked_loss {
+    let text = match unchecked {
         Some(loss) => format!("{text}; not checked: {loss}"),
         None => text,
     };

@@ -431,3 +431,18 @@ fn a_shard_without_replicas_decides_whether_it_lost_a_write() {
         }
     }
 }
+
+#[test]
+fn replicas_that_differ_leave_a_loss_open_unless_all_clients_read_the_write() {
+    for (read, is_open) in [(2, false), (1, true)] {
+        let writes = "1 write@k 1 10..11\n1 write@k 2 110..111\n";
+        let lines = format!("{writes}{}3 read@k -> {read} 1040..1041", finals("k", [2, 2, 1]));
+        let (mut plan, mut history, _) = recorded("register", &lines);
+        (plan.decisions.tracks_loss, history.end) = (true, Time(1041));
+        let (windows, faults) = (&[], &[]);
+        let run =
+            durable::Run { plan: &plan, history: &history, windows, faults, is_complete: true };
+        let found = durable::assess(&run, None);
+        assert_eq!((found.lost, found.open.is_some()), (0, is_open), "{:?}", found.open);
+    }
+}

@@ -34,7 +34,7 @@ fn measure(arguments: &CostArgs, verbose: u8) -> Result<Exit, Exit> {
     let request =
         RunRequest { workload: workload.into(), target, set, fault, seed, ..RunRequest::default() };
     let mut planned = loading::planned_with(&request, &RunOptions::default())?;
-    // Write-once keys would add to the load that is measured.
+    // The write-once keys of that check would be a large part of the load that is measured.
     planned.plan.workload.checks.retain(|check| *check != Check::Durable);
     planned.plan.decisions.tracks_loss = false;
     let settings = RunSettings::new(&arguments.results, json, verbose);

@@ -23,6 +23,8 @@ pub fn resolve(
     let may_await_recovery =
         workload.as_ref().is_some_and(|read| read.value.entry("await-recovery").is_none());
     let lists_available = workload.as_ref().is_some_and(|read| read.value.lists(Check::Available));
+    let lists_convergent =
+        workload.as_ref().is_some_and(|read| read.value.lists(Check::Convergent));
     let is_finding = workload.as_ref().is_some_and(|read| read.value.is_finding());
     let is_as_written = !is_built_in && request.time.is_none() && request.fault.is_empty();
     let phase_lines = workload.as_ref().filter(|_| is_as_written).map(phase_lines::find);
@@ -83,6 +85,8 @@ pub fn resolve(
     plan.decisions.advisory_available = plan.workload.checks.contains(&Check::Available)
         && !lists_available
         && expect::verdicts(&plan.workload.expect).next().is_none();
+    plan.decisions.advisory_convergent =
+        plan.workload.checks.contains(&Check::Convergent) && !lists_convergent;
     plan.decisions.phase_lines = phase_lines.unwrap_or_default();
     plan.decisions.title = title;
     plan.decisions.known_failure = known_failure.unwrap_or_default();

@@ -79,7 +79,7 @@ fn settle_only_sets_a_time_in_a_workload_that_lists_its_checks() {
 }
 
 #[test]
-fn every_check_or_limit_of_lost_writes_has_write_once_keys() {
+fn every_type_that_can_hide_a_loss_has_write_once_keys() {
     for (fields, share) in [
         ("type: register", Some(Share::Usual)),
         ("type: register\nkeys: 5\ncheck: [durable]", Some(Share::Usual)),
@@ -87,7 +87,7 @@ fn every_check_or_limit_of_lost_writes_has_write_once_keys() {
         ("type: register\ncheck: [linearizable]\nexpect: [lost=0]", Some(Share::Dense)),
         ("type: register\ncheck: [eventual]\nexpect: [lost<3]", Some(Share::All)),
         ("type: counter\nkeys: 5", Some(Share::Sparse)),
-        ("type: register\ncheck: [linearizable]", None),
+        ("type: register\ncheck: [linearizable]", Some(Share::Sparse)),
         ("type: set", None),
     ] {
         assert_eq!(plan(fields, PAUSE).write_once_share(), share, "{fields}");

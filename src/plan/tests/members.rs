@@ -141,7 +141,8 @@ fn the_stored_plan_and_the_written_file_are_read_back() {
     let text = workload_yaml(&plan.workload, &"store".into(), &plan.shared_settings(), "");
     let text = with(&text, "target: store\n", "");
     let [read, written] = [good(&text, TARGET, &[], None), plan].map(|mut it| {
-        it.change_decisions(|decisions| decisions.phase_lines.clear());
+        // A written file lists its checks.
+        it.change_decisions(|it| (it.phase_lines, it.advisory_convergent) = Default::default());
         it.workload
     });
     assert_eq!(read, written, "{text}");

@@ -374,6 +374,15 @@ async fn convergent_needs_the_evidence_of_durable() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_pass_without_a_check_of_loss_names_an_erased_store() {
+    let plan = plan(&REGISTER, Fault::Kill, "keys: 1\ncheck: [eventual]");
+    let outcome = run(&plan, &REGISTER, LosesEverything).await.outcome;
+    assert_eq!(outcome.status, Status::Pass, "{outcome:?}");
+    assert!(outcome.headline.ends_with("writes lost"), "{outcome:?}");
+    assert!(run(&plan, &REGISTER, Nothing).await.outcome.headline.starts_with("no violations"));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_pass_on_a_single_object_states_its_limit() {
     let mut plan = plan(&REGISTER, Fault::Kill, "keys: 1\ncheck: [durable]");
     plan.target.warm_up = Default::default();
@@ -381,6 +390,7 @@ async fn a_pass_on_a_single_object_states_its_limit() {
     assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
     assert_eq!(data.convergence.as_ref().unwrap().keys.len(), 1);
     assert!(warnings(&data)[0].contains("single object"), "{:?}", warnings(&data));
+    assert!(data.outcome.headline.ends_with("single object"), "{:?}", data.outcome);
 }
 
 #[tokio::test(start_paused = true)]

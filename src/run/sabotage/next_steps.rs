@@ -198,17 +198,6 @@ async fn an_overloaded_store_gets_a_lower_rate() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_new_plan_shows_the_loss_that_a_stored_one_hides() {
-    let mut plan = harness::plan(&REGISTER, Fault::Kill, "keys: 3\ncheck: [durable]");
-    let shown = harness::run(&plan, &REGISTER, Sabotage::LosesTail).await.outcome;
-    assert_eq!(shown.status, Status::Fail, "{shown:?}");
-    plan.decisions.tracks_loss = false;
-    let hidden = harness::run(&plan, &REGISTER, Sabotage::LosesTail).await.outcome;
-    assert_eq!(hidden.status, Status::Unknown, "{hidden:?}");
-    assert!(hidden.next_step().unwrap().starts_with("run the workload itself"), "{hidden:?}");
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_short_settle_is_lengthened() {
     let fields =
         "type: register\noperations: { read: 1, write: 1 }\ncheck: [eventual]\nexpect: [agreed<1m]";

@@ -131,7 +131,7 @@ transactions statements:
   delay: A pause before the statement, which makes races likelier.
 
 phase:
-  healthy: Run the clients without faults for this long.
+  healthy: Run the clients without faults for this long. Begin with `0s` to inject the first fault into an empty cluster.
   faults: Several faults in the same phase.
   for: Duration of a fault phase.
   after: Heal the fault after this long, instead of at the end of the phase.
