@@ -160,8 +160,8 @@ remedies:
     from: "false"
     to: "true"
     effect: prevents
-    caveat: It is still not linearizable, and 3.0.2 can diverge and lose commits at the heal
-    price: commits block while the standby is unreachable
+    caveat: It is still not linearizable, and before 3.0.3 a bug can make the nodes diverge at the heal
+    price: commits block while the synchronous standby is unreachable, and no other is promoted
     apply: Run `patronictl edit-config --set synchronous_mode=true`, and wait until `patronictl list` shows a Sync Standby
 errors:
   - "^*] PANIC: "

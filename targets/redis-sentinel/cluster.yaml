@@ -109,8 +109,9 @@ remedies:
     from: "0"
     to: "1"
     effect: bounds
+    caveat: The bound is `min-replicas-max-lag`
     price: a primary without a replica refuses writes
-    apply: Run `CONFIG SET min-replicas-to-write 1` on every server
+    apply: Run `CONFIG SET min-replicas-to-write 1` and `CONFIG REWRITE` on every server
   - symptom: lost-writes
     behaviour: Redis documents that a failover can lose writes
     source: https://redis.io/docs/latest/commands/wait/
@@ -118,8 +119,8 @@ remedies:
     from: ["0", unset]
     to: "1"
     effect: prevents
-    caveat: Redis does not guarantee that
-    price: writes wait for a replica, or time out
+    caveat: Other failovers may still lose writes
+    price: each write is followed by WAIT, which times out without a replica
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 # The first node starts as the primary. Sentinels start monitoring after the replicas have
 # connected, or they would discover them only ten seconds later. Without the rewrite, a replica

@@ -100,8 +100,8 @@ remedies:
     from: ["0", unset]
     to: "1"
     effect: prevents
-    caveat: Redis does not guarantee that
-    price: writes wait for a replica, or time out
+    caveat: Other failovers may still lose writes
+    price: each write is followed by WAIT, which times out without a replica
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do

@@ -38,12 +38,15 @@ fn proposed(data: &RunData) -> Option<String> {
 
 #[test]
 fn it_names_the_setting_its_value_its_price_and_the_command() {
+    let screen = Screen { columns: 1000, ..Screen::PLAIN };
     assert_eq!(
-        terminal_lines(&sentinel_with(["0", "0"]), Detail::Brief, Screen::PLAIN).join("\n"),
-        "fix        Redis documents that a failover can lose writes.\n           \
-         `min-replicas-to-write` is 0; 1 bounds the loss but does not prevent\n           \
-         it. The price: a primary without a replica refuses writes.\n\
-         next       splitbrain run ./results/run --set min-replicas=1"
+        terminal_lines(&sentinel_with(["0", "0"]), Detail::Brief, screen),
+        [
+            "fix        Redis documents that a failover can lose writes. `min-replicas-to-write` is 0; 1 bounds \
+             the loss but does not prevent it. The bound is `min-replicas-max-lag`. The price: a primary \
+             without a replica refuses writes.",
+            "next       splitbrain run ./results/run --set min-replicas=1",
+        ]
     );
 }
 
@@ -67,7 +70,7 @@ fn on_an_existing_cluster_the_user_changes_the_option() {
     data.plan.target.survey.is_unattended = true;
     let advice = Advice::of(&data).unwrap();
     assert!(advice.text.contains("`min-replicas-to-write` could not be read;"), "{advice:?}");
-    assert!(advice.text.ends_with("`CONFIG SET min-replicas-to-write 1` on every server."));
+    assert!(advice.text.ends_with("1` and `CONFIG REWRITE` on every server."));
     assert_eq!(advice.command, "splitbrain run ./results/run --yes");
 }
 

@@ -73,7 +73,7 @@ fn a_built_in_workload_keeps_its_faults() {
         let Ok(recorded) = load_spec(&request, &registry()) else { continue };
         let varied = vary(&recorded, &["lease=60"], &[]);
         let varied = varied.unwrap_or_else(|error| panic!("{workload}: {error:?}"));
-        assert_eq!(varied.workload, recorded.workload, "{workload}");
+        assert_eq!(varied.workload.each(), recorded.workload.each(), "{workload}");
         let stored = plan_file::to_yaml(&varied).unwrap();
         assert_eq!(plan_file::parse(workload, &stored).unwrap().target.settings["lease"], "60");
         varied_runs += 1;
