@@ -28,6 +28,10 @@ pub(crate) fn find(run: &RunData) -> Option<Match<'_>> {
 }
 
 fn with_value<'r>(run: &RunData, remedy: &'r Remedy) -> Option<Match<'r>> {
+    if remedy.is_upgrade() {
+        let current = run.scope.version.clone().filter(|it| remedy.from.contains(it));
+        return current.is_some().then_some(Match { remedy, current });
+    }
     let allows = |current: &str| remedy.from.iter().any(|it| value::is_same(it, current));
     let Some(option) = &remedy.option else {
         let current = run.plan.target.settings.get(&remedy.setting);
@@ -53,6 +57,7 @@ fn shows(run: &RunData, symptom: Symptom) -> bool {
         && match symptom {
             Symptom::LostWrites => has_rollback_in_partition(run),
             Symptom::StaleReads => has(Pattern::LaggingReplica) || has(Pattern::DeposedLeaderRead),
+            Symptom::Divergence => has_diverged(run) && has_returning_leader(run),
         }
 }
 
@@ -87,7 +92,6 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
     })
 }
 
-/// No remedy is about that.
 pub(crate) fn has_diverged(run: &RunData) -> bool {
     run.findings.iter().any(CheckResult::shows_divergence)
 }
@@ -107,4 +111,14 @@ fn has_writes_without_successor(run: &RunData) -> bool {
         all.any(|it| it.outcome == Outcome::Ok && is_write(it) && is_isolated(it))
     };
     run.partition_records.iter().any(shows)
+}
+
+/// Whether a partition led to a failover, and the other side had the leader again after the heal.
+fn has_returning_leader(run: &RunData) -> bool {
+    let succession = Succession::of(run);
+    run.partition_records.iter().any(|partition| {
+        let next = succession.changes().find(|it| it.from >= partition.heal_commanded);
+        let terms = succession.during(partition).zip(next);
+        terms.is_some_and(|(new, next)| partition.side(&new.node) != partition.side(&next.node))
+    })
 }

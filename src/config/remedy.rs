@@ -11,7 +11,7 @@ pub(crate) struct Remedy {
     pub behaviour: String,
     /// The address of that documentation.
     pub source: String,
-    /// Its name for `--set`.
+    /// Its name for `--set`, or [`Remedy::VERSION`].
     pub setting: String,
     /// The server's option that the setting controls. `None` for a setting of the clients.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -35,10 +35,16 @@ pub(crate) struct Remedy {
 impl Remedy {
     /// Stands for a setting of the clients that has no value, as with a connection URL.
     pub const UNSET: &str = "unset";
+    /// Stands for the server's version in place of a setting.
+    pub const VERSION: &str = "@version";
+
+    pub fn is_upgrade(&self) -> bool {
+        self.setting == Remedy::VERSION
+    }
 
     /// The name under which the run records it.
     pub fn name(&self) -> &str {
-        self.option.as_ref().unwrap_or(&self.setting)
+        self.option.as_ref().unwrap_or(&self.setting).trim_start_matches('@')
     }
 }
 
@@ -50,6 +56,8 @@ pub(crate) enum Symptom {
     LostWrites,
     /// A lagging replica or a replaced leader served an old value.
     StaleReads,
+    /// The replicas stayed different after a replaced leader led again.
+    Divergence,
 }
 
 /// What the new value does to the symptom. The long tests verify it with a pair of runs.

@@ -8,6 +8,7 @@ use super::frame::{command_lines, field, verbatim};
 use crate::analysis::RunData;
 use crate::analysis::remedy::{Match, find, has_diverged};
 use crate::config::remedy::{Effect, Remedy, Symptom};
+use crate::spec::TargetRef;
 use crate::support::screen::{Detail, Screen};
 
 /// `remedy` in `summary.json`.
@@ -27,7 +28,8 @@ pub(crate) struct Advice {
 impl Advice {
     pub fn of(data: &RunData) -> Option<Advice> {
         let Match { remedy, current } = find(data)?;
-        let rest = if has_diverged(data) { ", which does not explain the divergence" } else { "" };
+        let is_partial = has_diverged(data) && remedy.symptom != Symptom::Divergence;
+        let rest = if is_partial { ", which does not explain the divergence" } else { "" };
         let mut text = format!("{}{rest}. {}", remedy.behaviour, trade(remedy, current.as_deref()));
         if remedy.is_manual {
             let usual = || format!("Set {} to {} on every server", remedy.name(), remedy.to);
@@ -51,6 +53,8 @@ fn trade(remedy: &Remedy, current: Option<&str>) -> String {
     let gain = match (remedy.effect, remedy.symptom) {
         (Effect::Prevents, Symptom::LostWrites) => "prevents such a loss",
         (Effect::Prevents, Symptom::StaleReads) => "prevents these stale reads",
+        (Effect::Prevents, Symptom::Divergence) => "prevents this divergence",
+        (Effect::Bounds, Symptom::Divergence) => "bounds the divergence but does not prevent it",
         (Effect::Bounds, Symptom::LostWrites) => "bounds the loss but does not prevent it",
         (Effect::Bounds, Symptom::StaleReads) => "bounds stale reads but does not prevent them",
     };
@@ -61,7 +65,10 @@ fn trade(remedy: &Remedy, current: Option<&str>) -> String {
 
 fn command(data: &RunData, remedy: &Remedy) -> String {
     let (plan, mut flags) = (&data.plan, Vec::new());
-    if !remedy.is_manual {
+    if remedy.is_upgrade() {
+        let target = TargetRef { versions: Some(remedy.to.clone()), ..plan.request.target.clone() };
+        flags.extend(["--target".to_string(), target.named()]);
+    } else if !remedy.is_manual {
         // A workload's own setting would override a shared one.
         let member = plan.member.as_ref().filter(|_| remedy.option.is_none());
         let prefix = member.map(|name| format!("{name}.")).unwrap_or_default();

@@ -351,8 +351,10 @@ pub(super) fn end(
         lines.push(verbatim("output", &format!("{}/{COMMAND_LOG}", data.scope.folder)));
     }
     lines.extend(next_steps(&data.scope, outcome, detail, screen));
-    lines.extend(remedy::terminal_lines(data, detail, screen));
-    let advice = replicas::advice(data).filter(|_| !is_full);
+    let remedy = remedy::terminal_lines(data, detail, screen);
+    // A recipe with a remedy knows more about the failure than the general hint.
+    let advice = replicas::advice(data).filter(|_| !is_full && remedy.is_empty());
+    lines.extend(remedy);
     lines.extend(advice.iter().flat_map(|it| field("hint", it, SENTENCE, screen)));
     lines
 }

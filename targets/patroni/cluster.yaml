@@ -153,6 +153,14 @@ record:
   postgres: [synchronous_commit, fsync]
   clients: [isolation]
 remedies:
+  - symptom: divergence
+    behaviour: Patroni 3.0.3 fixed a bug in which the old leader takes the lease back at the heal
+    source: https://github.com/patroni/patroni/pull/2689
+    setting: "@version"
+    from: "3.0.2"
+    to: "4.1.5"
+    effect: prevents
+    price: an upgrade
   - symptom: lost-writes
     behaviour: Patroni documents that a failover can lose commits
     source: https://patroni.readthedocs.io/en/latest/replication_modes.html
@@ -160,7 +168,7 @@ remedies:
     from: "false"
     to: "true"
     effect: prevents
-    caveat: It is still not linearizable, and before 3.0.3 a bug can make the nodes diverge at the heal
+    caveat: It is still not linearizable, and needs Patroni 3.0.3 or later
     price: commits block while the synchronous standby is unreachable, and no other is promoted
     apply: Run `patronictl edit-config --set synchronous_mode=true`, and wait until `patronictl list` shows a Sync Standby
 errors:

@@ -81,14 +81,22 @@ fn a_users_recipe_records_its_settings_and_leads_to_the_comparison() {
     scene.assert_nothing_is_left();
 }
 
+fn check_of(symptom: &str) -> &'static str {
+    match symptom {
+        "lost-writes" => "durable",
+        "stale-reads" => "linearizable",
+        "divergence" => "convergent",
+        other => panic!("no pair of runs is defined for `{other}`"),
+    }
+}
+
 /// Isolates the leader for this many seconds.
 fn workload(symptom: &str, seconds: u64) -> Value {
     let mut workload = match symptom {
-        "lost-writes" => json!({ "type": "set", "operations": { "add": 1 }, "check": ["durable"] }),
-        _ => {
-            json!({ "type": "register", "operations": { "read": 1, "write": 1 }, "check": ["linearizable"] })
-        }
+        "stale-reads" => json!({ "type": "register", "operations": { "read": 1, "write": 1 } }),
+        _ => json!({ "type": "set", "operations": { "add": 1 } }),
     };
+    workload["check"] = json!([check_of(symptom)]);
     let partition = json!({ "partition": { "isolate": "leader" }, "for": format!("{seconds}s") });
     workload["phases"] =
         json!([{ "healthy": "3s" }, partition, { "healthy": "8s" }, { "settle": "30s" }]);
@@ -135,31 +143,39 @@ fn check_pair(target: &str, recipe: &Value, index: usize) {
     scene.file("w.yaml", &workload.to_string());
     // The earlier remedies would be proposed first.
     let earlier = remedies[..index].iter().map(|it| (&it["setting"], &it["to"]));
-    let settings = earlier.chain([(&remedy["setting"], &remedy["from"])]);
-    let flags = settings.map(|(name, value)| format!(" --set {}={}", first(name), first(value)));
-    let failed =
-        as_user(&scene, &words(&format!("run w.yaml -t {target}{}", String::from_iter(flags))));
-    let (check, f) =
-        if symptom == "lost-writes" { ("durable", "add") } else { ("linearizable", "read") };
+    let (mut target, mut flags) = (target.to_string(), String::new());
+    for (name, value) in earlier.chain([(&remedy["setting"], &remedy["from"])]) {
+        match (first(name), first(value)) {
+            ("@version", version) => target += &format!("@{version}"),
+            (name, value) => flags += &format!(" --set {name}={value}"),
+        }
+    }
+    let (check, arguments) = (check_of(symptom), words(&format!("run w.yaml -t {target}{flags}")));
+    let has_symptom =
+        |run: &Run| labelled(run, "fix").is_some_and(|it| it.contains(first(&remedy["price"])));
+    // The bug behind a divergence is a race.
+    let attempts = if symptom == "divergence" { 5 } else { 1 };
+    let mut runs = (0..attempts).map(|_| as_user(&scene, &arguments));
+    let failed = runs.find(has_symptom).expect("a run that names the remedy");
     assert_eq!((failed.exit, failed.finding(check)), (1, "invalid".into()));
-    assert!(labelled(&failed, "fix").is_some_and(|it| it.contains(first(&remedy["price"]))));
     let advice = &failed.json("summary.json")["remedy"];
     assert_eq!(advice["current"], first(&remedy["from"]));
     assert_eq!(failed.json("settings.json")["unread"].as_object().map_or(0, |it| it.len()), 0);
 
     let (replay, comparison) = follow(&scene, &failed);
-    let name = first(&advice["setting"]);
-    assert_eq!(replay.json("summary.json")["recorded_settings"][name], remedy["to"]);
+    let (name, summary) = (first(&advice["setting"]), replay.json("summary.json"));
     assert!(comparison.contains(name));
-    let [before, after] = [&failed, &replay].map(|run| served_in_isolation(run, f));
-    println!("{target}, {name}: the isolated node served {before} and then {after}");
-    if remedy["effect"] == "bounds" {
-        assert!(0 < after && 2 * after < before);
-        assert_eq!(replay.finding(check), "invalid");
+    if symptom == "divergence" {
+        assert_eq!(summary["scope"]["version"], remedy["to"]);
+        assert_eq!(summary["replicas"]["agree"], true);
     } else {
-        assert!(after == 0 && before > 0);
-        // Patroni 3.0.2 can lose the new leader's writes at the heal, as its caveat says.
-        assert!(replay.finding(check) != "invalid" || target == "patroni");
+        assert_eq!(summary["recorded_settings"][name], remedy["to"]);
+        let f = if symptom == "lost-writes" { "add" } else { "read" };
+        let [before, after] = [&failed, &replay].map(|run| served_in_isolation(run, f));
+        println!("{target}, {name}: the isolated node served {before} and then {after}");
+        let is_bounded = remedy["effect"] == "bounds";
+        assert!(2 * after < before && (after > 0) == is_bounded);
+        assert_eq!(replay.finding(check), if is_bounded { "invalid" } else { "valid" });
     }
     scene.assert_nothing_is_left();
 }

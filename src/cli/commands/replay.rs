@@ -12,7 +12,7 @@ use crate::campaign::recorded::split_workload;
 use crate::faults::Spelling;
 use crate::faults::fault_names::record_name;
 use crate::plan::{load_target_spec, plan_file, repeat_recorded};
-use crate::spec::{FailoverFlags, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec};
+use crate::spec::{FailoverFlags, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec, TargetRef};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 
@@ -72,7 +72,7 @@ pub fn planned(file: &Path, request: &RunRequest, replaces_verdict: bool) -> Res
     Ok(Planned { plan, cut_before: cuts.into_iter().map(|cut| cut.name).collect() })
 }
 
-/// Only the settings of a recorded run can change.
+/// Only the settings and the version of a recorded run can change.
 fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
     let RunRequest { target, control, fault, seed, time, .. } = request;
     let given = [
@@ -88,17 +88,16 @@ fn refuse_changes(plan: &RunSpec, request: &RunRequest) -> Result<(), Exit> {
         ..request.overrides.clone()
     };
     given.extend(overrides.given().map(|(it, _)| it.flag()));
-    if !(target.is_empty()
-        || *target == plan.request.target
-        || target.to_string() == plan.target.name)
-    {
+    let [target, recorded] =
+        [target, &plan.request.target].map(|it| TargetRef { versions: None, ..it.clone() });
+    if !(target.is_empty() || target == recorded || target.to_string() == plan.target.name) {
         given.push("a different --target");
     }
     if given.is_empty() {
         return Ok(());
     }
     Err(refuse(format!(
-        "a replay changes only `--set` and `--config`, so it does not accept {}. To change that, \
+        "a replay changes only the settings and the version, so it does not accept {}. To change that, \
          start a new run from this command: {}",
         given.join(" and "),
         plan.request.command(plan.seed)

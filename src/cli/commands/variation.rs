@@ -22,9 +22,11 @@ use crate::support::text;
 /// Two partitions of the same planned length differ by less than this.
 const SAME_LENGTH: Duration = Duration::from_secs(2);
 
-/// The recorded plan with the request's `--set` and `--config`. An error has been printed to standard error.
+/// The recorded plan with the request's `--set`, `--config` and version. An error has been printed to standard error.
 pub(super) fn planned(recorded: RunSpec, request: &RunRequest) -> Result<RunSpec, Exit> {
-    if request.set.is_empty() && request.overrides.config.is_empty() {
+    let versions = &request.target.versions;
+    let has_same_version = versions.is_none() || *versions == recorded.request.target.versions;
+    if request.set.is_empty() && request.overrides.config.is_empty() && has_same_version {
         return Ok(recorded);
     }
     let planner = Planner::new(registry(), recorded.command.clone());
@@ -78,6 +80,7 @@ fn may_differ(runs: [&RunFolder; 2]) -> bool {
         runs.map(|it| it.read_json_or_default::<RecordedSettings>(SETTINGS).unwrap_or_default());
     let is_unread = !old.unread.is_empty() || !new.unread.is_empty();
     before.request.set != now.request.set
+        || before.request.target.versions != now.request.target.versions
         || before.request.overrides.config != now.request.overrides.config
         || now.target.is_attached() && (is_unread || !old.changes(&new).is_empty())
 }

@@ -4,7 +4,7 @@ use super::planner::Planner;
 use crate::document::mistakes::Mistakes;
 use crate::faults::FaultSpec;
 use crate::plan::workload::{draw, own_target};
-use crate::spec::{Decisions, Overrides, RunRequest, RunSpec, TargetSpec, WorkloadSpec};
+use crate::spec::{Decisions, Overrides, RunRequest, RunSpec, TargetRef, TargetSpec, WorkloadSpec};
 use crate::support::names::canonical;
 
 /// Why a recorded run cannot have the new settings.
@@ -16,15 +16,21 @@ pub(crate) enum Unvaried {
 }
 
 impl Planner {
-    /// `recorded` with the `--set` and `--config` of `changes`, which override its own.
+    /// `recorded` with the `--set`, `--config` and version of `changes`, which override its own.
     pub fn vary(&self, recorded: &RunSpec, changes: &RunRequest) -> Result<RunSpec, Unvaried> {
         let mut request =
             RunRequest { set: merged_settings(recorded, changes), ..recorded.request.clone() };
         request.overrides.config.extend(changes.overrides.config.iter().cloned());
+        if changes.target.versions.is_some() {
+            request.target.versions.clone_from(&changes.target.versions);
+        }
         // The recorded workload already has the effect of its flags, and its own `config`.
         let of_target = RunRequest {
             workload: changes.workload.clone(),
-            target: recorded.recorded_target(),
+            target: TargetRef {
+                versions: request.target.versions.clone(),
+                ..recorded.recorded_target()
+            },
             set: request.set.clone(),
             seed: Some(recorded.seed),
             overrides: Overrides {
@@ -41,6 +47,7 @@ impl Planner {
         {
             return Err(Unvaried::OtherFaults(Box::new(request)));
         }
+        request.target.versions.clone_from(&fresh.request.target.versions);
         let mut run = RunSpec { request, target: target(recorded, &fresh), ..recorded.clone() };
         adopt_workload(&mut run.workload, &fresh.workload);
         adopt_decisions(&mut run.decisions, &fresh.decisions);

@@ -32,6 +32,19 @@ fn sentinel_with(values: [&str; 2]) -> RunData {
     data
 }
 
+fn at(seconds: u64) -> Time {
+    Time(seconds * 1_000_000_000)
+}
+
+fn sample(seconds: u64, leader: &str) -> LeaderSample {
+    LeaderSample {
+        asked: at(seconds),
+        responded: at(seconds),
+        node: None,
+        leader: Some(leader.into()),
+    }
+}
+
 fn proposed(data: &RunData) -> Option<String> {
     Advice::of(data).map(|it| it.setting)
 }
@@ -114,13 +127,6 @@ fn a_loss_that_no_failover_explains_is_not_called_documented() {
 
 #[test]
 fn a_divergence_has_a_remedy_only_for_the_writes_of_a_replaced_leader() {
-    let at = |seconds: u64| Time(seconds * 1_000_000_000);
-    let sample = |seconds, leader: &str| LeaderSample {
-        asked: at(seconds),
-        responded: at(seconds),
-        node: None,
-        leader: Some(leader.into()),
-    };
     // n1 is isolated from 5 to 13 s.
     let advice = |successor: &str, outcome: Outcome| {
         let mut data = sentinel_with(["0", "0"]);
@@ -136,4 +142,20 @@ fn a_divergence_has_a_remedy_only_for_the_writes_of_a_replaced_leader() {
     let text = advice("n2", Outcome::Ok).unwrap();
     assert!(text.contains("lose writes, which does not explain the divergence."), "{text}");
     assert_eq!([advice("n1", Outcome::Ok), advice("n2", Outcome::Info)], [None, None]);
+}
+
+#[test]
+#[cfg_attr(not(feature = "postgres"), ignore = "requires the postgres driver")]
+fn a_known_bug_of_the_version_is_named_if_the_old_leader_returned() {
+    let command = |version: &str, last_leader: &str| {
+        let mut data = failed_on("patroni", Pattern::Divergence);
+        data.plan.target.config.remedies.truncate(1);
+        (data.plan.request.target, data.scope.version) = ("patroni".into(), Some(version.into()));
+        data.findings[0].anomaly = Some(Anomaly::Divergence);
+        data.measurements.leaders = vec![sample(0, "n1"), sample(8, "n2"), sample(14, last_leader)];
+        Advice::of(&data).map(|it| it.command)
+    };
+    let upgrade = "splitbrain run ./results/run --target patroni@4.1.5";
+    assert_eq!(command("3.0.2", "n1").as_deref(), Some(upgrade));
+    assert_eq!([command("3.0.2", "n2"), command("4.1.5", "n1")], [None, None]);
 }

@@ -186,10 +186,10 @@ exclude:
   because: The reason, which `hunt` prints.
 
 remedies:
-  symptom: "The failure that it explains: writes that a failover lost in a partition, or stale reads at a replica or a replaced leader."
+  symptom: "The failure that it explains: writes that a failover lost in a partition, stale reads at a replica or a replaced leader, or divergence after a replaced leader led again."
   behaviour: What the vendor documents, as a sentence without its full stop.
   source: Where the vendor documents it.
-  setting: The setting that changes it.
+  setting: The setting that changes it, or `@version` for a bug that another release fixes.
   from: The values of the setting that allow the behaviour. `unset` stands for a setting of the clients without a value.
   to: The value to propose.
   effect: Whether that value prevents the symptom or only bounds it.

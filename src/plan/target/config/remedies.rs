@@ -1,5 +1,7 @@
 //! A recipe's `remedies`: the behaviours that the vendor documents, and the settings that change them.
 
+use std::ops::Range;
+
 use crate::config::key;
 use crate::config::remedy::{Effect, Remedy, Symptom};
 use crate::document::{Entry, Node};
@@ -31,8 +33,11 @@ const REMEDY: Schema = Schema {
     ],
 };
 
-const SYMPTOMS: [(&str, Symptom); 2] =
-    [("lost-writes", Symptom::LostWrites), ("stale-reads", Symptom::StaleReads)];
+const SYMPTOMS: [(&str, Symptom); 3] = [
+    ("lost-writes", Symptom::LostWrites),
+    ("stale-reads", Symptom::StaleReads),
+    ("divergence", Symptom::Divergence),
+];
 const EFFECTS: [(&str, Effect); 2] = [("prevents", Effect::Prevents), ("bounds", Effect::Bounds)];
 
 impl Recipe {
@@ -57,28 +62,16 @@ impl Recipe {
         let from = texts(reader, &fields.require("from")?.value, "from", fields.example("from"));
         let (setting, to) = (setting?, to?);
 
-        let (settings, place) = (self.offered_settings(), &fields.get("setting")?.value.bytes);
-        let Some(known) = settings.get(&setting) else {
-            let accepted = instead_of(&setting, settings.keys().map(String::as_str));
-            reader.refuse(place, format!("unknown setting `{setting}`"), accepted);
-            return None;
-        };
-        // An extended file may name a value that the extending one has ruled out.
-        let mut valid = known.clone();
-        if reader.is_inherited(place) {
-            valid.extend(reader.inherited_values(&setting).concat());
-        }
-        let new = (to.clone(), fields.get("to")?.value.bytes.clone());
-        for (value, bytes) in from.iter().filter(|it| it.0 != Remedy::UNSET).chain([&new]) {
-            if !range::allows(&valid, value) {
-                let (message, accepted) = range::rejection(&setting, known, value);
-                reader.refuse(bytes, message, accepted);
-            }
-        }
+        let place = &fields.get("setting")?.value.bytes;
         let option = self.options.iter().find_map(|service| service.option_of(&setting)).cloned();
         if let Some(option) = option.as_ref().filter(|it| !self.records(it)) {
             let message = format!("`{setting}` controls `{option}`, whose value is not recorded");
             reader.refuse(place, message, format!("add `{option}` to `record`"));
+        }
+        if setting != Remedy::VERSION {
+            let new = (to.clone(), fields.get("to")?.value.bytes.clone());
+            let values = from.iter().filter(|it| it.0 != Remedy::UNSET).chain([&new]);
+            self.check_values(reader, (setting.as_str(), place), values);
         }
         Some(Remedy {
             symptom: symptom?,
@@ -96,14 +89,39 @@ impl Recipe {
         })
     }
 
+    fn check_values<'v>(
+        &self,
+        reader: &Reader,
+        (setting, place): (&str, &Range<usize>),
+        values: impl Iterator<Item = &'v (String, Range<usize>)>,
+    ) {
+        let settings = self.offered_settings();
+        let Some(known) = settings.get(setting) else {
+            let accepted = instead_of(setting, settings.keys().map(String::as_str));
+            return reader.refuse(place, format!("unknown setting `{setting}`"), accepted);
+        };
+        // An extended file may name a value that the extending one has ruled out.
+        let mut valid = known.clone();
+        if reader.is_inherited(place) {
+            valid.extend(reader.inherited_values(setting).concat());
+        }
+        for (value, bytes) in values.filter(|it| !range::allows(&valid, &it.0)) {
+            let (message, accepted) = range::rejection(setting, known, value);
+            reader.refuse(bytes, message, accepted);
+        }
+    }
+
     fn records(&self, option: &str) -> bool {
         self.record.services.iter().flat_map(|it| &it.options).any(|it| key(it) == key(option))
     }
 
-    /// Those that `--set` can apply, or else the user of an existing cluster.
+    /// Those that a replay can apply, or else the user of an existing cluster.
     pub(super) fn resolve_remedies(&self) -> Vec<Remedy> {
         let settings = self.offered_settings();
         let resolve = |remedy: &Remedy| {
+            if remedy.is_upgrade() {
+                return self.versions.has_releases().then(|| remedy.clone());
+            }
             let values = settings.get(&remedy.setting);
             let is_manual = values.is_none_or(|it| !range::allows(it, &remedy.to));
             let is_possible = !is_manual || self.attached.is_some() && remedy.option.is_some();

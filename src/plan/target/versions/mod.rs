@@ -53,6 +53,11 @@ impl VersionsSection {
         Some(ReleaseSource { registry, package, with: self.with.clone(), program })
     }
 
+    /// Whether `@VERSION` can install a release.
+    pub fn has_releases(&self) -> bool {
+        self.package.is_some()
+    }
+
     fn changes_for<'a>(&'a self, build: &'a Build) -> impl Iterator<Item = &'a Change> {
         self.changes.iter().filter(|it| it.versions.iter().all(|it| it.contains(&build.version)))
     }
@@ -111,7 +116,7 @@ impl VersionsSection {
         Some(MinimumVersion {
             program: self.programs.first()?.clone(),
             version: self.supported.as_ref()?.lowest.clone(),
-            has_releases: self.package.is_some(),
+            has_releases: self.has_releases(),
         })
     }
 

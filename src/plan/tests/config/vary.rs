@@ -80,3 +80,12 @@ fn a_built_in_workload_keeps_its_faults() {
     }
     assert!(varied_runs > 3, "{varied_runs}");
 }
+
+#[test]
+fn it_can_have_another_version() {
+    let request = RunRequest { target: "redis-sentinel@8.8.0".into(), ..RunRequest::default() };
+    let varied =
+        Planner::new(registry(), None).vary(&plan("", "redis-sentinel"), &request).unwrap();
+    let new = plan("", "redis-sentinel@8.8.0");
+    assert_eq!((varied.request.target, varied.target), (new.request.target, new.target));
+}
