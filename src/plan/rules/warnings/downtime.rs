@@ -80,8 +80,8 @@ impl Case<'_> {
             (stopped * 2 >= voters.len() && !serving.iter().all(is_stopped)).then(|| {
                 let names = Vec::from_iter(together.iter().map(|it| it.name.as_str()));
                 format!(
-                    "cannot hold if the store needs a quorum: `{}` leaves no majority for {}. `recovery` \
-                     counts from the end of a fault",
+                    "cannot hold if the store needs a quorum: `{}` leaves no majority for {}. Limit \
+                     `recovery` instead, which counts from the end of a fault",
                     names.join("` with `"),
                     duration::format(hit.shortest)
                 )
@@ -136,7 +136,8 @@ impl Case<'_> {
                 && is_violated_by(hit.shortest)
         })?;
         Some(format!(
-            "cannot hold: `{}` stops every node for {}. `recovery` counts from the end of a fault",
+            "cannot hold: `{}` stops every node for {}. Limit `recovery` instead, which counts from the \
+             end of a fault",
             hit.name,
             duration::format(hit.shortest)
         ))

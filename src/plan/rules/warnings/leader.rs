@@ -23,8 +23,8 @@ impl Case<'_> {
         })?;
         (covers_writes && target.traits.failover == Some(false)).then(|| {
             format!(
-                "cannot hold: {} has no failover, and `{}` lasts {}. `recovery` counts from the end of a \
-                 fault",
+                "cannot hold: {} has no failover, and `{}` lasts {}. Limit `recovery` instead, which \
+                 counts from the end of a fault",
                 target.name,
                 hit.name,
                 duration::format(hit.shortest)
