@@ -81,7 +81,7 @@ pub use leftovers::{held_here, mend_host};
 pub(crate) use machines::{open_machines, programs, require_root};
 pub(crate) use managed::Managed;
 pub use marks::clear as clear_marks;
-pub(crate) use preflight::{check_safety, check_shell_writes, preflight};
+pub(crate) use preflight::{check_safety, check_shell_writes, missed_ports, preflight};
 pub(crate) use show::{link_commands, planned_rules, root_commands};
 pub(crate) use supervision::{check_supervision, supervision_outlook, unsupervised};
 

@@ -35,12 +35,15 @@ pub(crate) fn preflight(plan: &RunSpec) -> Result<(), String> {
 ///
 /// # Errors
 /// A command would miss its node, or the driver does not support the cluster's configuration.
-pub(crate) fn check_safety(RunSpec { workload, target, .. }: &RunSpec) -> Result<(), String> {
-    if let Some(shell) = &workload.shell {
-        let (cluster, usual) = (drivers::cluster(target), drivers::driver(target)?.client_port());
-        check_ports(shell, &drivers::serving(target, &cluster), usual)?;
-    }
-    drivers::check(target)
+pub(crate) fn check_safety(plan: &RunSpec) -> Result<(), String> {
+    missed_ports(plan).map_or_else(|| drivers::check(&plan.target), Err)
+}
+
+/// The error for the `shell` commands of one workload that omit their node's port. It contacts no server.
+pub(crate) fn missed_ports(RunSpec { workload, target, .. }: &RunSpec) -> Option<String> {
+    let shell = workload.shell.as_ref()?;
+    let (cluster, usual) = (drivers::cluster(target), drivers::driver(target).ok()?.client_port());
+    check_ports(shell, &drivers::serving(target, &cluster), usual).err()
 }
 
 /// Rejects `shell` commands that would write at a MySQL replica, whose `read_only` is off by default. Unlike the

@@ -47,6 +47,7 @@ pub(super) fn review(plan: &mut RunSpec, options: &RunOptions) -> Result<Vec<Not
     remarks.extend(outlook::outlook(plan));
     remarks.extend(super::capacity::estimate(plan, "results".as_ref(), data_dir));
     remarks.extend(supervision_warning(plan));
+    remarks.extend(port_warning(plan));
     remarks.extend(command::rejection(plan.command.as_ref()).map(Note::warning));
     if plan.request.workload == search_space::DEFAULT {
         remarks.push(Note::info(
@@ -94,6 +95,15 @@ fn asks_about_cap(plan: &RunSpec) -> bool {
 fn supervision_warning(plan: &RunSpec) -> Option<Note> {
     let runtime = plan.target.is_attached().then(super::runtime)?.ok()?;
     runtime.block_on(attach::supervision_outlook(plan))
+}
+
+/// The driver of pods would read their Secrets.
+fn port_warning(plan: &RunSpec) -> Option<Note> {
+    if !plan.target.is_attached() || plan.target.has_pods() {
+        return None;
+    }
+    let error = plan.views().iter().find_map(attach::missed_ports)?;
+    Some(Note::warning(format!("`run` will reject this workload: {error}")))
 }
 
 /// What each partition of a phase blocks.

@@ -99,7 +99,7 @@ pub fn check_ports(shell: &Shell, nodes: &[&Node], usual: Option<u16>) -> Result
         return Ok(());
     }
     Err(format!(
-        "commands would reach another server than their node. None was run\n  {}\n\
+        "commands would reach another server than their node:\n  {}\n\
          help: pass `$PORT` with `$HOST`, or use `$ADDRESS`. For another service on the node's host, write its port",
         lines.join("\n  ")
     ))

@@ -161,6 +161,8 @@ fn a_command_without_the_port_is_rejected_before_it_runs() {
     let flags = "--yes --attach redis://localhost:6380";
     shell.write("w.yaml", &workload(""));
     shell.rejects(&format!("run w.yaml {flags}"), "`generate` omits the port of n1, which is 6380");
+    let planned = shell.succeed("splitbrain plan w.yaml --attach redis://localhost:6380 2>&1");
+    assert!(planned.contains("`run` will reject this workload"), "{planned}");
     let run = shell.run(&workload("-p $PORT"), flags);
     assert!(run.exit != 254 && run.lines("history.jsonl").len() > 2, "{}", run.story());
     assert_eq!(shell.succeed("redis-cli keys 'splitbrain*'").trim(), "");
