@@ -99,6 +99,14 @@ def clock_obstacle(binary: str) -> str | None:
     return next((it["found"] for it in json.loads(checks) if it["name"] == "clocks" and it["status"] != "ok"), None)
 
 
+def fuse_obstacle() -> str | None:
+    try:
+        os.close(os.open("/dev/fuse", os.O_RDWR))
+    except OSError:
+        return "/dev/fuse cannot be opened"
+    return None
+
+
 def run_end_to_end(cargo: list[str], binary: str, parts: list[str], summary: Summary) -> None:
     host = subprocess.run(["scripts/check-host", "sandbox", binary], capture_output=True, check=False)
     sandbox = "this host does not allow the sandbox" if host.returncode else None
@@ -106,7 +114,7 @@ def run_end_to_end(cargo: list[str], binary: str, parts: list[str], summary: Sum
         "nothing": None,
         "sandbox": sandbox,
         "clock": sandbox or clock_obstacle(binary),
-        "fuse": sandbox or (None if os.access("/dev/fuse", os.W_OK) else "/dev/fuse is not writable"),
+        "fuse": sandbox or fuse_obstacle(),
         "etcd": sandbox or (None if shutil.which("etcd") else "etcd is not installed"),
     }
     whole = [*cargo, "--test=whole", "--"]
