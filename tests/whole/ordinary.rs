@@ -4,6 +4,8 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+use std::thread;
+use std::time::Duration;
 
 use nix::unistd::{User, geteuid};
 
@@ -79,8 +81,13 @@ impl Ordinary {
 impl Drop for Ordinary {
     fn drop(&mut self) {
         if let Some(user) = &self.made {
-            let removed = Command::new("userdel").arg(&user.name).output();
-            assert!(removed.is_ok_and(|output| output.status.success()), "{} stays", user.name);
+            // `userdel` refuses while the user's killed processes are still exiting.
+            let is_removed = (0..50).any(|attempt| {
+                thread::sleep(Duration::from_millis(if attempt == 0 { 0 } else { 200 }));
+                let removed = Command::new("userdel").arg(&user.name).output();
+                removed.is_ok_and(|output| output.status.success())
+            });
+            assert!(is_removed, "{} stays", user.name);
         }
     }
 }
