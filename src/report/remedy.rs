@@ -47,6 +47,14 @@ impl Advice {
     }
 }
 
+/// The remedy for the first run's failure with its gain and its price, if the second run changed that setting.
+pub(super) fn tried_in(first: &RunData, second: &RunData) -> Option<String> {
+    let Match { remedy, current } = find(first)?;
+    let changes = first.recorded_settings.changes(&second.recorded_settings);
+    let was_tried = changes.iter().any(|(name, _)| name == remedy.name());
+    was_tried.then(|| format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref())))
+}
+
 /// `wait is 0; 1 prevents such a loss. The price: ...`
 fn trade(remedy: &Remedy, current: Option<&str>) -> String {
     let current = current.map_or("could not be read".into(), |it| format!("is {it}"));

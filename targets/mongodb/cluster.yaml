@@ -112,15 +112,6 @@ record:
   # The default concerns are in neither `read-back`.
   driver: [defaultWriteConcern.w, defaultReadConcern.level, writeConcernMajorityJournalDefault, electionTimeoutMillis]
   clients: [write-concern, read-concern, read-preference, session]
-remedies:
-  - symptom: lost-writes
-    behaviour: MongoDB documents that a failover can roll back writes that only the primary acknowledged
-    source: https://www.mongodb.com/docs/manual/reference/write-concern/
-    setting: write-concern
-    from: "1"
-    to: majority
-    effect: prevents
-    price: writes wait for a majority, or time out
 errors: ['^*,"s":"F",**Invariant failure', '^*,"s":"F",**Fatal assertion', '^*,"s":"F",**Got signal: ']
 listens: 27017
 # mongosh writes a log to the home directory.

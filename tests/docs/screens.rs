@@ -17,7 +17,12 @@ fn assert_fits(summary: &str) {
     let is_plain = outcome.starts_with("PASS") && !summary.lines().any(is_caveat);
     let rows: usize = summary.lines().map(|it| it.chars().count().div_ceil(80).max(1)).sum();
     assert!(rows <= if is_plain { 13 } else { 24 }, "{summary}");
-    assert_eq!(summary.contains("\nfix  "), outcome.starts_with("UNKNOWN"), "{summary}");
+    let has_remedy = outcome.starts_with("FAIL") && summary.contains("\nnext  ");
+    assert_eq!(
+        summary.contains("\nfix  "),
+        outcome.starts_with("UNKNOWN") || has_remedy,
+        "{summary}"
+    );
 }
 
 fn names(directory: &str) -> impl Iterator<Item = String> + use<> {

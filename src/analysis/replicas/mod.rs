@@ -101,8 +101,6 @@ pub fn compare(plan: &RunSpec, history: &History) -> Option<(Convergence, Findin
     let settings = convergence::Settings { limit, data: data_type.copies?, ..Default::default() };
     let check = |history: &History, nodes: &[Name]| checker(plan)(history, nodes, &settings);
     let polled = with_final_polls(history);
-    let check = |history: &History, nodes: &[Name]| checker(plan)(history, nodes, &settings);
-    let polled = with_final_polls(history);
     let (mut finals, mut finding) = check(&polled, &plan.target.nodes.replicas());
     let is_single_copy = plan.target.has_shards_without_replicas();
     if plan.decisions.tracks_loss || is_single_copy {
