@@ -241,9 +241,12 @@ fn keep_going_finds_a_lost_write_behind_stale_reads_of_the_same_check() {
     let printed = said(&hunt.args(options.split(' ')).output().unwrap());
     let collected = splitbrain().args(["hunt", "--collect"]).arg(results).output().unwrap();
     for text in [printed, said(&collected)] {
-        let first = text.lines().find(|line| line.starts_with("1   ")).expect(&text);
-        assert!(first.contains("lost write") && first.contains("kill"), "{text}");
-        assert!(text.contains("   stale read  ") && text.contains("\nhidden  "), "{text}");
+        let first = text.lines().find(|line| line.starts_with("  #1  ")).expect(&text);
+        assert!(
+            text.contains(&format!("\nlost write\n{first}")) && first.contains("kill"),
+            "{text}"
+        );
+        assert!(text.contains("\nstale read\n  #") && text.contains("\nhidden  "), "{text}");
         assert_eq!(text.matches("FAIL").count(), 1, "{text}");
         assert!(text.find("\nhidden  ") < text.find("FAIL"), "{text}");
     }

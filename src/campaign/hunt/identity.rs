@@ -59,8 +59,8 @@ pub trait Grouped: Sized {
     /// Its own seed, and those of its repeats.
     fn seeds(&mut self) -> (u64, &mut Vec<u64>);
 
-    /// Adds it to distinct findings, which stay sorted from the worst. Returns whether it is kept as the example of
-    /// a finding, which may replace others.
+    /// Adds it to distinct findings, which stay sorted by symptom, from the worst. Returns whether it is kept as the
+    /// example of a finding, which may replace others.
     fn add_to(mut self, all: &mut Vec<Self>) -> bool {
         let absorbs = |known: &&mut Self| match known.identity().zip(self.identity()) {
             Some((known, new)) => known.covers(new) && !new.replaces(known),
@@ -77,7 +77,7 @@ pub trait Grouped: Sized {
             }
         }
         all.push(self);
-        all.sort_by_key(|it| it.identity().map(|it| it.symptom.kind));
+        all.sort_by_key(|it| it.identity().map(|it| (it.symptom.kind, it.symptom.key.clone())));
         true
     }
 }

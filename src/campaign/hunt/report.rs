@@ -101,8 +101,7 @@ fn outcome(record: &Record) -> Outcome {
     let words = record.stopped.clone().or_else(|| record.searched.clone());
     let (status, headline) = match (findings.first(), record.passed_runs()) {
         (Some(first), _) => {
-            let count = text::count(findings.len(), "finding", "findings");
-            (Status::Fail, format!("{count}: {}", first.witness))
+            (Status::Fail, format!("{}: {}", table::count(&findings), first.witness))
         }
         (None, Some(runs)) => {
             let older = format!("no failures in {}", text::count(runs, "run", "runs"));
@@ -159,13 +158,11 @@ pub(crate) fn summary(
     }
     let mut replays = vec![format!("The replays of #1 to #{}:", findings.len())];
     replays.extend(findings.iter().map(|it| verbatim("reproduce", &it.command)));
-    let mut rows = table::lines(&table::HEADINGS, screen.columns);
-    rows.extend(
-        table::rows(&shown(findings)).iter().flat_map(|it| table::lines(it, screen.columns)),
-    );
-    let caveats = Some(table::replay_caveats(&shown(findings))).filter(|it| !it.is_empty());
+    let shown = shown(findings);
+    let rows = table::lines(&shown, screen.columns);
+    let caveats = Some(table::replay_caveats(&shown)).filter(|it| !it.is_empty());
     let end = caveats.iter().flat_map(|it| field("replays", it, 8, screen)).chain(footer).collect();
-    let headline = Some(text::count(findings.len(), "finding", "findings"));
+    let headline = Some(table::count(&shown));
     frame
         .print(Content { above: vec![replays, rows], end, headline, ..Content::default() })
         .to_string()
@@ -221,7 +218,7 @@ pub(crate) fn write(
     let mut titled = result.clone();
     titled.subject = format!("Hunt of {}", result.subject);
     if !findings.is_empty() {
-        titled.outcome.headline = text::count(findings.len(), "finding", "findings");
+        titled.outcome.headline = table::count(&shown(findings));
     }
     let page = Page { result: &titled, record, findings, directory: &directory.canonicalize()? };
     let page = direction::visible(&page.render().map_err(io::Error::other)?);
@@ -315,9 +312,9 @@ impl Page<'_> {
     }
 
     /// Empty unless the terminal has the table too.
-    fn rows(&self) -> Vec<[String; 5]> {
+    fn groups(&self) -> Vec<table::Group> {
         match has_table(&self.record.asked, self.findings) {
-            true => table::rows(&shown(self.findings)),
+            true => table::groups(&shown(self.findings)),
             false => Vec::new(),
         }
     }

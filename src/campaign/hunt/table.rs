@@ -1,6 +1,6 @@
-//! The findings of `--keep-going` as one table, and the bugs that they may hide.
+//! The findings of `--keep-going` as one table, grouped by symptom, and the bugs that they may hide.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::coverage::Coverage;
 use super::identity::{Identity, Symptom};
@@ -8,28 +8,66 @@ use super::record::Shown;
 use crate::analysis::story::SymptomKind;
 use crate::support::text;
 
-pub const HEADINGS: [&str; 5] = ["#", "symptom", "faults", "seen in", "replay fails"];
+pub const HEADINGS: [&str; 3] = ["symptom and triggers", "seen in", "replay fails"];
 /// The most lines of a cell on a terminal.
 const LINES: usize = 3;
+/// The widths of the last two columns on a terminal.
+const SEEN: usize = 8;
+const REPLAY: usize = 16;
+const GAP: &str = "  ";
 
-/// The cells under [`HEADINGS`].
-pub fn rows(findings: &[&Shown]) -> Vec<[String; 5]> {
-    (0..findings.len()).map(|position| row(position, findings)).collect()
+/// The findings with one symptom.
+pub struct Group {
+    pub symptom: String,
+    pub rows: Vec<Row>,
 }
 
-fn row(position: usize, findings: &[&Shown]) -> [String; 5] {
+/// One finding.
+pub struct Row {
+    /// From 1, as in the name of its workload file.
+    pub number: usize,
+    /// Under [`HEADINGS`].
+    pub cells: [String; 3],
+}
+
+/// In the order of their first findings. A finding without an identity is a group by itself.
+pub fn groups(findings: &[&Shown]) -> Vec<Group> {
+    let mut groups = BTreeMap::<usize, Group>::new();
+    for (position, shown) in findings.iter().enumerate() {
+        let symptom = shown.identity.as_ref().map(|it| &it.symptom);
+        let first = symptom.and_then(|it| first_with(it, findings)).unwrap_or(position);
+        let symptom = symptom.map_or(&shown.witness, |it| &it.name).clone();
+        let group = groups.entry(first).or_insert(Group { symptom, rows: Vec::new() });
+        group.rows.push(row(position, findings));
+    }
+    groups.into_values().collect()
+}
+
+/// `9 findings with 5 symptoms`, or `2 findings` if they share none.
+pub fn count(findings: &[&Shown]) -> String {
+    let count = text::count(findings.len(), "finding", "findings");
+    match groups(findings).len() {
+        groups if groups == findings.len() => count,
+        groups => format!("{count} with {}", text::count(groups, "symptom", "symptoms")),
+    }
+}
+
+fn first_with(symptom: &Symptom, findings: &[&Shown]) -> Option<usize> {
+    findings.iter().position(|it| it.identity.iter().any(|it| it.symptom.key == symptom.key))
+}
+
+fn row(position: usize, findings: &[&Shown]) -> Row {
     let shown = findings[position];
-    let (symptom, faults) = match &shown.identity {
-        Some(it) => (it.symptom.name.clone(), faults(it)),
-        None => (shown.witness.clone(), shown.faults.to_string()),
+    let trigger = match &shown.identity {
+        Some(it) => trigger(it),
+        None => text::count(shown.faults, "fault", "faults"),
     };
     let mut rate = match shown.rate.runs {
         0 | 1 => "not measured".into(),
         runs => format!("{} of {runs}", shown.rate.failed),
     };
     let number = |symptom: &Symptom| {
-        let has_it = |it: &&Shown| it.identity.iter().any(|it| it.symptom.key == symptom.key);
-        findings.iter().position(has_it).map_or("others".into(), |at| format!("#{}", at + 1))
+        first_with(symptom, findings).map_or("others".into(), |at| format!("#{}", at + 1))
     };
     let also =
         BTreeSet::<String>::from_iter(shown.identity.iter().flat_map(|it| &it.also).map(number));
@@ -37,27 +75,42 @@ fn row(position: usize, findings: &[&Shown]) -> [String; 5] {
         rate += &format!(", also {}", Vec::from_iter(also).join(" "));
     }
     let seen = text::count(shown.duplicates.len() + 1, "run", "runs");
-    [(position + 1).to_string(), symptom, faults, seen, rate]
+    Row { number: position + 1, cells: [trigger, seen, rate] }
 }
 
-fn faults(identity: &Identity) -> String {
+fn trigger(identity: &Identity) -> String {
     match identity.trigger.faults.join("; ") {
-        faults if faults.is_empty() => "none".into(),
+        faults if faults.is_empty() => "no fault".into(),
         faults if identity.is_isolated => faults,
         faults => format!("probably {faults}"),
     }
 }
 
-/// A row on a terminal. The symptom and the faults share the spare columns.
-pub fn lines(cells: &[impl AsRef<str>; 5], columns: usize) -> Vec<String> {
-    let wide = (columns.saturating_sub(30) / 2).clamp(12, 50);
-    let widths = [2, wide, wide, 8, 12];
-    let wrap = |at: usize| text::wrap_within(&text::plain(cells[at].as_ref()), widths[at], LINES);
-    let cells: [Vec<String>; 5] = std::array::from_fn(wrap);
+/// The table on a terminal. A symptom spans all columns, and its findings are indented below it.
+pub fn lines(findings: &[&Shown], columns: usize) -> Vec<String> {
+    let rest = SEEN + REPLAY + 2 * GAP.len();
+    let first = columns.saturating_sub(rest).clamp(20, 70);
+    let number = format!("#{}", findings.len()).len();
+    let mut lines = side_by_side(HEADINGS, [first, SEEN, REPLAY]);
+    for group in groups(findings) {
+        lines.extend(side_by_side([group.symptom.as_str()], [first + rest]));
+        for row in &group.rows {
+            let (label, [trigger, seen, rate]) = (format!("#{}", row.number), &row.cells);
+            let widths = [number, first - number - 2 * GAP.len(), SEEN, REPLAY];
+            let row = side_by_side([&label, trigger, seen, rate].map(String::as_str), widths);
+            lines.extend(row.iter().map(|line| format!("{GAP}{line}")));
+        }
+    }
+    lines
+}
+
+fn side_by_side<const N: usize>(cells: [&str; N], widths: [usize; N]) -> Vec<String> {
+    let wrap = |at: usize| text::wrap_within(&text::plain(cells[at]), widths[at], LINES);
+    let cells: [Vec<String>; N] = std::array::from_fn(wrap);
     let line = |number: usize| {
         let part =
             |at: usize| text::left(cells[at].get(number).map_or("", String::as_str), widths[at]);
-        Vec::from_iter((0..cells.len()).map(part)).join("  ")
+        Vec::from_iter((0..N).map(part)).join(GAP)
     };
     (0..cells.iter().map(Vec::len).max().unwrap_or(0)).map(line).collect()
 }
@@ -107,12 +160,29 @@ mod tests {
 
     #[test]
     fn a_row_fits_the_terminal_and_marks_unconfirmed_faults() {
-        let mut shown = shown(1, SymptomKind::LostWrite, "kill: primary; pause: primary");
-        let lines = lines(&row(0, &[&shown]), 80);
-        assert!(lines.len() > 1 && lines.iter().all(|it| text::columns(it) <= 80), "{lines:?}");
-        assert!(lines[0].contains("probably kill") && lines[0].contains("not measured"));
+        let faults = "kill: primary; pause: primary; power-cut: all; stop: all";
+        let mut shown = shown(1, SymptomKind::LostWrite, faults);
+        let lines = lines(&[&shown], 80);
+        assert!(lines.len() > 3 && lines.iter().all(|it| text::columns(it) <= 80), "{lines:?}");
+        assert!(lines[2].contains("probably kill") && lines[2].contains("not measured"));
+        assert_eq!(lines[0].find("seen in"), lines[2].find("1 run"));
         shown.identity.iter_mut().for_each(|it| it.narrow(it.trigger.clone()));
-        assert!(row(0, &[&shown])[2].starts_with("kill"));
+        assert!(row(0, &[&shown]).cells[0].starts_with("kill"));
+    }
+
+    #[test]
+    fn findings_with_one_symptom_are_one_group_and_keep_their_numbers() {
+        let (lost, stale) = (SymptomKind::LostWrite, SymptomKind::StaleRead);
+        let mut all = [(lost, "kill: all"), (stale, ""), (lost, "pause: n1")]
+            .map(|(kind, faults)| shown(1, kind, faults));
+        let lines = lines(&all.each_ref(), 80);
+        let starts = ["symptom", "LostWrite", "  #1  ", "  #3  ", "StaleRead", "  #2  no fault"];
+        assert_eq!(lines.len(), starts.len(), "{lines:?}");
+        assert!(lines.iter().zip(starts).all(|(it, start)| it.starts_with(start)), "{lines:?}");
+        assert_eq!(count(&all.each_ref()), "3 findings with 2 symptoms");
+        // Older hunts stored no identity.
+        all.iter_mut().for_each(|it| it.identity = None);
+        assert_eq!(count(&all.each_ref()), "3 findings");
     }
 
     #[test]
@@ -131,7 +201,7 @@ mod tests {
         (lost.rate.failed, lost.rate.runs) = (8, 8);
         assert_eq!(replay_caveats(&[&lost]), "");
         lost.identity.as_mut().unwrap().also.push(stale.identity.clone().unwrap().symptom);
-        assert_eq!(rows(&[&lost, &stale])[0][4], "8 of 8, also #2");
+        assert_eq!(row(0, &[&lost, &stale]).cells[2], "8 of 8, also #2");
         let text = replay_caveats(&[&lost, &stale]);
         assert!(
             text.starts_with("For #2, a pass") && text.contains(". #1 can still fail"),
