@@ -11,7 +11,7 @@ use super::expect::{self, Expectation, Quantity};
 use super::{Check, Load, Member, Partition, PhaseSpec};
 use crate::faults::{BaselineNetwork, FaultSpec, FaultTarget, Needs, NodeState, Trigger};
 use crate::workload::script::Script;
-use crate::workload::shell::Shell;
+use crate::workload::shell::{Code, Shell};
 use crate::workload::{Transaction, WorkloadType};
 
 #[derive(Debug, Clone, PartialEq)]
@@ -82,7 +82,12 @@ impl WorkloadSpec {
         self.sql.as_ref().or(commands.filter(|it| !it.invariants.is_empty()))
     }
 
-    /// Whether any of its workloads has `shell`.
+    /// The client under test.
+    pub fn code(&self) -> Option<&Code> {
+        self.shell.as_ref()?.code.as_ref()
+    }
+
+    /// Whether any of its workloads has `shell` or `code`.
     pub fn has_shell(&self) -> bool {
         self.shell.is_some() || self.members.iter().any(|it| it.workload.has_shell())
     }

@@ -1,5 +1,6 @@
 //! `shell`: the workload's operations are commands. `run::shell` executes them.
 
+pub mod code;
 mod commands;
 pub mod output;
 mod ports;
@@ -16,6 +17,7 @@ use splitbrain_targets::types::{self, Answer, Operation, REPLICA_READ, Takes};
 use super::DataType;
 use super::script::{Script, Text};
 use crate::support::text;
+pub use code::Code;
 pub use commands::COMMANDS;
 pub(crate) use ports::{addressed_write, check_ports};
 
@@ -59,6 +61,9 @@ pub struct Shell {
     pub script: Script,
     /// The working directory.
     pub directory: PathBuf,
+    /// If present, the transactions and invariants of `script` are the names of its functions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<Code>,
 }
 
 impl Shell {

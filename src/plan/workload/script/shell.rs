@@ -84,7 +84,7 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
             command,
         ),
     };
-    draft.workload.shell = Some(Shell { script, directory: directory(reader, fields) });
+    draft.workload.shell = Some(Shell { script, directory: directory(reader, fields), code: None });
     set_defaults(fields, &mut draft.workload);
 }
 

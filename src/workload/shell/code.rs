@@ -1,0 +1,58 @@
+//! `code`: the workload's operations are functions in the user's file, which call the client library under test.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use splitbrain_targets::types::REPLICA_READ;
+
+/// Starts the error of a function that raised an exception. The exception's type and message follow.
+pub const RAISED: &str = "raised ";
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "language", content = "source")]
+pub enum Code {
+    /// A file, relative to the working directory.
+    Python(String),
+    Javascript(String),
+    /// A command that speaks the external driver protocol.
+    Program(String),
+}
+
+impl Code {
+    /// `None` if the extension is not that of a supported language.
+    pub fn of_file(file: &str) -> Option<Code> {
+        match Path::new(file).extension()?.to_str()? {
+            "py" => Some(Code::Python(file.into())),
+            "mjs" | "js" | "cjs" => Some(Code::Javascript(file.into())),
+            _ => None,
+        }
+    }
+
+    /// The file or the command, as the user wrote it.
+    pub fn name(&self) -> &str {
+        let (Code::Python(name) | Code::Javascript(name) | Code::Program(name)) = self;
+        name
+    }
+
+    pub fn file(&self) -> Option<&str> {
+        self.interpreter().map(|_| self.name())
+    }
+
+    /// The program on `PATH` that runs the file.
+    pub fn interpreter(&self) -> Option<&'static str> {
+        match self {
+            Code::Python(_) => Some("python3"),
+            Code::Javascript(_) => Some("node"),
+            Code::Program(_) => None,
+        }
+    }
+
+    /// The name of the function that implements an operation of a data type.
+    pub fn function(&self, operation: &str) -> String {
+        match (self, operation) {
+            (Code::Python(_), REPLICA_READ) => "replica_read".into(),
+            (Code::Javascript(_), REPLICA_READ) => "replicaRead".into(),
+            _ => operation.into(),
+        }
+    }
+}
