@@ -1,5 +1,7 @@
 //! The input of the checks: a recorded run, and the measurements that several checks and the verdict share.
 
+use std::sync::OnceLock;
+
 use anyhow::Context as _;
 use splitbrain_checkers::availability::Availability;
 use splitbrain_checkers::checker::Options;
@@ -9,6 +11,7 @@ use splitbrain_checkers::history::History;
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::partition::Partition;
 
+use super::checks::durable::Durability;
 use super::checks::{CheckDef, Role, available};
 use super::evidence::Gaps;
 use super::replicas::{self, Events, Replicas};
@@ -67,6 +70,7 @@ pub(crate) struct Context<'r> {
     /// `None` if no check needs it, or if the data type has no replica reads.
     pub(super) replicas: Option<(Convergence, Finding)>,
     pub(super) assessment: Option<Replicas>,
+    pub(super) durability: OnceLock<Durability>,
     pub(super) availability: (Availability, Finding),
     pub(super) prefix: Option<cap::Prefix>,
 }
@@ -105,6 +109,7 @@ impl<'r> Context<'r> {
             gaps: Gaps::of(recorded, checks),
             replicas: replicas.filter(|_| needs_replicas),
             assessment,
+            durability: OnceLock::new(),
             prefix: cap::Prefix::of(recorded, &windows, &availability.0),
             availability,
             windows,

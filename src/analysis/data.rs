@@ -83,6 +83,8 @@ pub struct RunData {
     pub(crate) adjusted_options: Vec<crate::config::Adjusted>,
     /// The settings of the servers and the clients that decide the verdict.
     pub(crate) recorded_settings: crate::config::recorded::RecordedSettings,
+    /// The lost writes, whether or not a check counts them.
+    pub(crate) durability: super::durable::Durability,
     /// `283 of 711 acknowledged writes lost`, if the final reads show that and no check counts it.
     pub unchecked_loss: Option<String>,
     pub purpose: Purpose,

@@ -191,6 +191,7 @@ pub(crate) struct Judged {
     pub verdict_cause: Option<Cause>,
     pub fault_stats: Vec<fault_stats::FaultStats>,
     pub unverified: Vec<Doubt>,
+    pub durability: durable::Durability,
     pub unchecked_loss: Option<String>,
 }
 
@@ -326,6 +327,11 @@ fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
         .and_then(|it| Some(promises(&context, eventual)?.with_linearizability(&it.finding)));
     let data_type = plan.workload.data_type;
     let options = Options { initial: (data_type.beginning)(), ..context.options.clone() };
+    let mut durability = context.durability().clone();
+    // A check gets this reason from the gaps, but a limit needs it too.
+    durability.open = durability.open.or_else(|| {
+        evidence::missing_work(&checks, &plan.workload, history, faults).map(|it| it.summary)
+    });
     Judged {
         isolation: isolation::isolation(
             history,
@@ -333,6 +339,7 @@ fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) -> Judged {
             &options,
             gaps.first().map(|it| &*it.message),
         ),
+        durability,
         unchecked_loss: durable::unchecked_loss(&context, &findings),
         incomplete: context.gaps.incomplete,
         windows: context.windows,

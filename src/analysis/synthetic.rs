@@ -162,6 +162,10 @@ pub fn fault_window(from: u64, to: u64) -> Partition {
 
 /// The run with its outcome decided again, after a change.
 pub fn decided(mut data: RunData) -> RunData {
+    let RunData { plan, history, partitions: windows, faults, .. } = &data;
+    let run =
+        durable::Run { plan, history, windows, faults, is_complete: data.incomplete.is_none() };
+    data.durability = durable::assess(&run, data.convergence.as_ref());
     data.outcome = super::Outcome::of(&data);
     data
 }
@@ -175,7 +179,7 @@ pub fn with_a_retired_key(mut data: RunData) -> RunData {
     for read in operations.iter_mut().filter(|it| it.f == Function::ReplicaRead) {
         (read.key, read.output) = (key.clone(), value.clone());
     }
-    data
+    decided(data)
 }
 
 /// Links were slow in steps: writes waited, reads were stale.
@@ -280,6 +284,7 @@ impl Invented {
             recorded_settings: Default::default(),
             fault_stats: Vec::new(),
             unverified: Vec::new(),
+            durability: Default::default(),
             unchecked_loss: None,
             measurements: Default::default(),
             triggers: Vec::new(),

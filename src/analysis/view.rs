@@ -57,6 +57,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         unconfirmed_options: recorded.unconfirmed_options,
         adjusted_options: recorded.adjusted_options,
         recorded_settings: recorded.settings,
+        durability: judged.durability,
         unchecked_loss: judged.unchecked_loss,
         purpose: recorded.purpose,
         outcome: Outcome::default(),

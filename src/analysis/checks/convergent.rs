@@ -10,6 +10,7 @@ use super::{
 };
 use crate::analysis::replicas::why_undecided;
 use crate::analysis::replicas::{Answers, Difference};
+use crate::analysis::unknown::Doubt;
 use crate::spec::{Check, RunSpec};
 use crate::store::recovery::{Outage, Service};
 use crate::support::text;
@@ -91,9 +92,8 @@ fn convergent(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
     if all.validity.is_invalid() && !result.validity.is_invalid() {
         result.validity = all.validity.clone();
     }
-    if context.recorded.plan.decisions.tracks_loss
-        && result.validity.is_valid()
-        && let Some(doubt) = durable::assess(&durable::Run::of(context), Some(finals)).open
+    if result.validity.is_valid()
+        && let Some(doubt) = undecided_loss(&context.recorded.plan, context.durability())
     {
         return Some(CheckResult::unknown(def, doubt));
     }
@@ -102,6 +102,11 @@ fn convergent(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResu
         lost_writes: lost_updates(&context.recorded.plan, finals).count(),
         ..result
     })
+}
+
+/// Why `convergent` lacks the evidence of `durable`, if it does. The runs up to 0.3.0 do not need it.
+pub(crate) fn undecided_loss(plan: &RunSpec, found: &durable::Durability) -> Option<Doubt> {
+    found.open.clone().filter(|_| plan.decisions.tracks_loss)
 }
 
 /// The acknowledged writes that the final values do not reflect, in words.

@@ -44,7 +44,7 @@ pub(crate) static DURABLE: CheckDef = CheckDef {
     },
     run: |_, context| {
         let replicas = context.replicas.as_ref().map(|(replicas, finding)| (replicas, finding));
-        Some(durable(&Run::of(context), replicas))
+        Some(durable(&Run::of(context), context.durability().clone(), replicas))
     },
 };
 
@@ -59,8 +59,16 @@ pub struct Run<'r> {
     pub is_complete: bool,
 }
 
+impl Context<'_> {
+    /// The lost writes, counted once for the checks, the limits and the reports.
+    pub(crate) fn durability(&self) -> &Durability {
+        let replicas = self.replicas.as_ref().map(|(replicas, _)| replicas);
+        self.durability.get_or_init(|| assess(&Run::of(self), replicas))
+    }
+}
+
 impl<'r> Run<'r> {
-    pub(super) fn of(context: &'r Context<'_>) -> Run<'r> {
+    fn of(context: &'r Context<'_>) -> Run<'r> {
         Run {
             plan: &context.recorded.plan,
             history: context.history(),
@@ -72,7 +80,7 @@ impl<'r> Run<'r> {
 }
 
 /// How many acknowledged writes were lost.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Durability {
     pub acknowledged: usize,
     pub lost: usize,
@@ -150,8 +158,11 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
 }
 
 /// The finding `durable`. `replicas` is the result of [`replicas::compare`].
-fn durable(run: &Run<'_>, replicas: Option<(&Convergence, &Finding)>) -> CheckResult {
-    let mut found = assess(run, replicas.map(|(replicas, _)| replicas));
+fn durable(
+    run: &Run<'_>,
+    mut found: Durability,
+    replicas: Option<(&Convergence, &Finding)>,
+) -> CheckResult {
     if let Some((replicas, convergent)) = replicas {
         let lossy: BTreeSet<&Name> = lost_updates(run.plan, replicas).map(|(key, _)| key).collect();
         if !lossy.is_empty() {
@@ -203,14 +214,14 @@ pub(super) fn loss_in_words(plan: &RunSpec, lost: usize, acknowledged: usize) ->
 
 /// The loss that the final reads show although the workload's checks do not count it.
 pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> Option<String> {
-    let (plan, replicas) = (&context.recorded.plan, context.replicas.as_ref().map(|it| &it.0));
+    let plan = &context.recorded.plan;
     let is_shown =
         plan.workload.checks_loss() || results.iter().any(|it| it.role() == Role::Durability);
     let has_final_reads = plan.workload.stores_data() && plan.settle_limit().is_some();
     if is_shown || !has_final_reads || plan.workload.allows_eviction() {
         return None;
     }
-    let found = assess(&Run::of(context), replicas);
+    let found = context.durability();
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
     (found.lost > 0).then(|| {
         format!("{}{} of {writes} lost", at_least(plan), text::thousands(found.lost as u64))

@@ -8,38 +8,14 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::Time;
 
 use super::measure::{Answer, Measured, final_count};
-use crate::analysis::durable::{self, Durability};
-use crate::analysis::evidence::missing_work;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::analysis::{Role, RunData};
-use crate::spec::expect::{self, Amount};
+use crate::spec::expect::Amount;
 use crate::support::text;
 use crate::workload::audit;
 
 /// Lost writes that are closer than this belong to one loss, even if it reaches from one fault to the next.
 const GAP: Duration = Duration::from_secs(1);
-
-fn assess(run: &RunData) -> Durability {
-    let RunData { plan, history, partitions: windows, faults, .. } = run;
-    let is_complete = run.incomplete.is_none();
-    let recorded = durable::Run { plan, history, windows, faults, is_complete };
-    let mut found = durable::assess(&recorded, run.convergence.as_ref());
-    if found.open.is_none() {
-        found.open =
-            missing_work(&run.checks, &plan.workload, history, faults).map(|it| it.summary);
-    }
-    found
-}
-
-/// The indices of the lost writes that can be identified.
-pub(crate) fn lost_writes(run: &RunData) -> Vec<u64> {
-    assess(run).lost_writes
-}
-
-/// Why the final reads cannot rule out a loss, if they cannot.
-pub(crate) fn undecided_loss(run: &RunData) -> Option<Doubt> {
-    assess(run).open
-}
 
 /// The acknowledged writes that a run lost.
 pub(crate) struct Loss {
@@ -53,19 +29,21 @@ pub(crate) struct Loss {
 }
 
 impl Loss {
-    /// `None` if no loss is known.
+    /// `None` if no loss is known, or if the workload allows it, as that of a cache does.
     pub fn of(run: &RunData) -> Option<Loss> {
-        // The audit is too costly to repeat for every run.
-        let is_possible = run.unchecked_loss.is_some()
+        let found = &run.durability;
+        let is_counted = run.unchecked_loss.is_some()
             || run.findings.iter().any(|it| it.lost_writes > 0)
-            || expect::limits(&run.plan.workload.expect).any(|it| it.figure.quantity.is_loss());
-        let found = is_possible.then(|| assess(run)).filter(|it| it.lost > 0)?;
+            || run.plan.workload.limits_loss();
+        if found.lost == 0 || !is_counted {
+            return None;
+        }
         let acknowledged = acknowledgements(run, &found.lost_writes);
         let ends = acknowledged.iter().copied().min().zip(acknowledged.iter().copied().max());
         let window = longest(acknowledged, &fault_periods(run));
         Some(Loss {
             writes: found.lost,
-            is_lower_bound: found.open.is_some() || most(run, &found) > found.lost,
+            is_lower_bound: found.open.is_some() || most(run) > found.lost,
             window: window.map(|(first, last)| first..last),
             is_in_one_window: window == ends,
         })
@@ -82,49 +60,45 @@ fn fault_periods(run: &RunData) -> Vec<Range<Time>> {
     run.partitions.iter().map(|it| it.commanded..it.heal_commanded).collect()
 }
 
-/// As [`assess`], and open if the replicas diverged. Each may then lack writes, so any repair can lose some.
-fn assess_for_limit(run: &RunData) -> Durability {
-    let mut found = assess(run);
-    if let Some(durable) = run.result(Role::Durability)
-        && let Validity::Unknown { reason } = &durable.validity
-        && durable.cause() == Cause::Anomaly
-        && !run.plan.may_diverge(run.plan.workload.weak_verdict().is_some())
-    {
-        found.open.get_or_insert_with(|| Cause::Anomaly.doubt(reason));
-    }
-    found
+/// Why more may be lost than was counted. In the runs up to 0.3.0, diverged replicas are such a reason only where
+/// `durable` says so.
+fn open(run: &RunData) -> Option<Doubt> {
+    run.durability.open.clone().or_else(|| {
+        let durable = run.result(Role::Durability).filter(|it| it.cause() == Cause::Anomaly)?;
+        let Validity::Unknown { reason } = &durable.validity else { return None };
+        let may_diverge = run.plan.may_diverge(run.plan.workload.weak_verdict().is_some());
+        (!may_diverge).then(|| Cause::Anomaly.doubt(reason))
+    })
 }
 
 pub(super) fn lost(run: &RunData) -> Answer {
-    let found = assess_for_limit(run);
+    let found = &run.durability;
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
-    let bound = if most(run, &found) > found.lost { ", at least" } else { "" };
-    final_count(found.lost, &(writes + bound), found.open)
+    let bound = if most(run) > found.lost { ", at least" } else { "" };
+    final_count(found.lost, &(writes + bound), open(run))
 }
 
 pub(super) fn most_lost(run: &RunData) -> Amount {
-    Amount::count(most(run, &assess(run)))
+    Amount::count(most(run))
 }
 
 /// Without a visible loss, the evidence that `durable` requires stands for all writes.
-fn most(run: &RunData, found: &Durability) -> usize {
-    if found.lost == 0 {
-        0
-    } else {
-        audit::most_lost(run.plan.workload.data_type, &run.history, found.lost)
+fn most(run: &RunData) -> usize {
+    match run.durability.lost {
+        0 => 0,
+        lost => audit::most_lost(run.plan.workload.data_type, &run.history, lost),
     }
 }
 
 pub(super) fn loss_window(run: &RunData) -> Answer {
-    let found = assess_for_limit(run);
-    let is_partial = found.lost_writes.len() < most(run, &found);
-    let Durability { lost, lost_writes, open, .. } = found;
+    let (lost, lost_writes, open) = (run.durability.lost, &run.durability.lost_writes, open(run));
+    let is_partial = lost_writes.len() < most(run);
     if lost == 0 {
         let place = "no acknowledged write was lost".into();
         return open.map_or(Ok(Measured { amount: Amount::ZERO, place, open: None }), Err);
     }
     let writes = text::count(lost, "lost write", "lost writes");
-    let Some((first, last)) = longest(acknowledgements(run, &lost_writes), &fault_periods(run))
+    let Some((first, last)) = longest(acknowledgements(run, lost_writes), &fault_periods(run))
     else {
         return Err(Cause::HiddenLoss
             .doubt(format!("the final reads show {writes}, but do not identify any")));

@@ -26,7 +26,7 @@ use super::unknown::{Cause, Doubt};
 use crate::spec::expect::{Amount, LatencyWindow, Limit, Quantity};
 use crate::support::text;
 use delays::Delays;
-pub(crate) use loss::{Loss, lost_writes, undecided_loss};
+pub(crate) use loss::Loss;
 pub use measure::{Measured, measure};
 use measure::{bounds, doubt, measure_in};
 pub(crate) use memory::NodeMemory;
@@ -346,6 +346,7 @@ mod tests {
         assert_eq!(judged("available>=99%", &run).0, Held::Unknown);
         run.convergence = None;
         run.promises = None;
+        let run = synthetic::decided(run);
         for limit in ["lost=0", "agreed<5s", "stale<1%", "versions-behind=0", "failover<1s"] {
             assert_eq!(judged(limit, &run).0, Held::Unknown, "{limit}");
         }

@@ -9,7 +9,7 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;
 
 use super::{Reason, Source, headline};
-use crate::analysis::limits::{lost_writes, undecided_loss};
+use crate::analysis::checks::convergent::undecided_loss;
 use crate::analysis::replicas::{Cause, Events};
 use crate::analysis::{CheckResult, Purpose, Role, RunData, durable};
 use crate::spec::{Assumed, Check, WEAK_VERDICTS};
@@ -137,9 +137,9 @@ impl<'d> Excuses<'d> {
         let counts_loss = includes_durable && replicas.answers.discarded > 0;
         let loss = counts_loss.then(|| self.of_loss(result)).transpose()?;
         let agreement = agreement.map_err(|why| self.unknown(result, why))?;
-        let needs_evidence =
-            includes_durable && !counts_loss && self.data.plan.decisions.tracks_loss;
-        if let Some(doubt) = needs_evidence.then(|| undecided_loss(self.data)).flatten()
+        if includes_durable
+            && !counts_loss
+            && let Some(doubt) = undecided_loss(&self.data.plan, &self.data.durability)
             && self.of_undecided_loss().is_none()
         {
             return Err(Reason::unknown(
@@ -179,8 +179,8 @@ impl RunData {
         self.result(Role::Durability).filter(|it| it.validity.is_invalid())?;
         let samples = [&self.measurements.leaders[..], &self.measurements.shard_leaders];
         let events = Events::of(&self.plan, &self.partitions, &self.faults, samples);
-        let (lost, all) =
-            (HashSet::<u64>::from_iter(lost_writes(self)), self.history.operations.iter());
+        let lost: HashSet<&u64> = self.durability.lost_writes.iter().collect();
+        let all = self.history.operations.iter();
         let cause = |write| events.rollback(write, |_| true);
         // If the lost writes cannot be identified, they may be any.
         all.clone()

@@ -6,8 +6,8 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::Outcome;
 
 use super::values::misses;
+use crate::analysis::RunData;
 use crate::analysis::violations::end;
-use crate::analysis::{RunData, limits};
 use crate::spec::expect::Quantity;
 
 /// A finding with one lost write, and the last read that lacks it. `None` unless such a limit is violated and
@@ -16,7 +16,7 @@ pub(super) fn finding(run: &RunData) -> Option<Finding> {
     if !run.violates(&[Quantity::Lost, Quantity::LossWindow]) {
         return None;
     }
-    let indices: HashSet<u64> = limits::lost_writes(run).into_iter().collect();
+    let indices: HashSet<u64> = run.durability.lost_writes.iter().copied().collect();
     let all = &run.answered().operations;
     let lost = Vec::from_iter(all.iter().filter(|it| indices.contains(&it.index)));
     // The first and the last are often from just outside the fault.

@@ -42,7 +42,7 @@ impl Scene {
         (run.history.end, run.replicas) = (Time(400 * unit), None);
         run.findings = vec![synthetic::result(register::check_history(&run.history))];
         (run.promises, run.convergence, run.outcome) = (None, None, Default::default());
-        (run.partitions, run.partition_records, run.phases) = Default::default();
+        (run.partitions, run.partition_records, run.phases, run.durability) = Default::default();
         run.diagnosis.violations = violations::of_run(&run);
         Scene(run)
     }

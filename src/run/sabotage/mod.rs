@@ -412,6 +412,7 @@ async fn final_reads_that_were_interrupted_prove_no_loss() {
     let mut data = run(&plan(lists, Fault::Kill, ""), lists, LosesEverything).await;
     assert!(lost(&data) > Some(0));
     data.incomplete = Some("the run was interrupted".into());
+    let data = crate::analysis::synthetic::decided(data);
     let limit = crate::analysis::limits::judge(&"lost=0".parse().unwrap(), &data);
     assert_eq!(limit.result, crate::analysis::Held::Unknown, "{limit:?}");
 }

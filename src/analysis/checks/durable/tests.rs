@@ -53,7 +53,7 @@ fn after(
     let run =
         Run { plan: &plan, history: &history, windows: &[], faults: &faults, is_complete: true };
     let (replicas, convergent) = replicas::compare(&plan, &history).unwrap();
-    let finding = durable(&run, Some((&replicas, &convergent)));
+    let finding = durable(&run, assess(&run, Some(&replicas)), Some((&replicas, &convergent)));
     assert!(convergent.keys.starts_with(&finding.keys), "{convergent:?}");
     finding
 }

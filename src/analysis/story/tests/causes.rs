@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use splitbrain_checkers::availability::FirstSuccess;
-use splitbrain_checkers::convergence::Lost;
 use splitbrain_checkers::history::Outcome;
 
 use super::*;
@@ -293,15 +292,7 @@ fn a_violated_limit_on_loss_follows_a_lost_write() {
     let Scene(mut run) = Scene::of(operations).partition().failover(210);
     run.findings.clear();
     run.diagnosis.violations.clear();
-    let lost = run.history.operations[..3].iter().map(|it| Lost {
-        key: "x".into(),
-        write: it.index,
-        value: it.input.clone(),
-        node: it.node.clone(),
-        acknowledged: end(it),
-    });
-    run.convergence =
-        Some(Convergence { lost: lost.collect(), ..synthetic::consistent().convergence.unwrap() });
+    run.durability.lost_writes = run.history.operations[..3].iter().map(|it| it.index).collect();
     run.plan.workload.expect = vec![Expectation::Limit("lost=0".parse().unwrap())];
     run.limits = vec![LimitView {
         limit: "lost=0".into(),
