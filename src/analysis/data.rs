@@ -71,6 +71,7 @@ pub struct RunData {
     pub incomplete: Option<String>,
     /// Logs, leaders, exits and kept data.
     pub diagnosis: super::Diagnosis,
+    pub(crate) downtime_cache: super::downtime::DowntimeCache,
     /// One for each fault window.
     pub(crate) fault_stats: Vec<super::fault_stats::FaultStats>,
     /// Sentences on the faults that were not shown to have taken effect, and prevent a pass.

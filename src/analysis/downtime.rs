@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Availability, Class, Outages, ServiceRule};
@@ -93,10 +94,29 @@ pub(super) struct Service<'a> {
     pub availability: &'a Availability,
 }
 
+/// The downtimes of each estimate, measured when they are first needed.
+#[derive(Debug, Default)]
+pub(crate) struct DowntimeCache([OnceLock<Downtimes>; 3]);
+
+/// A copy of a run may be changed, so it measures its downtimes again.
+impl Clone for DowntimeCache {
+    fn clone(&self) -> DowntimeCache {
+        DowntimeCache::default()
+    }
+}
+
+/// Runs do not differ by what has been measured so far.
+impl PartialEq for DowntimeCache {
+    fn eq(&self, _: &DowntimeCache) -> bool {
+        true
+    }
+}
+
 impl RunData {
-    pub(crate) fn downtimes(&self, estimate: Estimate) -> Downtimes {
+    pub(crate) fn downtimes(&self, estimate: Estimate) -> &Downtimes {
         let RunData { history, partitions, faults, availability, .. } = self;
-        Service { history, windows: partitions, faults, availability }.downtimes(estimate)
+        let service = Service { history, windows: partitions, faults, availability };
+        self.downtime_cache.0[estimate as usize].get_or_init(|| service.downtimes(estimate))
     }
 }
 

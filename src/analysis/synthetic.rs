@@ -167,6 +167,7 @@ pub fn decided(mut data: RunData) -> RunData {
         durable::Run { plan, history, windows, faults, is_complete: data.incomplete.is_none() };
     data.durability = durable::assess(&run, data.convergence.as_ref());
     data.outcome = super::Outcome::of(&data);
+    data.downtime_cache = Default::default();
     data
 }
 
@@ -282,6 +283,7 @@ impl Invented {
             unconfirmed_options: Vec::new(),
             adjusted_options: Vec::new(),
             recorded_settings: Default::default(),
+            downtime_cache: Default::default(),
             fault_stats: Vec::new(),
             unverified: Vec::new(),
             durability: Default::default(),

@@ -50,6 +50,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
         limits: Vec::new(),
         cost,
         incomplete,
+        downtime_cache: Default::default(),
         fault_stats: judged.fault_stats,
         unverified,
         causes: Causes { incomplete: ending, unverified: causes, verdict: judged.verdict_cause },

@@ -206,8 +206,8 @@ struct Longest {
 
 impl Longest {
     fn of_cluster(data: &RunData) -> Option<Longest> {
-        let all = data.downtimes(Estimate::Measured).into_iter().filter(|(key, _)| key.0.is_some());
-        let ((_, class), downtime) = all.max_by_key(|(_, it)| it.total())?;
+        let all = data.downtimes(Estimate::Measured).iter().filter(|(key, _)| key.0.is_some());
+        let (&(_, class), downtime) = all.max_by_key(|(_, it)| it.total())?;
         Some(Longest { total: downtime.total(), is_ongoing: downtime.is_ongoing(), class })
     }
 
@@ -336,7 +336,7 @@ pub(super) mod tests {
         assert!(year.ends_with(expected), "{year}");
         data.partitions.clear();
         data.availability = check(&data);
-        assert!(of_cuts_a_year(&data, 1).contains("unknown"));
+        assert!(of_cuts_a_year(&data.clone(), 1).contains("unknown"));
     }
 
     #[test]

@@ -50,7 +50,7 @@ pub(super) fn sentence(data: &RunData) -> Option<String> {
 impl ServiceDowntime {
     pub fn of(data: &RunData) -> ServiceDowntime {
         let [measured, longest] =
-            [Estimate::Measured, Estimate::Longest].map(|it| data.downtimes(it));
+            [Estimate::Measured, Estimate::Longest].map(|it| data.downtimes(it).clone());
         ServiceDowntime { measured, longest }
     }
 
@@ -202,9 +202,9 @@ mod tests {
         assert!(line.starts_with("no node accepted writes for 1."), "{line}");
         assert!(line.ends_with(" s in partition 2"), "{line}");
         data.history.operations.retain(|it| it.class() == Some(Class::Read));
-        assert_eq!(sentence(&data).unwrap(), "none");
+        assert_eq!(sentence(&data.clone()).unwrap(), "none");
         data.history.operations.retain(|it| !(6..9).contains(&(it.invoke.0 / 1_000_000_000)));
-        assert!(sentence(&data).unwrap().starts_with("too few reads to rule out up to 3"));
+        assert!(sentence(&data.clone()).unwrap().starts_with("too few reads to rule out up to 3"));
         data.partitions.clear();
         assert_eq!(sentence(&data), None);
     }

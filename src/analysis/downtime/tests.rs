@@ -134,7 +134,7 @@ fn the_downtime_agrees_with_a_naive_count() {
             let total = |all: &Downtimes| all[&key].total().as_millis() as u64;
             // Each outage may start up to one request per node later than the last acknowledgement.
             let resolution = interval * 2 * measured[&key].outages.len().max(1) as u64;
-            let found = [total(&least), total(&measured), total(&most)];
+            let found = [least, measured, most].map(total);
             let context = format!("seed {seed}, fault {fault}: {found:?}, counted {counted}");
             assert!(found[1].abs_diff(counted) <= resolution, "{context}");
             assert!(found[0] <= counted && counted <= found[2] + resolution, "{context}");

@@ -162,7 +162,7 @@ mod tests {
     use crate::support::pulse::Overload;
 
     fn judged(limit: &str, run: &RunData) -> (Held, String) {
-        let LimitView { result, measured, .. } = judge(&limit.parse().unwrap(), run);
+        let LimitView { result, measured, .. } = judge(&limit.parse().unwrap(), &run.clone());
         (result, measured)
     }
 
