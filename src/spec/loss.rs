@@ -19,6 +19,16 @@ impl WorkloadSpec {
 }
 
 impl RunSpec {
+    /// Removes the check `durable`, and the write-once keys that only it needs.
+    pub fn remove_durable(&mut self) {
+        self.workload.checks.retain(|check| *check != Check::Durable);
+        self.decide_loss_tracking();
+    }
+
+    pub fn decide_loss_tracking(&mut self) {
+        self.decisions.tracks_loss = self.workload.checks_loss() || self.workload.limits_loss();
+    }
+
     /// `None` if the run has no write-once keys. One that checks no loss has a few, so that it can still report an
     /// erased store. Canaries need some too, which stay unread until the final reads.
     pub fn write_once_share(&self) -> Option<Share> {

@@ -9,7 +9,7 @@ use crate::analysis::{Purpose, RunData, Status, regions};
 pub use crate::cli::compat::commands::cost;
 use crate::cli::{CostArgs, RunOptions, Selection, TargetUse};
 use crate::report;
-use crate::spec::{Check, RunRequest};
+use crate::spec::RunRequest;
 use crate::support::exit::Exit;
 use crate::support::screen::{Screen, say};
 
@@ -34,9 +34,8 @@ fn measure(arguments: &CostArgs, verbose: u8) -> Result<Exit, Exit> {
     let request =
         RunRequest { workload: workload.into(), target, set, fault, seed, ..RunRequest::default() };
     let mut planned = loading::planned_with(&request, &RunOptions::default())?;
-    // The write-once keys of that check would be a large part of the load that is measured.
-    planned.plan.workload.checks.retain(|check| *check != Check::Durable);
-    planned.plan.decisions.tracks_loss = false;
+    // The write-once keys would be a large part of the load that is measured.
+    planned.plan.remove_durable();
     let settings = RunSettings::new(&arguments.results, json, verbose);
     let data = play(planned, &settings, Purpose::Measure, None)?.workloads.into_worst();
     Ok(if workload == REGIONS { say_regions(&data, json) } else { say_cost(&data, json) })

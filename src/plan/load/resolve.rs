@@ -67,7 +67,7 @@ pub fn resolve(
     plan.decisions = decisions::decide(&plan, features.as_deref(), built_in);
     plan.decisions.watches_replicas = true;
     plan.decisions.awaits_evidence = true;
-    plan.decisions.tracks_loss = plan.workload.checks_loss() || plan.workload.limits_loss();
+    plan.decide_loss_tracking();
     plan.decisions.ordinary_final_reads = plan.target.has_driver("external")
         && plan.target.replication.replica_reads.is_none()
         && !plan.workload.checks_agreement();
