@@ -52,6 +52,9 @@ pub(crate) struct RoundCheck {
     pub name: String,
     pub status: Status,
     pub is_excused: bool,
+    /// What was measured, if it is a violated limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub violating_value: Option<String>,
 }
 
 impl RoundResult {
@@ -132,6 +135,7 @@ fn checks(data: &RunData) -> Vec<RoundCheck> {
         name: data.plan.attributed(name),
         status,
         is_excused,
+        violating_value: None,
     };
     let findings = data.findings.iter().filter(|it| it.role() != Role::Availability).map(|it| {
         let status = match &it.validity {
@@ -142,7 +146,10 @@ fn checks(data: &RunData) -> Vec<RoundCheck> {
         row(&it.check, status, data.outcome.excuse(&it.check).is_some())
     });
     let expected = expectations(&data.plan).into_iter().map(|(source, name)| {
-        row(&name, data.outcome.reason(source, &name).map_or(Status::Pass, |it| it.status), false)
+        let status = data.outcome.reason(source, &name).map_or(Status::Pass, |it| it.status);
+        let limit = data.limits.iter().find(|it| it.limit == name);
+        let violating_value = limit.and_then(|it| it.violating_value()).map(String::from);
+        RoundCheck { violating_value, ..row(&name, status, false) }
     });
     findings.chain(expected).collect()
 }
@@ -277,7 +284,12 @@ mod tests {
             record: RoundRecord { length: Duration::from_secs(60), ..RoundRecord::default() },
             outcome: Outcome { status, reasons, ..Outcome::default() },
             faults: vec![FaultStats { is_random: true, unverified, ..FaultStats::default() }],
-            checks: vec![RoundCheck { name: "durable".into(), status, is_excused: false }],
+            checks: vec![RoundCheck {
+                name: "durable".into(),
+                status,
+                is_excused: false,
+                violating_value: None,
+            }],
             ..RoundResult::default()
         }
     }

@@ -71,6 +71,7 @@ pub fn run_data(recorded: Recorded, judged: Judged, folder: &RunFolder) -> RunDa
                 limit: limit.text.clone(),
                 result: Held::Unknown,
                 measured: message,
+                value: None,
                 cause: Some(cause),
             },
             None => limits::judge(limit, &data),

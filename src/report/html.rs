@@ -26,7 +26,9 @@ use super::spread::{self, SpreadRow};
 use super::tables::{self, CountRow, ProofRow};
 use super::{command, fault_stats, logs, messages};
 use crate::analysis::check::Promises;
-use crate::analysis::{KeyPrefix, RandomFaults, RunData, Scope, Status, distances, stale};
+use crate::analysis::{
+    KeyPrefix, LimitView, RandomFaults, RunData, Scope, Status, distances, stale,
+};
 use crate::support::text;
 use crate::support::text::direction;
 
@@ -200,10 +202,9 @@ impl Page<'_> {
         [("verdict", "Summary")].into_iter().chain(self.sections.links()).chain(others).collect()
     }
 
-    /// The value of a violated limit, without where it was measured.
-    fn violating_value<'r>(&self, row: &'r CheckRow) -> Option<&'r str> {
-        let is_limit = self.data.limits.iter().any(|it| it.limit == row.name);
-        row.detail.split(" (").next().filter(|_| is_limit && row.state == State::Refuted)
+    /// The limit in this row of the checks, if it is one.
+    fn limit(&self, row: &CheckRow) -> Option<&LimitView> {
+        self.data.limits.iter().find(|it| it.limit == row.name)
     }
 
     /// An application's story already shows the violation, as the user's own requests.

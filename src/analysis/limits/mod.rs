@@ -48,26 +48,50 @@ pub struct LimitView {
     pub result: Held,
     /// `1.2 s (writes at n2 after partition 1 healed)`, or why it is unknown.
     pub measured: String,
+    /// `1.2 s`, without where it was measured. `None` if the result is unknown.
+    #[serde(skip)]
+    pub(crate) value: Option<String>,
     /// Why it is unknown, if it is.
     #[serde(skip)]
     pub(crate) cause: Option<Cause>,
 }
 
+impl LimitView {
+    /// The measured value, if it violates the limit.
+    pub(crate) fn violating_value(&self) -> Option<&str> {
+        self.value.as_deref().filter(|_| self.result == Held::Invalid)
+    }
+}
+
+/// A limit that is known to hold or to be violated.
+struct Decision {
+    result: Held,
+    value: String,
+    /// Where the value was measured.
+    place: Option<String>,
+}
+
 /// Measures the limit's metric and compares it with the bound.
 pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
     let (judged, remark) = match limit.figure.quantity {
-        Quantity::Leader => (leader::judge(limit, run), None),
+        Quantity::Leader => {
+            let decision = |(result, value)| Decision { result, value, place: None };
+            (leader::judge(limit, run).map(decision), None)
+        }
         _ => {
             let scope = Scope::new(run, &limit.part, limit.figure, limit.stopped);
             (compare(limit, run, &scope), omission(limit, run, &scope))
         }
     };
-    let (result, mut measured, cause) = match judged {
-        Ok((result, measured)) => (result, measured, None),
-        Err(doubt) => (Held::Unknown, format!("unknown: {doubt}"), Some(doubt.cause)),
+    let (result, mut measured, value, cause) = match judged {
+        Ok(Decision { result, value, place }) => {
+            let place = place.map(|it| format!(" ({it})")).unwrap_or_default();
+            (result, format!("{value}{place}"), Some(value), None)
+        }
+        Err(doubt) => (Held::Unknown, format!("unknown: {doubt}"), None, Some(doubt.cause)),
     };
     measured.extend(remark.map(|it| format!("; {it}")));
-    LimitView { limit: limit.text.clone(), result, measured, cause }
+    LimitView { limit: limit.text.clone(), result, measured, value, cause }
 }
 
 /// What the limit leaves out, although its name suggests that it counts.
@@ -88,9 +112,9 @@ fn omission(limit: &Limit, run: &RunData, scope: &Scope) -> Option<String> {
     (left_out > 0).then(|| format!("{requests} to stopped nodes left out (see `with-stopped`)"))
 }
 
-fn compare(limit: &Limit, run: &RunData, scope: &Scope) -> Result<(Held, String), Doubt> {
+fn compare(limit: &Limit, run: &RunData, scope: &Scope) -> Result<Decision, Doubt> {
     let measured = measure_in(limit.figure, run, scope, limit.window(), &Delays::default())?;
-    let shown = measured.show(limit.figure);
+    let value = measured.show(limit.figure);
     let Measured { amount, place, open } = measured;
     let lowered = || {
         let rate = run.plan.lowered_rate().filter(|_| limit.figure.quantity.depends_on_load());
@@ -105,7 +129,7 @@ fn compare(limit: &Limit, run: &RunData, scope: &Scope) -> Result<(Held, String)
         }
         Held::Unknown => open,
     };
-    let Some(doubt) = objection else { return Ok((result, format!("{shown} ({place})"))) };
+    let Some(doubt) = objection else { return Ok(Decision { result, value, place: Some(place) }) };
     let message = format!("{} ({place}), but {doubt}", amount.show(limit.figure.unit));
     Err(Doubt { message, ..doubt })
 }

@@ -64,7 +64,7 @@ fn verdicts_and_expectations() {
         assert_eq!(status(&unverified), wanted.max(Unknown), "{kind}, expected {expected:?}");
         for (result, with) in [(Held::Unknown, Unknown), (Held::Invalid, Fail)] {
             let (limit, measured) = ("lost=0".to_string(), String::new());
-            data.limits = vec![LimitView { limit, result, measured, cause: None }];
+            data.limits = vec![LimitView { limit, result, measured, value: None, cause: None }];
             assert_eq!(status(&data), wanted.max(with), "{kind}, expected {expected:?}");
         }
     }

@@ -81,6 +81,7 @@ mod tests {
                 name: "durable".into(),
                 status: Status::Pass,
                 is_excused: false,
+                violating_value: None,
             }],
             ..RoundResult::default()
         }

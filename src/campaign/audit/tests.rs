@@ -346,6 +346,7 @@ fn an_expected_verdict_excuses_neither_crashes_nor_limits_nor_unverified_faults(
         limit: "outage<1s".into(),
         result: Held::Invalid,
         measured: "2 s".into(),
+        value: None,
         cause: None,
     };
     let slow = changed(|data| data.limits.push(limit));

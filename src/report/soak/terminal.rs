@@ -1,7 +1,7 @@
 //! The faults and the checks of all rounds, with the story of the decisive one.
 
 use crate::analysis::soak::{RoundCheck, Rounds, Trend};
-use crate::analysis::{RunData, Source, Status, Summary};
+use crate::analysis::{RunData, Status, Summary};
 use crate::report::frame::{Content, Density, Frame, Printout, field, verbatim};
 use crate::report::labels::State;
 use crate::report::overview::CheckRow;
@@ -70,7 +70,8 @@ pub(super) fn checks(rounds: &Rounds) -> Vec<CheckRow> {
         let status = own.iter().filter(|it| !it.is_excused).map(|it| it.status).max();
         let status = status.filter(|it| *it != Status::Pass || own.iter().all(|it| !it.is_excused));
         let mut detail = Vec::from_iter(counts).join(", ");
-        detail.extend(violating_value(rounds, &own[0].name).map(|it| format!("; first {it}")));
+        let first = own.iter().find_map(|it| it.violating_value.as_ref());
+        detail.extend(first.map(|it| format!("; first {it}")));
         CheckRow {
             state: status.map_or(State::NotExercised, State::from),
             name: own[0].name.clone(),
@@ -78,14 +79,6 @@ pub(super) fn checks(rounds: &Rounds) -> Vec<CheckRow> {
         }
     });
     rows.collect()
-}
-
-/// What was measured in the first round that violated this limit.
-fn violating_value<'r>(rounds: &'r Rounds, limit: &str) -> Option<&'r str> {
-    let mut reasons = rounds.0.iter().flat_map(|it| &it.outcome.reasons);
-    let first = reasons
-        .find(|it| (it.source, it.status) == (Source::Limit, Status::Fail) && it.name == limit)?;
-    first.message.split(" (").next()
 }
 
 /// The items with equal keys, in the order of their first occurrence.

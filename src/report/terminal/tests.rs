@@ -187,7 +187,7 @@ fn every_violated_limit_shows_its_value_however_full_the_screen_is() {
     let data = synthetic::decided(data);
     let summary = brief(&data, Screen::PLAIN);
     for limit in &data.limits {
-        let value = limit.measured.split(" (").next().unwrap();
+        let value = limit.violating_value().unwrap();
         let has_both = |line: &str| line.contains(&limit.limit) && line.contains(value);
         assert!(summary.lines().any(has_both), "{}: {summary}", limit.limit);
     }

@@ -298,6 +298,7 @@ fn a_violated_limit_on_loss_follows_a_lost_write() {
         limit: "lost=0".into(),
         result: Held::Invalid,
         measured: String::new(),
+        value: None,
         cause: None,
     }];
     let scene = Scene(run);
