@@ -100,6 +100,9 @@ pub(crate) struct Applied {
     pub value: String,
     /// The recipe's own value.
     pub replaces: Option<String>,
+    /// Its name among the recorded settings, if it is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recorded_as: Option<String>,
 }
 
 /// An option of the user that does not reach the server. Its value may be a secret, and is not kept.

@@ -19,6 +19,9 @@ pub(crate) struct Selection {
     /// The names of the settings that the clients apply.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<String>,
+    /// The settings that control a selected option, each with that option.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub settings: BTreeMap<String, String>,
 }
 
 /// The options to record of one program.
@@ -39,6 +42,12 @@ pub(crate) struct ServiceSelection {
 impl Selection {
     pub fn is_empty(&self) -> bool {
         self.services.is_empty() && self.clients.is_empty()
+    }
+
+    /// The name under which this option of the service is recorded, if it is.
+    pub fn recorded_name(&self, service: &str, option: &str) -> Option<&String> {
+        let selected = self.services.iter().find(|it| it.name == service)?;
+        selected.options.iter().find(|it| key(it) == key(option))
     }
 
     /// The selected ones among a run's settings.

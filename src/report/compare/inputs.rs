@@ -10,6 +10,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_targets::members::Roles;
 
 use crate::analysis::RunData;
+use crate::config::Applied;
 use crate::faults::Spelling;
 use crate::spec::format::encode_types;
 use crate::spec::phase_yaml::written_phase;
@@ -42,6 +43,8 @@ pub struct Difference {
     pub name: String,
     /// Null if a run does not have it.
     values: [Value; 2],
+    /// The recorded option that this setting or this option of `config` controls.
+    recorded_as: Option<String>,
 }
 
 impl Difference {
@@ -59,7 +62,8 @@ pub fn differences(runs: [&RunData; 2]) -> Vec<Difference> {
             let known = all.iter().position(|it| it.source == source && it.name == name);
             let at = known.unwrap_or(all.len());
             if known.is_none() {
-                all.push(Difference { source, name, values: Default::default() });
+                let recorded_as = runs.iter().find_map(|run| recorded_option(run, &name));
+                all.push(Difference { source, name, values: Default::default(), recorded_as });
             }
             all[at].values[run] = value;
         }
@@ -72,16 +76,27 @@ pub fn differences(runs: [&RunData; 2]) -> Vec<Difference> {
         source: Source::Recorded,
         name,
         values: values.map(Value::String),
+        recorded_as: None,
     });
     let recorded = Vec::from_iter(recorded);
     recorded.into_iter().chain(all).collect()
 }
 
+fn config_name(option: &Applied) -> String {
+    format!("config {}", option.label)
+}
+
+fn recorded_option(run: &RunData, input: &str) -> Option<String> {
+    let config = &run.plan.target.config;
+    let applied = || config.applied.iter().find(|it| config_name(it) == input)?.recorded_as.clone();
+    config.record.settings.get(input).cloned().or_else(applied)
+}
+
 /// Whether it is a setting or an option of `config` that the servers reported too.
 fn is_repeated(input: &Difference, all: &[Difference]) -> bool {
-    let name = input.name.strip_prefix("config ").unwrap_or(&input.name).replace('_', "-");
     let mut recorded = all.iter().filter(|it| it.source == Source::Recorded);
-    input.source == Source::Target && recorded.any(|it| it.name.replace('_', "-") == name)
+    input.source == Source::Target
+        && recorded.any(|it| input.recorded_as.as_ref() == Some(&it.name))
 }
 
 /// Whether it probably follows from another input that differs. The faults also follow from who led.
@@ -281,11 +296,7 @@ impl Inputs {
         } = target;
         let secrets = config.secrets();
         for option in &config.applied {
-            self.add(
-                Source::Target,
-                &format!("config {}", option.label),
-                secrets.mask_text(&option.value),
-            );
+            self.add(Source::Target, &config_name(option), secrets.mask_text(&option.value));
         }
         self.add(Source::Workload, "admin", Some(admin).filter(|it| !it.is_empty()));
         self.add(Source::Workload, "no-primary", no_primary.then_some(true));
@@ -391,6 +402,7 @@ fn words(value: &Value) -> String {
 mod tests {
     use super::*;
     use crate::analysis::synthetic;
+    use crate::config::recorded::ServerSetting;
     use crate::spec::command::UserCommand;
     use crate::workload::script::{Step, Text, Transaction};
 
@@ -424,6 +436,32 @@ mod tests {
         for part in ["kill: [primary, follower]", "node: leader", "a replica b"] {
             assert!(phases.contains(part), "{phases}");
         }
+    }
+
+    #[test]
+    fn an_input_that_the_servers_reported_too_counts_once() {
+        const OPTION: &str = "min-replicas-to-write";
+        let reporting = |value: &str| {
+            let (mut run, values) = (synthetic::consistent(), [("n1".into(), value.into())].into());
+            run.recorded_settings.servers = vec![ServerSetting { name: OPTION.into(), values }];
+            run.plan.target.config.record.settings.insert("min-replicas".into(), OPTION.into());
+            run
+        };
+        let chosen = |first: &RunData, second: &RunData| {
+            let all = differences([first, second]);
+            Vec::from_iter(all.iter().filter(|it| !is_derived(it, &all)).map(|it| it.name.clone()))
+        };
+        let (first, mut second) = (reporting("0"), reporting("1"));
+        second.scope.settings.insert("min-replicas".into(), "1".into());
+        second.plan.target.config.applied.push(Applied {
+            label: "min-slaves-to-write".into(),
+            value: "1".into(),
+            replaces: None,
+            recorded_as: Some(OPTION.into()),
+        });
+        assert_eq!(chosen(&first, &second), [OPTION]);
+        second.recorded_settings.servers.clear();
+        assert_eq!(chosen(&first, &second), ["min-replicas", "config min-slaves-to-write"]);
     }
 
     #[test]

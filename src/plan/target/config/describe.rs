@@ -103,7 +103,9 @@ impl Recipe {
                     config
                         .unused_settings
                         .extend(service.setting_of(&option.name).filter(is_other).cloned());
-                    config.applied.push(Applied { label, value, replaces });
+                    let name = service.canonical(&option.name);
+                    let recorded_as = self.record.recorded_name(&service.name, &name).cloned();
+                    config.applied.push(Applied { label, value, replaces, recorded_as });
                 }
             }
         }

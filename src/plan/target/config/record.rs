@@ -75,6 +75,15 @@ impl Recipe {
             };
             selected.read_back = nodes.iter().filter_map(of_node).collect();
         }
+        let with_option = |setting: &String| {
+            let mut services = self.options.iter();
+            let option = services
+                .find_map(|it| self.record.recorded_name(&it.name, it.option_of(setting)?))?;
+            Some((setting.clone(), option.clone()))
+        };
+        record.settings = settings.keys().filter_map(with_option).collect();
+        // `compare` recognises those with equal names by itself.
+        record.settings.retain(|setting, option| setting != option);
         record
     }
 

@@ -26,6 +26,14 @@ fn the_sandbox_reads_back_and_an_existing_cluster_asks_the_driver() {
 }
 
 #[test]
+fn a_setting_and_an_option_of_config_know_their_recorded_name() {
+    let config = plan("config: { min-slaves-max-lag: 3, hz: 5 }", "redis-sentinel").target.config;
+    assert_eq!(config.record.settings["min-replicas"], "min-replicas-to-write");
+    let names = Vec::from_iter(config.applied.iter().filter_map(|it| it.recorded_as.as_deref()));
+    assert_eq!(names, ["min-replicas-max-lag"]);
+}
+
+#[test]
 fn an_extension_replaces_a_list_and_another_server_gets_no_remedy() {
     let extension = with_target("extends: redis-sentinel\nrecord: { redis: [hz] }", "").unwrap();
     assert_eq!(recorded(&extension), ["hz", "down-after-milliseconds", "quorum"]);
