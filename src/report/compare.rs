@@ -1,8 +1,10 @@
-//! The comparison of two runs: a short summary of the differences, and a table.
+//! The comparison of two runs: their inputs, verdicts and metrics as rows.
 
 mod digest;
 mod inputs;
 pub(crate) mod page;
+mod sentence;
+mod table;
 
 use serde::Serialize;
 use splitbrain_checkers::availability::Class;
@@ -10,21 +12,12 @@ use splitbrain_checkers::ladder::Standing;
 use splitbrain_checkers::verdict::Kind;
 
 use crate::analysis::limits::{Loss, Measured, measure};
-use crate::analysis::{RunData, Status, Summary};
+use crate::analysis::{RunData, Summary};
 use crate::spec::expect::{FIGURES, Figure, Part, Quantity, Side};
-use crate::support::screen::{Screen, wrap};
-use crate::support::text;
 pub(crate) use digest::Digest;
-use inputs::{CUTS, Difference, PHASES};
-
-/// More inputs than this are counted in the sentence.
-const INPUTS_TOLD: usize = 3;
-
-/// Of longer values the sentence says only that they differ.
-const LONGEST_TOLD: usize = 24;
-
-/// Further phases that differ are only counted in the table.
-const PHASES_SHOWN: usize = 8;
+use inputs::{CUTS, Difference};
+use sentence::sentence;
+pub use table::table;
 
 /// Values of the JSON output. [`Row::shown`] words them for readers.
 const NOT_KNOWN: &str = "not known";
@@ -32,23 +25,6 @@ const NOT_CHECKED: &str = "not asked for";
 
 /// The price of a setting may be refused writes, although another node accepts some throughout.
 const FAILED_WRITES: &str = "errors(writes)";
-
-/// The sentence names the first metric of each line that differs.
-const TOLD: [&[&str]; 7] = [
-    &["lost", "loss-window"],
-    &["downtime", FAILED_WRITES],
-    &["failover"],
-    &["stale", "stale-by", "versions-behind", "event-delay", "propagation-p50", "propagation-max"],
-    &["made-up", "agreed"],
-    &["p50", "p95", "p99"],
-    &["conflicts", "messages-per-op", "memory"],
-];
-
-/// The other metrics, which it names only if none of those differs. They can improve while the service gets worse.
-const OF_NODES: [&[&str]; 2] = [
-    &["available(majority)", "available(minority)", "uptime", "errors"],
-    &["writes-back", "reads-back", "outage", "mttr", "outages", "elections", "leader"],
-];
 
 /// What two runs have in common and what not.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -194,152 +170,12 @@ fn value(figure: &Figure, run: &RunData, measured: Option<&Measured>) -> String 
     format!("{}{}", if hides_loss { "≥ " } else { "" }, measured.show(figure))
 }
 
-/// `Outcome: pass → fail. CAP: CP → mixed. Changed inputs: read linearizable → serializable.
-/// Changed metrics: stale 0 % → 18 %.`
-fn sentence(runs: [&RunData; 2], inputs: &[Difference], rows: &[Row]) -> String {
-    let both = |[first, second]: [&str; 2]| match first == second {
-        true => format!("{first} in both runs"),
-        false => format!("{first} → {second}"),
-    };
-    let mut parts = vec![format!("Outcome: {}", both(runs.map(|it| it.outcome.status.as_str())))];
-    if runs.iter().any(|run| run.verdict.kind != Kind::Inconclusive) {
-        parts.push(format!("CAP: {}", both(runs.map(|run| run.verdict.kind.as_str()))));
-    }
-    parts.push(match changed_inputs(inputs).as_slice() {
-        [] => "Same inputs".to_string(),
-        inputs => format!("Changed inputs: {}", inputs.join(", ")),
-    });
-    let changed = |names: &&[&str]| {
-        let mut rows = names.iter().filter_map(|name| {
-            rows.iter().find(|row| row.group != Group::Input && row.name == *name)
-        });
-        rows.find(|row| row.has_changed()).map(change)
-    };
-    let mut metrics = Vec::from_iter(TOLD.iter().filter_map(changed));
-    let is_alike = metrics.is_empty();
-    // Between two failures, the weaker model is mostly chance.
-    if is_alike || runs[0].outcome.status != runs[1].outcome.status {
-        metrics.extend(changed(&["ladder"].as_slice()));
-    }
-    if is_alike {
-        metrics.extend(OF_NODES.iter().filter_map(changed));
-    }
-    parts.push(match metrics.as_slice() {
-        [] => "No significant difference in the metrics".to_string(),
-        metrics => format!("Changed metrics: {}", metrics.join(", ")),
-    });
-    for (run, which) in runs.iter().zip(["first", "second"]) {
-        if run.outcome.status == Status::Unknown {
-            parts.push(format!(
-                "The result of the {which} run is unknown: {}",
-                run.outcome.headline
-            ));
-        }
-    }
-    parts.join(". ") + "."
-}
-
-fn change(row: &Row) -> String {
-    let [first, second] = row.shown();
-    format!("{} {first} → {second}", row.label())
-}
-
 fn input_row(input: &Difference) -> Row {
     Row { group: Group::Input, name: input.name.clone(), values: input.values(), differs: true }
 }
 
-/// Leaves out the inputs that follow from another one. The table has them all.
-fn changed_inputs(inputs: &[Difference]) -> Vec<String> {
-    let is_long = |row: &Row| row.values.iter().any(|value| value.len() > LONGEST_TOLD);
-    let rows = inputs.iter().filter(|it| !inputs::is_derived(it, inputs)).map(input_row);
-    let changes =
-        rows.map(|row| match ["seed", PHASES].contains(&row.name.as_str()) || is_long(&row) {
-            true => row.label().to_string(),
-            false => change(&row),
-        });
-    let mut changes: Vec<String> = changes.collect();
-    if changes.len() > INPUTS_TOLD {
-        let more = changes.split_off(INPUTS_TOLD - 1).len();
-        changes.push(format!("{more} more"));
-    }
-    changes
-}
-
-/// The sentence and the table for a terminal; `names` are what the runs are called.
-pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> String {
-    let sentence = wrap(&text::plain(&comparison.sentence), screen.columns);
-    text::ended(&[sentence, vec![String::new()], lines(&comparison.rows, names, screen)].concat())
-}
-
-fn lines(rows: &[Row], names: [&str; 2], screen: Screen) -> Vec<String> {
-    let name = rows.iter().map(|row| text::columns(row.label())).max().unwrap_or(0);
-    let name = name.min(screen.columns / 3) + 2;
-    let value = (screen.columns - name) / 2;
-    let line = |cells: [&str; 3]| {
-        let [head, one, other] = cells.map(text::plain);
-        text::left(&text::fit(&head, name - 2), name)
-            + &text::left(&text::fit(&one, value - 2), value)
-            + &text::fit(&other, value)
-    };
-    let mut lines = vec![screen.soft(&line(["", names[0], names[1]]))];
-    for row in rows {
-        if row.name == PHASES {
-            let rows = changed_phases(row.shown(), value - 2);
-            lines.extend(
-                rows.iter().map(|it| screen.bold(&line(it.each_ref().map(String::as_str)))),
-            );
-            continue;
-        }
-        let [first, second] = from_difference(row.shown(), value - 2);
-        let line = line([row.label(), &first, &second]);
-        lines.push(if row.differs { screen.bold(&line) } else { line });
-    }
-    lines
-}
-
-/// The cells for the phases that differ, wrapped to `width`.
-fn changed_phases(values: [&str; 2], width: usize) -> Vec<[String; 3]> {
-    let phases = values.map(|value| Vec::from_iter(value.lines()));
-    let all = 0..phases[0].len().max(phases[1].len());
-    let mut changed = all.filter(|at| phases[0].get(*at) != phases[1].get(*at));
-    let mut rows = Vec::new();
-    for at in changed.by_ref().take(PHASES_SHOWN) {
-        let [first, second] = phases.each_ref().map(|it| wrap(it.get(at).unwrap_or(&"-"), width));
-        let height = first.len().max(second.len());
-        let cells = [vec![format!("phase {}", at + 1)], first, second];
-        let row =
-            |line: usize| cells.each_ref().map(|it| it.get(line).cloned().unwrap_or_default());
-        rows.extend((0..height).map(row));
-    }
-    if let more @ 1.. = changed.count() {
-        rows.push([text::count(more, "more phase", "more phases"), "…".into(), "…".into()]);
-    }
-    rows
-}
-
-/// Drops the start of two values if they would otherwise be cut off before they differ.
-fn from_difference(values: [&str; 2], width: usize) -> [String; 2] {
-    let equal = values[0].chars().zip(values[1].chars()).take_while(|(a, b)| a == b).count();
-    let is_hidden = values[0] != values[1] && equal + 1 >= width;
-    values.map(|value| match is_hidden {
-        true => format!("…{}", value.chars().skip(equal - width / 3).collect::<String>()),
-        false => value.to_string(),
-    })
-}
-
 #[cfg(test)]
 mod tests {
-    #[test]
-    fn the_sentence_can_name_every_metric() {
-        for figure in &FIGURES[1..] {
-            assert!(
-                [&TOLD[..], &OF_NODES[..]].concat().concat().contains(&figure.name),
-                "{}",
-                figure.name
-            );
-        }
-    }
-
     use std::time::Duration;
 
     use super::*;
@@ -348,6 +184,8 @@ mod tests {
     use crate::config::recorded::ServerSetting;
     use crate::report::downtime::tests::{all_stopped, rated};
     use crate::spec::PhaseSpec;
+    use crate::support::screen::Screen;
+    use crate::support::text;
     use crate::workload::AUTO_WRITES_PER_KEY;
 
     fn compared(first: &RunData, second: &RunData) -> Comparison {
@@ -465,13 +303,6 @@ mod tests {
         assert!(!digest.lines(Screen::PLAIN).concat().contains('\x1b'));
         let html = page_of(runs, comparison, digest);
         assert!(!html.contains("<script"), "{html}");
-    }
-
-    #[test]
-    fn long_values_are_shown_where_they_differ() {
-        let values = ["UPDATE t SET n = n - 1", "UPDATE t SET n = n - 1 WHERE n > 0"];
-        assert_eq!(from_difference(values, 15), ["…n - 1", "…n - 1 WHERE n > 0"]);
-        assert_eq!(from_difference(values, 30), values);
     }
 
     #[test]

@@ -54,7 +54,8 @@ impl Digest {
 
     /// The table without the sentence, which a terminal shows last.
     pub fn lines(&self, screen: Screen) -> Vec<String> {
-        let mut lines = super::lines(&self.rows, self.names.each_ref().map(String::as_str), screen);
+        let mut lines =
+            super::table::lines(&self.rows, self.names.each_ref().map(String::as_str), screen);
         let others = match self.other_inputs.is_empty() {
             true => String::new(),
             false => format!("Also different: {}. ", self.other_inputs.join(", ")),
