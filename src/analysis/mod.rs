@@ -234,6 +234,7 @@ pub(crate) fn judge_run_with(
     data.diagnosis.violations = violations::of_run(&data);
     view::conclude(&mut data);
     data.diagnosis.story = story::of_run(&data);
+    data.diagnosis.remedy = remedy::find(&data);
     data.diagnosis.exchange = Exchange::of_run(&data, folder);
     let summary = summary::summary(&data, &verdict, &folder.report());
     Ok((data, summary))

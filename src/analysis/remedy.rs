@@ -15,38 +15,40 @@ use crate::config::value;
 use crate::spec::expect::Quantity;
 
 /// A remedy that applies to a run.
-pub(crate) struct Match<'r> {
-    pub remedy: &'r Remedy,
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Match {
+    pub remedy: Remedy,
     /// The value in the run. `None` if the servers did not report it.
     pub current: Option<String>,
 }
 
-/// The first remedy whose symptom failed the run, and whose setting still allows it.
-pub(crate) fn find(run: &RunData) -> Option<Match<'_>> {
+/// The first remedy whose symptom failed the run, and whose setting still allows it. Requires the story.
+pub(crate) fn find(run: &RunData) -> Option<Match> {
     let remedies = run.plan.target.config.remedies.iter();
     remedies.filter(|it| shows(run, it.symptom)).find_map(|it| with_value(run, it))
 }
 
-fn with_value<'r>(run: &RunData, remedy: &'r Remedy) -> Option<Match<'r>> {
+fn with_value(run: &RunData, remedy: &Remedy) -> Option<Match> {
+    let matched = |current: Option<String>| Match { remedy: remedy.clone(), current };
     if remedy.is_upgrade() {
         let current = run.scope.version.clone().filter(|it| remedy.from.contains(it));
-        return current.is_some().then_some(Match { remedy, current });
+        return current.is_some().then(|| matched(current));
     }
     let allows = |current: &str| remedy.from.iter().any(|it| value::is_same(it, current));
     let Some(option) = &remedy.option else {
         let current = run.plan.target.settings.get(&remedy.setting);
         let current = current.map_or(Remedy::UNSET, String::as_str);
-        return allows(current).then(|| Match { remedy, current: Some(current.into()) });
+        return allows(current).then(|| matched(Some(current.into())));
     };
     match run.recorded_settings.server(option) {
         Some(setting) => {
             let is_allowed = setting.values.values().any(|it| allows(it));
-            is_allowed.then(|| Match { remedy, current: Some(setting.value()) })
+            is_allowed.then(|| matched(Some(setting.value())))
         }
         // In the sandbox, the plan shows whether the remedy is in place already.
         None => {
             let planned = run.plan.target.settings.get(&remedy.setting);
-            planned.is_none_or(|it| allows(it)).then_some(Match { remedy, current: None })
+            planned.is_none_or(|it| allows(it)).then(|| matched(None))
         }
     }
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::frame::{command_lines, field, verbatim};
 use crate::analysis::RunData;
-use crate::analysis::remedy::{Match, find, has_diverged};
+use crate::analysis::remedy::{Match, has_diverged};
 use crate::config::remedy::{Effect, Remedy, Symptom};
 use crate::spec::TargetRef;
 use crate::support::screen::{Detail, Screen};
@@ -27,7 +27,7 @@ pub(crate) struct Advice {
 
 impl Advice {
     pub fn of(data: &RunData) -> Option<Advice> {
-        let Match { remedy, current } = find(data)?;
+        let Match { remedy, current } = data.diagnosis.remedy.as_ref()?;
         let is_partial = has_diverged(data) && remedy.symptom != Symptom::Divergence;
         let rest = if is_partial { ", which does not explain the divergence" } else { "" };
         let mut text = format!("{}{rest}. {}", remedy.behaviour, trade(remedy, current.as_deref()));
@@ -38,7 +38,7 @@ impl Advice {
         text += &format!(" {}", data.plan.password_step());
         Some(Advice {
             setting: remedy.name().into(),
-            current,
+            current: current.clone(),
             proposed: remedy.to.clone(),
             text: text.trim_end().into(),
             source: remedy.source.clone(),
@@ -49,7 +49,7 @@ impl Advice {
 
 /// The remedy for the first run's failure with its gain and its price, if the second run changed that setting.
 pub(super) fn tried_in(first: &RunData, second: &RunData) -> Option<String> {
-    let Match { remedy, current } = find(first)?;
+    let Match { remedy, current } = first.diagnosis.remedy.as_ref()?;
     let changes = first.recorded_settings.changes(&second.recorded_settings);
     let was_tried = changes.iter().any(|(name, _)| name == remedy.name());
     was_tried.then(|| format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref())))

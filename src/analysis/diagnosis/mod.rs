@@ -52,6 +52,7 @@ pub struct Diagnosis {
     /// In time order.
     pub(crate) violations: Vec<Violation>,
     pub(crate) story: Story,
+    pub(crate) remedy: Option<super::remedy::Match>,
     pub(crate) cluster: Option<super::ClusterOutcome>,
 }
 
@@ -111,6 +112,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         command,
         violations: Vec::new(),
         story: Story::default(),
+        remedy: None,
         messages: data.measurements.messages,
         exchange: None,
         requests: Requests::default(),

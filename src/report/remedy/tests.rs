@@ -4,6 +4,7 @@ use splitbrain_checkers::history::{Function, Outcome, Time};
 
 use super::*;
 use crate::analysis::checks::Anomaly;
+use crate::analysis::remedy::find;
 use crate::analysis::replicas::{Cause, Loss, Replicas};
 use crate::analysis::story::Pattern;
 use crate::analysis::synthetic;
@@ -45,15 +46,21 @@ fn sample(seconds: u64, leader: &str) -> LeaderSample {
     }
 }
 
+fn diagnosed(data: &RunData) -> RunData {
+    let mut data = data.clone();
+    data.diagnosis.remedy = find(&data);
+    data
+}
+
 fn proposed(data: &RunData) -> Option<String> {
-    Advice::of(data).map(|it| it.setting)
+    Advice::of(&diagnosed(data)).map(|it| it.setting)
 }
 
 #[test]
 fn it_names_the_setting_its_value_its_price_and_the_command() {
     let screen = Screen { columns: 1000, ..Screen::PLAIN };
     assert_eq!(
-        terminal_lines(&sentinel_with(["0", "0"]), Detail::Brief, screen),
+        terminal_lines(&diagnosed(&sentinel_with(["0", "0"])), Detail::Brief, screen),
         [
             "fix        Redis documents that a failover can lose writes. `min-replicas-to-write` is 0; 1 bounds \
              the loss but does not prevent it. The bound is `min-replicas-max-lag`. The price: a primary \
@@ -65,7 +72,7 @@ fn it_names_the_setting_its_value_its_price_and_the_command() {
 
 #[test]
 fn a_setting_that_is_in_place_is_not_proposed() {
-    let mixed = Advice::of(&sentinel_with(["1", "0"])).unwrap();
+    let mixed = Advice::of(&diagnosed(&sentinel_with(["1", "0"]))).unwrap();
     assert_eq!(mixed.current.as_deref(), Some("0 on n2, 1 on n1"));
     for value in ["1", "2", "on"] {
         let mut data = sentinel_with([value; 2]);
@@ -81,7 +88,7 @@ fn on_an_existing_cluster_the_user_changes_the_option() {
     data.plan.target.settings.clear();
     data.plan.target.config.remedies[0].is_manual = true;
     data.plan.target.survey.is_unattended = true;
-    let advice = Advice::of(&data).unwrap();
+    let advice = Advice::of(&diagnosed(&data)).unwrap();
     assert!(advice.text.contains("`min-replicas-to-write` could not be read;"), "{advice:?}");
     assert!(advice.text.ends_with("1` and `CONFIG REWRITE` on every server."));
     assert_eq!(advice.command, "splitbrain run ./results/run --yes");
@@ -137,7 +144,7 @@ fn a_divergence_has_a_remedy_only_for_the_writes_of_a_replaced_leader() {
         let write = &mut data.history.operations[0];
         (write.f, write.node, write.outcome) = (Function::Write, Some("n1".into()), outcome);
         (write.invoke, write.complete) = (at(6), Some(at(7)));
-        Advice::of(&data).map(|it| it.text)
+        Advice::of(&diagnosed(&data)).map(|it| it.text)
     };
     let text = advice("n2", Outcome::Ok).unwrap();
     assert!(text.contains("lose writes, which does not explain the divergence."), "{text}");
@@ -153,7 +160,7 @@ fn a_known_bug_of_the_version_is_named_if_the_old_leader_returned() {
         (data.plan.request.target, data.scope.version) = ("patroni".into(), Some(version.into()));
         data.findings[0].anomaly = Some(Anomaly::Divergence);
         data.measurements.leaders = vec![sample(0, "n1"), sample(8, "n2"), sample(14, last_leader)];
-        Advice::of(&data).map(|it| it.command)
+        Advice::of(&diagnosed(&data)).map(|it| it.command)
     };
     let upgrade = "splitbrain run ./results/run --target patroni@4.1.5";
     assert_eq!(command("3.0.2", "n1").as_deref(), Some(upgrade));
