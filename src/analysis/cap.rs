@@ -79,8 +79,7 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, gaps: &Gaps) -> (Verdict, O
     let voters = recorded.plan.target.survey.missing_voters();
     // A failover can add a violation or availability, which changes no other verdict.
     let idle = failovers::idle_manager(recorded, &leaders)
-        .filter(|_| matches!(verdict.kind, Kind::CP | Kind::CHalts | Kind::Mixed))
-        .map(|it| Cause::IdleManager.doubt(it));
+        .filter(|_| matches!(verdict.kind, Kind::CP | Kind::CHalts | Kind::Mixed));
     if let Some(reason) = voters.map(|it| Cause::MissingVoters.doubt(it)).or(unread).or(idle) {
         let sentence = format!("has no CAP verdict: {reason}");
         let rank = verdict.rank.max(Rank::Unknown);
@@ -131,8 +130,8 @@ pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<Doubt> {
     if let Some(reason) = failovers::untested_failover(recorded, &leaders) {
         return vec![Cause::MissingOperator.doubt(reason)];
     }
-    if let Some(reason) = failovers::idle_manager(recorded, &leaders) {
-        return vec![Cause::IdleManager.doubt(reason)];
+    if let Some(doubt) = failovers::idle_manager(recorded, &leaders) {
+        return vec![doubt];
     }
     let voters = recorded.plan.target.nodes.topology().known_voters();
     let bypasses = failovers::unsettled(&recorded.topology.bypasses, inputs.partitions, &leaders);

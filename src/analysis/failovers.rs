@@ -8,6 +8,9 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Bypass;
 
 use super::Recorded;
+use super::unknown::{Cause, Doubt};
+use crate::config::recorded::RecordedSettings;
+use crate::config::value;
 use crate::spec::FAILOVER_WAIT;
 use crate::support::text;
 
@@ -26,7 +29,7 @@ pub fn untested_failover(recorded: &Recorded, leaders: &[(Time, Name)]) -> Optio
 
 /// Why the run cannot pass, if a manager had the time to replace an isolated leader, and never did. Some part of
 /// it may be outside the partition, or it may be paused.
-pub fn idle_manager(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<String> {
+pub(super) fn idle_manager(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<Doubt> {
     let Recorded { plan, partitions, reading, .. } = recorded;
     let managers = plan.target.managers();
     let is_tested = |it: &Partition| has_failover(it, leaders, &reading.history.operations);
@@ -36,11 +39,21 @@ pub fn idle_manager(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<Str
     let mut long =
         partitions.iter().filter(|it| it.heal_commanded.since(it.began) >= FAILOVER_WAIT);
     let leader = long.find_map(|it| isolated_leader(it, leaders))?;
-    Some(format!(
+    Some(idle_cause(&recorded.settings).doubt(format!(
         "{} did not replace the leader {leader}, which was isolated for {} s",
         text::list(managers),
         FAILOVER_WAIT.as_secs()
-    ))
+    )))
+}
+
+/// In synchronous mode, Patroni leaves a cluster without a leader rather than promote another standby.
+fn idle_cause(settings: &RecordedSettings) -> Cause {
+    let mut modes =
+        settings.server("synchronous_mode").into_iter().flat_map(|it| it.values.values());
+    match modes.any(|it| !value::is_same(it, "off")) {
+        true => Cause::NoSynchronousStandby,
+        false => Cause::IdleManager,
+    }
 }
 
 /// The bypasses of the partitions in which the leader was not replaced. The others did not prevent a failover.
@@ -97,6 +110,7 @@ mod tests {
     use splitbrain_checkers::partition::Proof;
 
     use super::*;
+    use crate::config::recorded::ServerSetting;
 
     /// It separates `a` from `b` from 10 to 20.
     fn partition() -> Partition {
@@ -135,6 +149,19 @@ mod tests {
         assert_eq!(open(&[(5, "a"), (15, "b"), (16, "a")]), bypasses[1..]);
         assert_eq!(open(&[(5, "a"), (15, "a"), (25, "b")]), bypasses);
         assert_eq!(open(&[(15, "b")]), bypasses);
+    }
+
+    #[test]
+    fn synchronous_mode_explains_an_idle_manager() {
+        let cause = |mode: &str| {
+            let values = [("a".into(), mode.to_string())].into();
+            let servers = vec![ServerSetting { name: "synchronous_mode".into(), values }];
+            idle_cause(&RecordedSettings { servers, ..RecordedSettings::default() })
+        };
+        assert_eq!(cause("true"), Cause::NoSynchronousStandby);
+        assert_eq!(cause("quorum"), Cause::NoSynchronousStandby);
+        assert_eq!(cause("false"), Cause::IdleManager);
+        assert_eq!(idle_cause(&RecordedSettings::default()), Cause::IdleManager);
     }
 
     #[test]

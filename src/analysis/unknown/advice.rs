@@ -28,6 +28,11 @@ pub(super) fn of(cause: &Cause) -> &'static str {
             "see its log, and add what it depends on with `--supporting`; if it is not meant to fail over, \
              run `splitbrain report` with `--failover=false`"
         }
+        NoSynchronousStandby => {
+            "with `synchronous_mode`, Patroni promotes only a standby that `patronictl list` showed as Sync \
+             or Quorum Standby before the partition; lengthen the healthy phase before it until there is one, \
+             and see Patroni's log"
+        }
         Bypass => {
             "if they take no part in failovers, run `splitbrain report` with `--failover=false` or \
              `--applications NAME`; otherwise make them nodes"

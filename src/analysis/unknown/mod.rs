@@ -37,6 +37,8 @@ pub(crate) enum Cause {
     MissingVoters,
     MissingOperator,
     IdleManager,
+    /// The same for Patroni in synchronous mode.
+    NoSynchronousStandby,
     Bypass,
 
     // The schedule.
