@@ -31,6 +31,8 @@ pub(crate) struct Frame<'a> {
 pub(crate) struct Content {
     /// The sections before the checks.
     pub above: Vec<Vec<String>>,
+    /// Replaces those sections if the summary does not fit otherwise.
+    pub digest: Option<Vec<String>>,
     pub checks: Vec<CheckRow>,
     /// Results that are no checks.
     pub remarks: Vec<String>,
@@ -87,20 +89,27 @@ impl<'a> Frame<'a> {
 
     /// The loosest summary that fits one screen, or else the densest.
     pub fn fit(self, content: impl Fn(Density) -> Content) -> Printout {
-        let densities = [Density::Loose, Density::Medium, Density::Dense];
-        let mut all = Vec::from(densities.map(|it| self.layout(content(it), it)));
-        all.push(
-            self.layout(Content { is_compact: true, ..content(Density::Dense) }, Density::Dense),
-        );
+        use Density::{Dense, Loose, Medium};
+        let status = self.result.outcome.status;
+        let [loose, medium, dense] = [Loose, Medium, Dense].map(content);
+        let compact = |content: &Content| Content { is_compact: true, ..content.clone() };
+        let mut all = vec![self.layout(loose, Loose), self.layout(medium.clone(), Medium)];
+        // A dense failure truncates its lines, which costs more than the empty lines are worth.
+        all.extend((status == Status::Fail).then(|| self.layout(compact(&medium), Medium)));
+        let fallback = all.len();
+        all.extend([dense.clone(), compact(&dense)].map(|it| self.layout(it, Dense)));
+        let digested =
+            dense.digest.clone().map(|it| Content { above: vec![it], ..compact(&dense) });
+        all.extend(digested.map(|it| self.layout(it, Dense)));
         // A terminal wraps long paths.
         let rows =
             |line: &str| textwrap::core::display_width(line).div_ceil(self.screen.columns).max(1);
         let height = |printout: &Printout| printout.to_string().lines().map(rows).sum::<usize>();
         let within = |most| all.iter().position(|it| height(it) <= most);
-        let has_passed = self.result.outcome.status == Status::Pass;
+        let has_passed = status == Status::Pass;
         // The shell's prompt takes the last row.
         let best = within(PASS_LINES).filter(|_| has_passed).or_else(|| within(LINES - 1));
-        all.swap_remove(best.unwrap_or(Density::Dense as usize))
+        all.swap_remove(best.unwrap_or(fallback))
     }
 
     fn layout(self, content: Content, density: Density) -> Printout {

@@ -350,8 +350,12 @@ pub(super) fn end(
     if data.diagnosis.command.is_some() && (is_full || outcome.status != Status::Pass) {
         lines.push(verbatim("output", &format!("{}/{COMMAND_LOG}", data.scope.folder)));
     }
-    lines.extend(next_steps(&data.scope, outcome, detail, screen));
     let remedy = remedy::terminal_lines(data, detail, screen);
+    match is_full || remedy.is_empty() {
+        true => lines.extend(next_steps(&data.scope, outcome, detail, screen)),
+        // The remedy has its own command that replays the run.
+        false => lines.push(report_path(&data.scope)),
+    }
     // A recipe with a remedy knows more about the failure than the general hint.
     let advice = replicas::advice(data).filter(|_| !is_full && remedy.is_empty());
     lines.extend(remedy);
@@ -367,7 +371,7 @@ pub(super) fn next_steps(
     detail: Detail,
     screen: Screen,
 ) -> Vec<String> {
-    let mut lines = vec![verbatim("report", &format!("{}/{REPORT}", scope.folder))];
+    let mut lines = vec![report_path(scope)];
     if detail == Detail::Full {
         lines.extend(reproduce(&scope.command, screen));
     } else if outcome.status == Status::Fail {
@@ -375,6 +379,10 @@ pub(super) fn next_steps(
     }
     lines.extend(fixes(outcome, detail, screen));
     lines
+}
+
+fn report_path(scope: &Scope) -> String {
+    verbatim("report", &format!("{}/{REPORT}", scope.folder))
 }
 
 /// The command with the run's directory as seen from here. `./` keeps it from naming a built-in workload.

@@ -7,10 +7,13 @@ use crate::analysis::checks::Anomaly;
 use crate::analysis::remedy::find;
 use crate::analysis::replicas::{Cause, Loss, Replicas};
 use crate::analysis::story::Pattern;
-use crate::analysis::synthetic;
+use crate::analysis::{story, synthetic, violations};
 use crate::cli::commands::loading::registry;
 use crate::config::recorded::ServerSetting;
 use crate::plan::load_target_spec;
+use crate::report::frame::Frame;
+use crate::report::result::TestResult;
+use crate::report::terminal;
 use crate::store::LeaderSample;
 
 const OPTION: &str = "min-replicas-to-write";
@@ -68,6 +71,20 @@ fn it_names_the_setting_its_value_its_price_and_the_command() {
             "next       splitbrain run ./results/run --set min-replicas=1",
         ]
     );
+}
+
+#[test]
+fn a_summary_with_a_long_remedy_fits_one_screen() {
+    let mut data = diagnosed(&sentinel_with(["0", "0"]));
+    data.diagnosis.violations = violations::of_run(&data);
+    data.diagnosis.story = story::of_run(&data);
+    data.diagnosis.remedy.as_mut().unwrap().remedy.price = "a high price, ".repeat(35);
+    let (detail, screen) = (Detail::Brief, Screen::PLAIN);
+    let frame = Frame { result: &TestResult::of_run(&data), detail, screen };
+    let end = terminal::end(&data, &data.outcome, detail, screen);
+    let summary = terminal::printout(&data, frame, end).to_string();
+    assert!(summary.lines().count() < terminal::LINES, "{summary}");
+    assert!(summary.contains("\nnext  ") && !summary.contains("\nreproduce  "), "{summary}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use splitbrain_checkers::partition::Partition;
 
 use super::{STEP, paragraph, steps};
 use crate::analysis::messages::without_linearizability;
-use crate::analysis::story::EventKind;
+use crate::analysis::story::{Event, EventKind};
 use crate::analysis::succession::Succession;
 use crate::analysis::{Role, RunData, Source, Status};
 use crate::faults::fault_names::isolates;
@@ -38,6 +38,7 @@ pub(super) fn of_run(
             .unwrap_or_else(|| faults(data, &overview, worst, density, screen));
         Content {
             above: vec![course, output(data, density, screen)],
+            digest: digest(data, screen),
             checks: check_rows(data, &overview, &format!("{headline} {caveats}"), density),
             remarks: if density == Density::Dense { Vec::new() } else { facts.clone() },
             end: [service::lines(overview.downtime.as_deref(), screen), end.to_vec()].concat(),
@@ -78,6 +79,12 @@ pub(in crate::report) fn story(
         }
         _ => Some((event.text.clone(), density.select([STEP, 2, 1]))),
     }))
+}
+
+/// The title and the violation of the story. That suffices if a remedy names the behaviour.
+pub(in crate::report) fn digest(data: &RunData, screen: Screen) -> Option<Vec<String>> {
+    let violation = |it: &Event| (it.kind == EventKind::Violation).then(|| (it.text.clone(), 2));
+    data.diagnosis.remedy.is_some().then(|| steps(&data.diagnosis.story, screen, violation))
 }
 
 /// The output of a failed command.

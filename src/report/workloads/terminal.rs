@@ -78,6 +78,7 @@ fn comparison(
         ];
         Content {
             above,
+            digest: brief::digest(worst, screen),
             checks: checks.clone(),
             end: end.clone(),
             headline: Some(brief::with_length(headline, worst)),
