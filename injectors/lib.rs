@@ -4,7 +4,7 @@
 //!
 //! | Module | Faults | Mechanism |
 //! | --- | --- | --- |
-//! | [`links`] | packet delay, jitter, loss, duplication, reordering, corruption, rate limits, holds, TCP resets, lost responses | NFQUEUE |
+//! | [`links`] | packet delay, jitter, loss, duplication, reordering, corruption, rate limits, holds, TCP resets, lost responses, HTTP errors | NFQUEUE |
 //! | [`disk`] | power cuts, slow I/O, a full disk, I/O errors, bit flips, breakpoints on calls | FUSE |
 //! | [`clock`] | wall-clock jumps, strobing and drift | seccomp, ptrace and a patched vDSO |
 //!

@@ -1,4 +1,4 @@
-//! The TCP connections of a link that have lost a response or hang. Pure.
+//! The TCP connections of a link that have lost a response, hang or got an HTTP error. Pure.
 //!
 //! TCP would retransmit a dropped segment, so all later data of the connection is dropped too. Bare ACKs
 //! pass, and requests in the other direction keep arriving.
@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::http::{HttpError, Message};
 use super::tcp::{FIN, RST, SYN, Segment};
 
 /// A connection that is silent for this long has stopped retransmitting: Linux waits at most 120 s.
@@ -29,6 +30,7 @@ enum State {
     Losing(u64),
     Hung,
     Reset,
+    Closed(HttpError),
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -37,6 +39,8 @@ pub(super) enum Verdict {
     Drop,
     /// Drop it and reset the connection, which has survived an earlier reset.
     Reset(Segment),
+    /// Drop it and repeat the error.
+    Close(HttpError),
 }
 
 impl Blackholes {
@@ -53,6 +57,11 @@ impl Blackholes {
         self.insert(lost, State::Hung, now);
     }
 
+    /// Adds a connection that the error closes.
+    pub fn close(&mut self, error: HttpError, now: Duration) {
+        self.insert(error.start, State::Closed(error), now);
+    }
+
     fn insert(&mut self, lost: Segment, state: State, last_seen: Duration) {
         self.0.insert((lost.from, lost.to), Blackhole { lost, state, last_seen });
     }
@@ -67,7 +76,11 @@ impl Blackholes {
         (blackhole.lost.ack, blackhole.last_seen) = (segment.ack, now);
         match blackhole.state {
             State::Hung if segment.has(RST) => Verdict::Drop,
-            _ if !segment.has_data && !segment.has(FIN) => Verdict::Pass,
+            State::Closed(error) if segment.has_data() || segment.has(FIN) => Verdict::Close(error),
+            // The server would answer an ACK with an RST, while the caller may still be writing.
+            State::Closed(error) if error.replaced == Message::Request => Verdict::Drop,
+            State::Closed(_) => Verdict::Pass,
+            _ if !segment.has_data() && !segment.has(FIN) => Verdict::Pass,
             State::Losing(_) | State::Hung => Verdict::Drop,
             State::Reset => Verdict::Reset(blackhole.lost),
         }
@@ -91,7 +104,8 @@ impl Blackholes {
                 healed.push(blackhole.lost);
                 (blackhole.state, blackhole.last_seen) = (State::Reset, now);
             }
-            blackhole.state != State::Reset || now < blackhole.last_seen + EXPIRY
+            matches!(blackhole.state, State::Losing(_) | State::Hung)
+                || now < blackhole.last_seen + EXPIRY
         });
         healed
     }
@@ -105,12 +119,12 @@ mod tests {
     #[test]
     fn a_hung_connection_outlasts_its_layer_and_delivers_no_reset() {
         let [from, to] = ["10.77.0.1:80", "10.77.0.129:40000"].map(|end| end.parse().unwrap());
-        let lost = Segment { from, to, seq: 100, ack: 5, flags: PSH, has_data: true };
+        let lost = Segment { from, to, seq: 100, ack: 5, flags: PSH, length: 1 };
         let (mut all, later) = (Blackholes::default(), EXPIRY * 2);
         all.hang(lost, Duration::ZERO);
         assert_eq!(all.heal(|_| false, later), []);
         for (flags, verdict) in [(FIN, Verdict::Drop), (RST, Verdict::Drop), (0, Verdict::Pass)] {
-            assert_eq!(all.filter(&Segment { flags, has_data: false, ..lost }, later), verdict);
+            assert_eq!(all.filter(&Segment { flags, length: 0, ..lost }, later), verdict);
         }
         assert_eq!(all.filter(&lost, later), Verdict::Drop);
         assert_eq!(all.end_hangs(later), [lost]);
@@ -120,12 +134,12 @@ mod tests {
     #[test]
     fn a_lost_response_never_passes() {
         let [from, to] = ["10.77.0.1:80", "10.77.0.129:40000"].map(|end| end.parse().unwrap());
-        let lost = Segment { from, to, seq: 100, ack: 5, flags: PSH, has_data: true };
+        let lost = Segment { from, to, seq: 100, ack: 5, flags: PSH, length: 1 };
         let (mut all, now) = (Blackholes::default(), Duration::ZERO);
         all.add(lost, 1, now);
         assert_eq!(all.filter(&lost, now), Verdict::Drop);
         assert_eq!(all.filter(&Segment { to: from, ..lost }, now), Verdict::Pass);
-        let ack = Segment { seq: 120, ack: 9, flags: 0, has_data: false, ..lost };
+        let ack = Segment { seq: 120, ack: 9, flags: 0, length: 0, ..lost };
         assert_eq!(all.filter(&ack, now), Verdict::Pass);
         assert_eq!(all.heal(|_| true, EXPIRY), []);
         assert_eq!(all.heal(|_| false, EXPIRY), [Segment { ack: 9, ..lost }]);

@@ -9,6 +9,9 @@ use super::quality::{Counted, Quality};
 /// The most packets that `hold` keeps per link. Later ones are dropped and counted as [`Counted::full`].
 pub const HOLD_LIMIT: usize = 10_000;
 
+/// The default of [`Impairment::http_status`].
+pub const HTTP_STATUS: u16 = 503;
+
 /// A [`Quality`], plus the faults that hold packets or act on TCP connections.
 ///
 /// A TCP *message* is a segment with the PSH flag, which Linux sets on the last segment of a write.
@@ -31,6 +34,14 @@ pub struct Impairment {
     /// or RST in this direction, even after the layer is removed. Bare ACKs pass.
     #[serde(default)]
     pub hang: bool,
+    /// The probability, from 0 to 1, that an HTTP/1 request or final response is dropped. The caller then
+    /// receives an empty error response with the header `splitbrain-fault` and a FIN, and the server an RST.
+    /// A connection that is seen to pipeline its requests loses no more of them.
+    #[serde(default)]
+    pub http_errors: f64,
+    /// The status code of those responses, of three digits. `None`: [`HTTP_STATUS`].
+    #[serde(default)]
+    pub http_status: Option<u16>,
 }
 
 impl From<Quality> for Impairment {
@@ -58,6 +69,15 @@ pub struct Tally {
     /// Connections that [hang](Impairment::hang).
     #[serde(default)]
     pub hung: u64,
+    /// HTTP/1 messages that [`Impairment::http_errors`] could have selected.
+    #[serde(default)]
+    pub http_messages: u64,
+    /// HTTP requests that got an error without reaching the server.
+    #[serde(default)]
+    pub refused_requests: u64,
+    /// HTTP responses that were replaced by an error.
+    #[serde(default)]
+    pub replaced_responses: u64,
 }
 
 /// The counts of a removed layer.

@@ -102,7 +102,8 @@ impl Lane {
         else {
             return false;
         };
-        if Segment::parse(packet).is_some_and(|segment| self.interrupts(&segment, now, at)) {
+        if Segment::parse(packet).is_some_and(|segment| self.interrupts(&segment, packet, now, at))
+        {
             return false;
         }
         // The kernel takes no changed packet back, so a corrupted one is dropped and injected.
@@ -170,21 +171,32 @@ impl Lane {
     }
 
     /// Whether a TCP fault drops the segment, which would have been delivered `at`.
-    fn interrupts(&mut self, segment: &Segment, now: Duration, at: Duration) -> bool {
+    fn interrupts(
+        &mut self,
+        segment: &Segment,
+        packet: &[u8],
+        now: Duration,
+        at: Duration,
+    ) -> bool {
         match self.blackholes.filter(segment, now) {
             Verdict::Drop => {}
             Verdict::Reset(lost) => self.reset(&lost, at),
+            Verdict::Close(error) => self.send(error.packets(segment), at),
             Verdict::Pass if self.layers.iter_mut().any(|(_, line)| line.hangs(segment)) => {
                 self.blackholes.hang(*segment, now);
             }
             Verdict::Pass => {
-                let mut layers = self.layers.iter_mut();
-                let drawn =
-                    layers.find_map(|(layer, line)| Some((*layer, line.interruption(segment)?)));
+                let (mut layers, data) = (self.layers.iter_mut(), segment.data(packet));
+                let drawn = layers
+                    .find_map(|(layer, line)| Some((*layer, line.interruption(segment, data)?)));
                 match drawn {
                     Some((_, Interruption::Reset)) => self.reset(segment, at),
                     Some((layer, Interruption::LostResponse)) => {
                         self.blackholes.add(*segment, layer, now);
+                    }
+                    Some((_, Interruption::HttpError(error))) => {
+                        self.blackholes.close(error, now);
+                        self.send(error.packets(segment), at);
                     }
                     None => return false,
                 }
@@ -194,7 +206,11 @@ impl Lane {
     }
 
     fn reset(&mut self, dropped: &Segment, at: Duration) {
-        for packet in dropped.resets() {
+        self.send(dropped.resets(), at);
+    }
+
+    fn send(&mut self, packets: [Vec<u8>; 2], at: Duration) {
+        for packet in packets {
             self.delay(at, Action::Send(packet), false);
         }
     }

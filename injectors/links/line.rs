@@ -7,7 +7,8 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::impairment::{Impairment, Tally};
+use super::http::{Connections, HttpError, Message};
+use super::impairment::{HTTP_STATUS, Impairment, Tally};
 use super::quality::{OVERTAKEN, backlog, time_for};
 use super::tcp::{ACK, SYN, Segment};
 
@@ -29,6 +30,7 @@ pub(super) struct Passage {
 pub(super) enum Interruption {
     Reset,
     LostResponse,
+    HttpError(HttpError),
 }
 
 /// One layer on one link.
@@ -42,6 +44,7 @@ pub(super) struct Line {
     random: ChaCha8Rng,
     /// With `hang`: the connections that were opened during the layer.
     opened: BTreeSet<(SocketAddr, SocketAddr)>,
+    http: Connections,
     pub tally: Tally,
 }
 
@@ -54,6 +57,7 @@ impl Line {
             free_at: began,
             random: ChaCha8Rng::seed_from_u64(seed),
             opened: BTreeSet::new(),
+            http: Connections::default(),
             tally: Tally::default(),
         }
     }
@@ -71,13 +75,33 @@ impl Line {
         if segment.has(SYN) {
             self.opened.insert(ends);
         }
-        let hangs = segment.has_data && !self.opened.contains(&ends);
+        let hangs = segment.has_data() && !self.opened.contains(&ends);
         self.tally.hung += u64::from(hangs);
         hangs
     }
 
-    /// Draws the fate of a TCP segment. Only messages are interrupted.
-    pub fn interruption(&mut self, segment: &Segment) -> Option<Interruption> {
+    /// Draws the fate of a TCP segment with this data.
+    pub fn interruption(&mut self, segment: &Segment, data: &[u8]) -> Option<Interruption> {
+        self.http_error(segment, data).map(Interruption::HttpError).or_else(|| self.loss(segment))
+    }
+
+    fn http_error(&mut self, segment: &Segment, data: &[u8]) -> Option<HttpError> {
+        let share = Some(self.impairment.http_errors).filter(|share| *share > 0.0)?;
+        let replaced = self.http.observe(segment, data)?;
+        self.tally.http_messages += 1;
+        if !self.random.random_bool(share.min(1.0)) {
+            return None;
+        }
+        match replaced {
+            Message::Request => self.tally.refused_requests += 1,
+            Message::Response => self.tally.replaced_responses += 1,
+        }
+        let status = self.impairment.http_status.unwrap_or(HTTP_STATUS);
+        Some(HttpError { status, replaced, start: *segment })
+    }
+
+    /// Only TCP messages are reset or lost.
+    fn loss(&mut self, segment: &Segment) -> Option<Interruption> {
         let Line { impairment, random, tally, .. } = self;
         let port = segment.from.port();
         if let Some(ports) = &mut impairment.server_ports
@@ -204,8 +228,9 @@ mod tests {
         let mut line = Line::new(impairment, Duration::ZERO, 7);
         let mut is_lost = |port, flags| {
             let (from, to) = (([10, 77, 0, 1], port).into(), ([10, 77, 0, 2], 9).into());
-            let segment = Segment { from, to, seq: 0, ack: 0, flags, has_data: flags & SYN == 0 };
-            line.interruption(&segment).is_some()
+            let segment =
+                Segment { from, to, seq: 0, ack: 0, flags, length: u32::from(flags & SYN == 0) };
+            line.interruption(&segment, &[]).is_some()
         };
         let message = super::super::tcp::PSH | ACK;
         assert!(is_lost(80, message));
@@ -300,10 +325,10 @@ mod tests {
     fn only_connections_from_before_the_layer_hang() {
         let mut line = Line::new(Impairment { hang: true, ..Impairment::default() }, MS, 7);
         let [from, to] = ["10.77.0.1:80", "10.77.0.129:40000"].map(|end| end.parse().unwrap());
-        let old = Segment { from, to, seq: 1, ack: 1, flags: 0, has_data: true };
+        let old = Segment { from, to, seq: 1, ack: 1, flags: 0, length: 1 };
         let new = Segment { from: to, ..old };
-        let syn = Segment { flags: SYN, has_data: false, ..new };
-        let hangs = [syn, new, Segment { has_data: false, ..old }, old].map(|it| line.hangs(&it));
+        let syn = Segment { flags: SYN, length: 0, ..new };
+        let hangs = [syn, new, Segment { length: 0, ..old }, old].map(|it| line.hangs(&it));
         assert_eq!((hangs, line.tally.hung), ([false, false, false, true], 1));
     }
 

@@ -18,11 +18,12 @@
 //! ```
 //!
 //! A link can have several layers of faults, and a packet passes through them in order. [`Links::impair`]
-//! can also hold packets, reset TCP connections and lose responses. If the process exits, the packets in
-//! the queues are dropped and later ones pass. The iptables rules stay, so use network namespaces that are
-//! destroyed with the process, or install and remove the [rules](queue_rules) yourself.
+//! can also hold packets, reset TCP connections, lose responses and inject HTTP errors. If the process exits,
+//! the packets in the queues are dropped and later ones pass. The iptables rules stay, so use network namespaces
+//! that are destroyed with the process, or install and remove the [rules](queue_rules) yourself.
 
 mod blackholes;
+mod http;
 mod impairment;
 mod lane;
 mod line;
@@ -43,7 +44,7 @@ use std::time::{Duration, Instant};
 
 use nix::sched::{CloneFlags, setns};
 
-pub use impairment::{HOLD_LIMIT, Healed, Impairment, Tally};
+pub use impairment::{HOLD_LIMIT, HTTP_STATUS, Healed, Impairment, Tally};
 use line::Line;
 pub use quality::{BACKLOG, Counted, Flaky, OVERTAKEN, Quality};
 use rules::Source;

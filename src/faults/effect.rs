@@ -49,6 +49,7 @@ pub(crate) enum Unverified {
     NoDiskCall { trouble: Trouble },
     NoPacket { option: String },
     NoLinkEvidence { detail: String },
+    NoHttp,
     NoClockChange,
     NoDiskWrite,
     SharedVolume { volume: String, writers: Vec<Name> },
@@ -296,6 +297,9 @@ impl fmt::Display for Unverified {
             }),
             Unverified::NoPacket { option } => {
                 write!(f, "`{option}` affected no packet")
+            }
+            Unverified::NoHttp => {
+                f.write_str("no HTTP/1 response or request crossed the selected links")
             }
             Unverified::NoAdminEffect { detail } => f.write_str(detail),
             Unverified::NoLinkEvidence { detail } => f.write_str(detail),

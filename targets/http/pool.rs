@@ -31,6 +31,9 @@ use crate::login::{Login, Secret, Tls};
 /// connection can be kept for as long as the server keeps it.
 const KEEPALIVE: Duration = Duration::from_secs(15);
 const SILENCE_LIMIT: Duration = Duration::from_secs(30);
+/// Marks the errors of the link fault `http-errors`. They say nothing about the outcome, whatever the same
+/// status means when the server sends it.
+const INJECTED: &str = "splitbrain-fault";
 
 type Connection = SendRequest<String>;
 pub type Cause = Box<dyn Error + Send + Sync>;
@@ -215,6 +218,9 @@ pub fn basic_login(login: &Login) -> Option<HeaderValue> {
 async fn whole(response: Response<Incoming>) -> Result<Answer, NoAnswer> {
     let (head, body) = response.into_parts();
     let status = head.status.as_u16();
+    if status >= 400 && head.headers.contains_key(INJECTED) {
+        return Err(NoAnswer { unsent: false, text: format!("{status} from `http-errors`") });
+    }
     let body = body.collect().await.map_err(|error| NoAnswer {
         unsent: false,
         text: format!("{status}, but the response body was truncated: {}", chain(&error)),

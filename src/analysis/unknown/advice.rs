@@ -126,6 +126,9 @@ fn of_fault(reason: &Unverified) -> &'static str {
             "lengthen the fault, and check that the server's files are in `{data}`"
         }
         NoPacket { .. } => "raise that option, or lengthen the fault",
+        NoHttp => {
+            "select a link with plain HTTP/1, or use `lost-responses` for TLS and other protocols"
+        }
         NoLinkEvidence { .. } | NoPartition { .. } => TEST_FAULTS,
         NoClockChange => "raise the skew, or lengthen the fault",
         NoDiskWrite => {

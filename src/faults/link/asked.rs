@@ -7,10 +7,12 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 use splitbrain_injectors::links::{Impairment, Quality};
 
-use super::SPARE_CLIENTS;
 use super::regions::Regions;
 use super::selection::{Selection, is_clients};
-use super::values::{DELAY_MOST, Refusal, flaky, groups, names, rate, share, time, yes_or_no};
+use super::values::{
+    DELAY_MOST, Refusal, flaky, groups, names, rate, share, status, time, yes_or_no,
+};
+use super::{HTTP_ERRORS, SPARE_CLIENTS};
 use crate::faults::{InvalidOption, Options, Topology};
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -51,6 +53,8 @@ impl Asked {
         impairment.reset = read.value("reset", share);
         impairment.lost_responses = read.value("lost-responses", share);
         impairment.hang = read.value("hang", yes_or_no);
+        impairment.http_errors = read.value(HTTP_ERRORS, share);
+        impairment.http_status = read.value("status", |value| status(value).map(Some));
         let spares_clients = read.value(SPARE_CLIENTS, yes_or_no);
         let selection = Selection {
             between: read.value("between", groups),
@@ -69,6 +73,11 @@ impl Asked {
                 message,
                 accepted: "at most `delay`".into(),
             });
+        }
+        if impairment.http_status.is_some() && options.value(HTTP_ERRORS).is_none() {
+            let message = format!("`status` requires `{HTTP_ERRORS}`");
+            let accepted = format!("`{HTTP_ERRORS}: 10%` beside it");
+            invalid.push(InvalidOption { option: "status", message, accepted });
         }
         if impairment == Impairment::default() && regions.is_empty() && invalid.is_empty() {
             let message = "`link` requires at least one link fault".into();
@@ -149,7 +158,7 @@ mod tests {
             "corrupt": "100%", "rate": "10Mbit/s", "flaky": { "up": "2s", "down": "1s" },
             "between": ["n1", ["n2", "n3"]], "one-way": true, "to": "n2",
             "hold": true, "reset": "5%", "lost-responses": "10%", "hang": true,
-            "spare-clients": true
+            "spare-clients": true, "http-errors": "20%", "status": 429
         }));
         let ms = Duration::from_millis;
         let quality = Quality {
@@ -167,6 +176,7 @@ mod tests {
         let mut impairment = Impairment::from(quality);
         (impairment.hold, impairment.reset, impairment.lost_responses) = (true, 0.05, 0.1);
         impairment.hang = true;
+        (impairment.http_errors, impairment.http_status) = (0.2, Some(429));
         let asked =
             Asked { impairment, regions: Regions::default(), selection, spares_clients: true };
         assert_eq!(Asked::read(&all), Ok(asked));
@@ -195,6 +205,9 @@ mod tests {
             (json!({ "delay": "1ms", "jitter": "5ms" }), "greater than `delay`"),
             (json!({ "delay": "0s" }), "has no effect"),
             (json!({ "flaky": { "up": "2s", "down": "5ms" } }), "too short to verify"),
+            (json!({ "status": 500 }), "requires `http-errors`"),
+            (json!({ "http-errors": "1%", "status": 200 }), "not the status of an HTTP error"),
+            (json!({ "http-errors": 503 }), "not a valid percentage"),
             (json!({ "hold": false }), "requires at least one"),
             (json!({ "loss": "1%", "between": ["primary", "replicas"] }), "must be in a list"),
             (json!({ "loss": "1%", "between": "n1" }), "expected a list of node groups"),

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use splitbrain_injectors::links::{Impairment, Tally};
+use splitbrain_injectors::links::{HTTP_STATUS, Impairment, Tally};
 
+use super::HTTP_ERRORS;
 use crate::faults::Evidence;
 use crate::faults::effect::Unverified;
 use crate::sandbox::{Observed, ObservedLink};
@@ -33,7 +34,11 @@ pub fn unverified(asked: &Impairment, has_clients: bool, seen: &Observed) -> Opt
     if asked.hang && total(links, |all| all.hung) == 0 {
         return no_evidence("no connection from before the fault sent data, so none hung".into());
     }
+    if asked.http_errors > 0.0 && total(links, |all| all.http_messages) == 0 {
+        return Some(Unverified::NoHttp);
+    }
     let quality = &asked.quality;
+    let http_errors = total(links, |all| all.refused_requests + all.replaced_responses);
     let options = [
         ("loss", quality.loss > 0.0, total(links, |all| all.counted.lost)),
         ("duplicate", quality.duplicate > 0.0, total(links, |all| all.counted.duplicated)),
@@ -42,6 +47,7 @@ pub fn unverified(asked: &Impairment, has_clients: bool, seen: &Observed) -> Opt
         ("flaky", quality.flaky.is_some(), total(links, |all| all.counted.down)),
         ("reset", asked.reset > 0.0, total(links, |all| all.resets)),
         ("lost-responses", asked.lost_responses > 0.0, total(links, |all| all.lost_responses)),
+        (HTTP_ERRORS, asked.http_errors > 0.0, http_errors),
     ];
     let (option, ..) = options.into_iter().find(|(_, is_asked, hits)| *is_asked && *hits == 0)?;
     Some(Unverified::NoPacket { option: option.into() })
@@ -88,14 +94,31 @@ fn describe(asked: &Impairment, links: &[ObservedLink]) -> String {
     let masked = links.iter().filter(|link| link.is_masked).count();
     let packets = match fates.is_empty() {
         true if asked.hold => "only probes were held".into(),
-        true if masked == 0 => format!("all {packets} packets arrived"),
+        true if masked == 0 && asked.http_errors == 0.0 => format!("all {packets} packets arrived"),
         true => format!("{packets} packets"),
         false => format!("{packets} packets: {}", fates.join(", ")),
+    };
+    let packets = match describe_http_errors(asked, links) {
+        Some(errors) => format!("{errors}; {packets}"),
+        None => packets,
     };
     match masked {
         0 => format!("{probes}; {packets}"),
         _ => format!("{probes}; {packets}; another fault masked {masked} of {} links", links.len()),
     }
+}
+
+/// `12 calls got HTTP 503 after the server had handled the request`.
+fn describe_http_errors(asked: &Impairment, links: &[ObservedLink]) -> Option<String> {
+    let kinds = [
+        (total(links, |all| all.replaced_responses), "after the server had handled the request"),
+        (total(links, |all| all.refused_requests), "before the request reached the server"),
+    ];
+    let status = asked.http_status.unwrap_or(HTTP_STATUS);
+    let errors = kinds.into_iter().filter(|(count, _)| *count > 0).map(|(count, when)| {
+        format!("{} got HTTP {status} {when}", text::count(count as usize, "call", "calls"))
+    });
+    Some(Vec::from_iter(errors).join(", ")).filter(|errors| !errors.is_empty())
 }
 
 /// `50.1 ms`, `50.1 ms to 53.4 ms`.
@@ -150,6 +173,18 @@ mod tests {
         assert!(reason(&asked, false, &[masked.clone(), link(0, none)]).is_some());
         assert_eq!(reason(&asked, true, &[masked]), None);
         assert_eq!(reason(&asked, false, &[]).unwrap(), "it selected no link");
+    }
+
+    #[test]
+    fn http_errors_require_http_and_a_hit() {
+        let (mut asked, mut links) = (Impairment::default(), [link(0, Counted::default())]);
+        asked.http_errors = 0.1;
+        assert!(reason(&asked, false, &links).unwrap().starts_with("no HTTP/1 response"));
+        links[0].tally.http_messages = 9;
+        assert!(reason(&asked, false, &links).unwrap().starts_with("`http-errors` affected no"));
+        links[0].tally.replaced_responses = 2;
+        assert_eq!(reason(&asked, false, &links), None);
+        assert!(describe(&asked, &links).contains("2 calls got HTTP 503 after the server"));
     }
 
     #[test]

@@ -33,11 +33,12 @@ use selection::{ALL, is_clients};
 
 /// The option that limits a fault to the traffic between servers.
 pub(super) const SPARE_CLIENTS: &str = "spare-clients";
+const HTTP_ERRORS: &str = "http-errors";
 
 pub const LINK: Fault = Fault {
     name: "link",
     about: "degrades the network between nodes or to `clients`: one-way `delay`, packet `loss`, a `hold`, \
-            a TCP `reset` and more",
+            a TCP `reset`, `http-errors` and more",
     example: "{ delay: 50ms, jitter: 5ms, loss: 1% }",
     done: "on degraded links",
     options: &[
@@ -52,6 +53,8 @@ pub const LINK: Fault = Fault {
         ("hold", "true"),
         ("reset", "5%"),
         ("lost-responses", "5%"),
+        (HTTP_ERRORS, "10%"),
+        ("status", "503"),
         ("hang", "true"),
         ("regions", "[frankfurt, virginia, tokyo]"),
         ("distances", "{ office: { shop: 8ms } }"),

@@ -57,6 +57,14 @@ pub fn share(value: &Value) -> Result<f64, Refusal> {
     options::share(&text).filter(|share| *share > 0.0).ok_or_else(refusal)
 }
 
+/// The status code of an HTTP error.
+pub fn status(value: &Value) -> Result<u16, Refusal> {
+    let accepted = "400 to 599, such as `429` or `500`";
+    let text = scalar(value, accepted)?;
+    let code = text.parse::<u16>().ok().filter(|code| (400..=599).contains(code));
+    code.ok_or_else(|| (format!("`{text}` is not the status of an HTTP error"), accepted.into()))
+}
+
 /// Bits per second.
 pub fn rate(value: &Value) -> Result<u64, Refusal> {
     let text = scalar(value, "a bandwidth")?;

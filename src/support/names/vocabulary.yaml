@@ -95,8 +95,8 @@
     - { words: membership join leave grow shrink scale decommission, means: member }
     - { words: exec shell script cmd custom, means: run }
     - &http-errors
-      words: http http-chaos status error abort
-      advice: "use `pause` on the service's database for real error responses, or `link: { to: clients, lost-responses: 30% }` with `retries: 3`"
+      words: http http-chaos http-errors status error abort
+      advice: "use `link: { to: clients, http-errors: 10%, status: 503 }`"
     - words: failover switchover step-down transfer-leader snapshot compact defragment defrag
       means: admin
       advice: "use an admin operation such as `admin: transfer-leader` or `admin: snapshot`"

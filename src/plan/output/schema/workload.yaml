@@ -214,6 +214,10 @@ link:
   lost-responses: >-
     Percentage of TCP responses that are lost, retransmissions included. The connection then delivers nothing to the
     caller, and is reset at the heal.
+  http-errors: >-
+    Percentage of HTTP/1 messages that are replaced by an error for the caller. With `to: clients` the server has executed
+    the request, and with `from: clients` it never receives it.
+  status: "The status code of `http-errors`, from 400 to 599. Default: 503."
   regions: The region of each node, in node order. The links get the round-trip times between them.
   distances: Round-trip times between your own `regions`, each pair once.
   between: "Affects only the links between these groups of nodes. `all` means every node that is in no other group."
