@@ -9,6 +9,7 @@ mod isolation;
 mod packed;
 mod promises;
 mod read;
+mod sets;
 mod unpack;
 
 use std::collections::BTreeMap;
@@ -131,6 +132,9 @@ fn from_any(
 /// the operation that explains the rest may be among them.
 /// After `time` the check gives up.
 pub fn run(checker: &Checker, reading: &Reading, options: &Options<'_>, time: Duration) -> Finding {
+    if let Some(finding) = sets::violation_before_search(checker, reading, options, time) {
+        return finding;
+    }
     let finding = match checker.for_history(&reading.history).scope {
         Scope::Whole(check) => within(time, options.limits, |limits| {
             let options = Options { clock: reading.clock, limits, ..options.clone() };
