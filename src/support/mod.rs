@@ -10,6 +10,7 @@ pub(crate) mod engine;
 pub mod error;
 pub mod exit;
 pub(crate) mod healthcheck;
+pub(crate) mod heartbeat;
 pub(crate) mod kube;
 #[cfg(test)]
 mod layering;

@@ -54,6 +54,7 @@ use splitbrain_checkers::finding::{Finding, Validity};
 pub(crate) use super::context::Context;
 pub(crate) use super::evidence::Evidence;
 use crate::spec::{Check, RunSpec, WorkloadSpec};
+use crate::support::heartbeat;
 use models::MODELS;
 pub(super) use models::checker_of;
 pub use result::CheckResult;
@@ -219,7 +220,7 @@ pub(super) fn with_role(results: &[CheckResult], role: Role) -> Option<&CheckRes
 /// Runs the checks. One that lacks its evidence is unknown unless it is violated.
 pub(super) fn run_all(checks: &[&'static CheckDef], context: &Context<'_>) -> Vec<CheckResult> {
     let run = |def: &&'static CheckDef| {
-        let mut result = (def.run)(def, context)?;
+        let mut result = heartbeat::checking(def.name, || (def.run)(def, context))?;
         // A missing operation could explain any violation in the data.
         if def.role.is_of_data() && context.recorded.reading.has_gaps() {
             result = CheckResult::new(def, super::evidence::unreadable(result.finding));

@@ -17,6 +17,7 @@ use crate::report::frame::verbatim;
 use crate::spec::expect;
 use crate::store::{RunFolder, write_atomically};
 use crate::support::exit::Exit;
+use crate::support::heartbeat::analysing;
 use crate::support::screen::{Detail, Screen, say, wrap};
 use crate::support::text;
 
@@ -197,7 +198,8 @@ fn judged(path: &Path, results: &Path, json: bool) -> Result<Workloads, Exit> {
     let mut views = plan.views();
     recorded::require_workload(&views, selected).map_err(refuse)?;
     views.retain(|view| selected.is_none() || view.member.as_deref() == selected);
-    Workloads::judge(&folder, views).map_err(|error| harness_error(format!("{shown}: {error:#}")))
+    analysing(|| Workloads::judge(&folder, views))
+        .map_err(|error| harness_error(format!("{shown}: {error:#}")))
 }
 
 #[cfg(test)]

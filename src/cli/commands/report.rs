@@ -22,6 +22,7 @@ use crate::report::soak;
 use crate::spec::{Assumed, FailoverFlags, ReportFlags, RunSpec, Tolerance, quoted};
 use crate::store::RunFolder;
 use crate::support::exit::Exit;
+use crate::support::heartbeat::analysing;
 use crate::support::screen::{inform, say};
 
 /// An opener that has not failed by then is the browser itself.
@@ -157,9 +158,9 @@ fn report_run(directory: &Path, criteria: &Criteria, arguments: &ReportArgs) -> 
                 .zip(&views)
                 .for_each(|(own, of_run)| rounds::with_options(own, of_run));
         };
-        soak::conclude(&folder, &views, Some(&apply), None)
+        analysing(|| soak::conclude(&folder, &views, Some(&apply), None))
     } else {
-        conclude_views(&folder, views, None)
+        analysing(|| conclude_views(&folder, views, None))
     };
     match concluded {
         Ok(conclusion) => {

@@ -30,6 +30,7 @@ use crate::store::node_data::NodeData;
 use crate::store::{CLUSTER, Ending, PURPOSE, RunFolder, SQL_ERRORS};
 use crate::support::error::UNWRITTEN_HISTORY;
 use crate::support::exit::Exit;
+use crate::support::heartbeat::analysing;
 use crate::support::screen::{self, Detail, Screen};
 
 /// Where a run keeps its results, and how it prints them.
@@ -280,8 +281,10 @@ pub(super) fn record(
     drop(memory);
     // The run rewrites the plan with the roles of the nodes, the faults that it injected and the rate that it used.
     let plan = folder.spec().map_err(|error| failed(&error))?;
-    let conclude =
+    let analyse =
         || conclude_views(folder, plan.views(), node_data).map_err(|error| failed(&error));
+    // A parent process shows the progress of its runs.
+    let conclude = || if settings.progress_json { analyse() } else { analysing(analyse) };
     match nothing_to_conclude(exit_code, folder) {
         Some(ending) if exit_code == Exit::HarnessFault as i32 && has_lost_its_disk(folder) => {
             let unwritten = Some(anyhow::anyhow!(UNWRITTEN_HISTORY));

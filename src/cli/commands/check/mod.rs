@@ -39,6 +39,7 @@ use crate::cli::CheckArguments;
 use crate::cli::check::CheckArgs;
 pub use crate::cli::compat::commands::check;
 use crate::support::exit::Exit;
+use crate::support::heartbeat::analysing;
 use crate::support::memory;
 use crate::support::text::count;
 use compact::Checked;
@@ -103,13 +104,13 @@ pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
     if is_folder && !arguments.together {
         return folder::check(checker, arguments);
     }
-    let checked = match is_folder {
+    let checked = analysing(|| match is_folder {
         true => alternatives::settle(arguments, checker, &|request, _| {
             let parsed = runs::read_together(&request.history, &request.mapping)?;
             examine(parsed, checker, request, true).map(Checked::General)
         }),
         false => compact::check(&arguments.history, checker, arguments, true),
-    };
+    });
     let checked = match checked {
         Ok(checked) => checked,
         Err(refusal) => return refuse(format!("{}: {refusal}", arguments.history.display())),
