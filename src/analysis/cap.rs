@@ -16,7 +16,7 @@ use super::evidence::Gaps;
 use super::unknown::{Cause, Doubt, partitions};
 use super::{Recorded, check, failovers, window};
 use crate::faults::NetworkRecord;
-use crate::spec::{FAILOVER_ADVICE, PhaseSpec};
+use crate::spec::{FAILOVER_ADVICE, LONGEST_PARTITION, PhaseSpec};
 use crate::store::{Ending, LeaderSample, NETWORK, OVERLOADS, RunFolder};
 use crate::support::pulse::Overload;
 
@@ -159,11 +159,13 @@ fn context<'a>(
     bypasses: &'a [Bypass],
     leaders: &'a [(Time, Name)],
 ) -> Context<'a> {
+    let Recorded { plan, settings, .. } = recorded;
     let mut context = Context::default();
     (context.bypasses, context.leaders) = (bypasses, leaders);
-    context.failover = recorded.plan.failover();
+    context.failover = plan.failover(settings);
     // A run that passes without a verdict has no next step.
-    if recorded.plan.workload.wants_cap_verdict() && !recorded.plan.asks_about_cap() {
+    let is_optional = plan.workload.wants_cap_verdict() && !plan.asks_about_cap();
+    if is_optional && plan.failover_wait(settings) < LONGEST_PARTITION {
         context.failover_advice = FAILOVER_ADVICE;
     }
     context

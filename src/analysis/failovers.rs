@@ -11,7 +11,6 @@ use super::Recorded;
 use super::unknown::{Cause, Doubt};
 use crate::config::recorded::RecordedSettings;
 use crate::config::value;
-use crate::spec::FAILOVER_WAIT;
 use crate::support::text;
 
 /// Why the run cannot pass, if the operator of the pods is not a node. It then keeps reaching an isolated leader,
@@ -36,13 +35,13 @@ pub(super) fn idle_manager(recorded: &Recorded, leaders: &[(Time, Name)]) -> Opt
     if managers.is_empty() || partitions.iter().any(is_tested) {
         return None;
     }
-    let mut long =
-        partitions.iter().filter(|it| it.heal_commanded.since(it.began) >= FAILOVER_WAIT);
+    let wait = plan.failover_wait(&recorded.settings);
+    let mut long = partitions.iter().filter(|it| it.heal_commanded.since(it.began) >= wait);
     let leader = long.find_map(|it| isolated_leader(it, leaders))?;
     Some(idle_cause(&recorded.settings).doubt(format!(
         "{} did not replace the leader {leader}, which was isolated for {} s",
         text::list(managers),
-        FAILOVER_WAIT.as_secs()
+        wait.as_secs()
     )))
 }
 

@@ -2,6 +2,7 @@
 //!
 //! `plan::target::config` applies them to a recipe, and `backend::cluster::read_back` verifies them.
 
+pub(crate) mod failover;
 pub(crate) mod recorded;
 pub(crate) mod remedy;
 pub(crate) mod syntax;

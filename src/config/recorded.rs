@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::options::ServerOptions;
 
+use super::failover::FailoverTimers;
 use super::{ReadBack, key, value};
 use crate::support::secrets::Secrets;
 use crate::support::text::{excerpt, list};
@@ -19,6 +20,9 @@ pub(crate) struct Selection {
     /// The names of the settings that the clients apply.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<String>,
+    /// The recorded options that decide how long a failover may take.
+    #[serde(skip_serializing_if = "FailoverTimers::is_empty")]
+    pub failover_timers: FailoverTimers,
     /// The settings that control a selected option, each with that option.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,

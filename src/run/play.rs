@@ -152,11 +152,12 @@ impl Run<'_> {
             () = stopped(&self.stop) => return Ok(Ending::Interrupted),
             warmed = controller.warm_up() => warmed?,
         }
-        tokio::select! {
+        let settings = tokio::select! {
             biased;
             () = stopped(&self.stop) => return Ok(Ending::Interrupted),
             recorded = super::settings::record(self, &session) => recorded.map_err(HarnessFault::unwritten)?,
-        }
+        };
+        controller.set_failover(&settings);
         let network = network::apply(&session).await?;
         let has_faults = self.plan.workload.phases.iter().any(PhaseSpec::is_fault);
         for prober in probers {

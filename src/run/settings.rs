@@ -19,11 +19,12 @@ use crate::store::SETTINGS;
 const RESPONSE_WITHIN: Duration = Duration::from_secs(20);
 
 /// Call when the cluster serves, and before the first fault. An option that cannot be read is no error.
-pub(super) async fn record(run: &Run<'_>, session: &Session) -> io::Result<()> {
+/// Returns what the analysis will read, which for a later round is the record of the first.
+pub(super) async fn record(run: &Run<'_>, session: &Session) -> io::Result<RecordedSettings> {
     let target = &run.current_plan().target;
     let services = &target.config.record.services;
     if services.is_empty() || run.continues() {
-        return Ok(());
+        return run.root.read_json_or_default(SETTINGS);
     }
     let of_nodes = session.handles.secrets();
     let secrets = masking::of_clients(run.plan, of_nodes.as_ref().unwrap_or(&run.expanded.secrets));
@@ -33,7 +34,8 @@ pub(super) async fn record(run: &Run<'_>, session: &Session) -> io::Result<()> {
         let each = nodes.iter().map(|node| ask_in_time(run, session, service, node));
         settings.add(service, &join_all(each).await, &secrets);
     }
-    run.root.write_json(SETTINGS, &settings)
+    run.root.write_json(SETTINGS, &settings)?;
+    Ok(settings)
 }
 
 async fn ask_in_time(

@@ -319,7 +319,7 @@ impl<'a> Timeline<'a> {
         let may_be_extended = most > phase.length();
         self.controller.faults_begin(may_be_extended);
         let awaited = |controller: &mut Controller| {
-            controller.missing().map(|missing| match missing {
+            controller.missing(phase.length()).map(|missing| match missing {
                 Missing::Failover => "waiting for a failover",
                 Missing::SteadyState => "waiting for a steady state",
                 _ => "waiting for more operations",

@@ -7,9 +7,9 @@ use splitbrain_checkers::verdict::{Failover, Kind};
 
 use super::expect::{self, Quantity};
 use super::{Check, Partition, PhaseSpec, RunSpec, WorkloadSpec, cap_phases};
+use crate::config::failover::FAILOVER_WAIT;
+use crate::config::recorded::RecordedSettings;
 
-/// Longer than common failover timers: 30 s in Redis Sentinel and Patroni, 60 s in RabbitMQ.
-pub(crate) const FAILOVER_WAIT: Duration = Duration::from_secs(90);
 /// How long a partition may be extended by default: the wait for a failover, and as long again to rate its
 /// result.
 pub(crate) const LONGEST_PARTITION: Duration = FAILOVER_WAIT.saturating_mul(2);
@@ -68,12 +68,17 @@ impl RunSpec {
                 && !self.decisions.advisory_available
     }
 
-    pub fn failover(&self) -> Failover {
+    /// How long a failover may take, if the servers have these settings.
+    pub fn failover_wait(&self, settings: &RecordedSettings) -> Duration {
+        self.target.config.record.failover_timers.wait(settings)
+    }
+
+    pub fn failover(&self, settings: &RecordedSettings) -> Failover {
         match self.target.traits.failover {
             Some(false) => Failover::Never,
             None if self.target.has_shards_without_replicas() => Failover::Never,
             None if !self.decisions.awaits_evidence => Failover::default(),
-            _ => Failover::Within(FAILOVER_WAIT),
+            _ => Failover::Within(self.failover_wait(settings)),
         }
     }
 }

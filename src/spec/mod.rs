@@ -63,7 +63,7 @@ pub(crate) use crate::image::spec::{
 };
 pub(crate) use crate::support::healthcheck::Healthcheck;
 pub use behaviour::{Behaviour, word};
-pub(crate) use cap::{FAILOVER_ADVICE, FAILOVER_WAIT, LONGEST_PARTITION, operations_to_rate};
+pub(crate) use cap::{FAILOVER_ADVICE, LONGEST_PARTITION, operations_to_rate};
 pub(crate) use check::described_checks;
 pub use check::{CHECKS, Check};
 pub(crate) use decisions::{Adaptation, Decisions, ReportFlags};

@@ -152,6 +152,9 @@ record:
     maximum_lag_on_failover: 1048576 }
   postgres: [synchronous_commit, fsync]
   clients: [isolation]
+# Twice the lease: an election in etcd renews it, and `loop_wait` is shorter than it.
+failover-timers:
+  detection: { ttl: 2s }
 remedies:
   - symptom: divergence
     behaviour: Patroni 3.0.3 fixed a bug in which the old leader takes the lease back at the heal

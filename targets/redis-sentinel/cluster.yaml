@@ -99,8 +99,12 @@ options:
     read-back: redis-cli -e -h {ip} -p 26379 sentinel master main | paste - -
 record:
   redis: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync]
-  sentinel: [down-after-milliseconds, quorum]
+  sentinel: [down-after-milliseconds, failover-timeout, quorum]
   clients: [read, wait]
+# After a split vote, a sentinel waits for twice the `failover-timeout`.
+failover-timers:
+  detection: { down-after-milliseconds: 1ms }
+  retry: { failover-timeout: 2ms }
 remedies:
   - symptom: lost-writes
     behaviour: Redis documents that a failover can lose writes

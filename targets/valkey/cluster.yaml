@@ -90,9 +90,14 @@ options:
     timers: { cluster-node-timeout: 15000, min-replicas-max-lag: 10, repl-diskless-sync-delay: 5 }
     read-back: valkey-cli -e -h {ip} config get '*' | paste - - | grep -v ^notify-keyspace-events
 record:
-  valkey: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync, cluster-node-timeout,
-    cluster-require-full-coverage]
+  valkey: [min-replicas-to-write, min-replicas-max-lag, appendonly, appendfsync, cluster-enabled,
+    cluster-node-timeout, cluster-require-full-coverage]
   clients: [read, wait]
+# Reports of a failure are valid for two timeouts, and a replica repeats a lost election after four.
+failover-timers:
+  detection: { cluster-node-timeout: 2ms }
+  retry: { cluster-node-timeout: 4ms }
+  requires: { cluster-enabled: "yes" }
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do

@@ -39,7 +39,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         }
 
         ShortPartition(_) => "lengthen the partition, or raise `--rate`",
-        PendingFailover => {
+        PendingFailover(_) => {
             "lengthen the partition, or add `--failover=false` if there is no failover"
         }
         NoFailover => "the target has no failover, so limit `recovery` instead",

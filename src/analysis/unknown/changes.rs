@@ -23,9 +23,9 @@ pub(super) fn of(cause: &Cause, plan: &RunSpec) -> Option<String> {
         Cause::ShortPartition(needed) if *needed <= LONGEST_ADVISED => {
             edit(plan, &[CapPartition], *needed).or_else(|| extend(plan, *needed * 2))
         }
-        Cause::PendingFailover => Some(format!(
+        Cause::PendingFailover(wait) => Some(format!(
             "{}, or with `--failover=false` if the system has none",
-            extend(plan, LONGEST_PARTITION)?
+            extend(plan, *wait * 2)?
         )),
         Cause::ShortFault => lengthen(plan, &[CapPartition, OtherFault]),
         Cause::ShortRest => lengthen(plan, &[BetweenFaults]),

@@ -44,7 +44,8 @@ pub(crate) enum Cause {
     // The schedule.
     /// With the length that suffices.
     ShortPartition(Duration),
-    PendingFailover,
+    /// With the time that a failover may take.
+    PendingFailover(Duration),
     NoFailover,
     ShortBaseline,
     ShortFault,

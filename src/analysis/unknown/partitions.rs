@@ -82,8 +82,11 @@ pub fn of_verdict(plan: &RunSpec, inputs: &Inputs, context: &Context, verdict: &
         Cause::NoCapPartition
     } else if served == 0.0 {
         Cause::FailingRequests
-    } else if has(|it| matches!(it, Exercise::Exercised { .. })) && is_decided_without_failover() {
-        Cause::PendingFailover
+    } else if let Failover::Within(wait) = context.failover
+        && has(|it| matches!(it, Exercise::Exercised { .. }))
+        && is_decided_without_failover()
+    {
+        Cause::PendingFailover(wait)
     } else if let Some(cause) = unrated(plan, partitions, availability) {
         cause
     } else if !context.storage.is_empty() && !has(is_unsteady) {

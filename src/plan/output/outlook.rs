@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use splitbrain_checkers::verdict::{Failover, Kind};
 
+use crate::config::failover::FAILOVER_WAIT;
+use crate::config::recorded::RecordedSettings;
 use crate::drivers::password;
 use crate::faults::partition::{Cut, CutError, union};
 use crate::faults::{FaultSpec, Roles, Timing};
@@ -12,8 +14,8 @@ use crate::plan::rules::warnings::warnings as limit_warnings;
 use crate::plan::workload::adapt::partition_length;
 use crate::spec::expect::{self, LatencyWindow, Limit, Quantity};
 use crate::spec::{
-    Check, FAILOVER_ADVICE, FAILOVER_WAIT, Note, PartKind, Partition, PhaseSpec, RunSpec,
-    TargetSpec, cap_phases, fail_fast,
+    Check, FAILOVER_ADVICE, Note, PartKind, Partition, PhaseSpec, RunSpec, TargetSpec, cap_phases,
+    fail_fast,
 };
 use crate::support::screen::say;
 use crate::support::{duration, netns, text};
@@ -154,14 +156,14 @@ fn failover_note(plan: &RunSpec) -> Option<Note> {
     let of_leader = cap_phases(phases).into_iter().map(|number| &phases[number]);
     let of_leader = of_leader.filter(|it| it.shapes().contains(&Partition::IsolatePrimary));
     let longest = of_leader.map(PhaseSpec::longest).min().filter(|it| *it < FAILOVER_WAIT)?;
-    (plan.workload.wants_cap_verdict() && plan.failover() == Failover::Within(FAILOVER_WAIT)).then(
-        || {
-            Note::info(format!(
-                "without a failover within {}, there is no CAP verdict{FAILOVER_ADVICE}",
-                duration::format(longest)
-            ))
-        },
-    )
+    // The servers' timers are read only when the run begins.
+    let failover = plan.failover(&RecordedSettings::default());
+    (plan.workload.wants_cap_verdict() && failover == Failover::Within(FAILOVER_WAIT)).then(|| {
+        Note::info(format!(
+            "without a failover within {}, there is no CAP verdict{FAILOVER_ADVICE}",
+            duration::format(longest)
+        ))
+    })
 }
 
 /// Likely mistakes in the target file, and where the run differs from its Compose file.

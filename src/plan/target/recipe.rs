@@ -48,7 +48,7 @@ pub const NEEDS: Field = (
     Shape::List(&Shape::Fields(&needs::NEED)),
 );
 
-pub const OTHERS: [Field; 30] = [
+pub const OTHERS: [Field; 31] = [
     extends::FIELD,
     programs::FIELD,
     ("driver", "http", Shape::Text),
@@ -82,6 +82,7 @@ pub const OTHERS: [Field; 30] = [
     config::FIELD,
     config::OPTIONS,
     config::RECORD,
+    config::FAILOVER_TIMERS,
     config::REMEDIES,
     hunt::FIELD,
     storage::FIELD,

@@ -29,6 +29,7 @@ use tokio::time::{Instant, sleep, timeout};
 pub use self::seen::Seen;
 use self::workload::WorkloadControl;
 use super::session::Session;
+use crate::config::recorded::RecordedSettings;
 use crate::spec::RunSpec;
 use crate::support::error::HarnessFault;
 
@@ -76,6 +77,10 @@ impl<'a> Controller<'a> {
             workload.end_warm_up().await?;
         }
         Ok(())
+    }
+
+    pub fn set_failover(&mut self, settings: &RecordedSettings) {
+        self.workloads.iter_mut().for_each(|it| it.set_failover(settings));
     }
 
     pub fn start(&mut self) -> Result<(), HarnessFault> {
@@ -128,8 +133,8 @@ impl<'a> Controller<'a> {
 
     /// What the current partition has yet to show for some workload. All are asked, because that starts their
     /// checks.
-    pub fn missing(&mut self) -> Option<Missing> {
-        self.workloads.iter_mut().map(WorkloadControl::missing).fold(None, Option::or)
+    pub fn missing(&mut self, length: Duration) -> Option<Missing> {
+        self.workloads.iter_mut().map(|it| it.missing(length)).fold(None, Option::or)
     }
 
     /// Keeps adapting the rate until `step` is done. An injection can take seconds, in which a rate that has

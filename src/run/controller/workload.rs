@@ -1,11 +1,12 @@
 //! The rate and the evidence of one workload, from the log of its recent operations.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::{Standard, bound};
 use splitbrain_checkers::history::{History, Operation, Outcome, Time, Value};
 use splitbrain_checkers::partition::Partition;
-use splitbrain_checkers::verdict::{Missing, Outlook};
+use splitbrain_checkers::verdict::{Failover, Missing, Outlook};
 use tokio::time::Instant;
 
 use super::load::Load;
@@ -13,6 +14,7 @@ use super::rate::RateControl;
 use super::refutation::Refutation;
 use super::{SEARCH_INTERVAL, health, invoked_since};
 use crate::analysis::{baseline, rejected_writes};
+use crate::config::recorded::RecordedSettings;
 use crate::plan::partition_length;
 use crate::run::clients::{ClientGroup, NodeClients};
 use crate::run::session::Session;
@@ -48,6 +50,9 @@ pub(super) struct WorkloadControl<'a> {
     stage: Stage,
     /// `None` until the baseline has ended.
     standard: Option<Standard>,
+    /// The requests per second that a client sent in the baseline, if it had any.
+    baseline_rate: Option<f64>,
+    failover: Failover,
     outlook: Outlook,
     refutation: Refutation,
 }
@@ -84,6 +89,7 @@ impl<'a> WorkloadControl<'a> {
         let mut outlook = Outlook::default();
         outlook.is_excused = plan.workload.weak_verdict().is_some();
         WorkloadControl {
+            failover: plan.failover(&RecordedSettings::default()),
             plan,
             group,
             session,
@@ -96,9 +102,15 @@ impl<'a> WorkloadControl<'a> {
             load,
             stage: Stage::Unrecorded,
             standard,
+            baseline_rate: None,
             outlook,
             refutation: Refutation::default(),
         }
+    }
+
+    /// Takes the wait for a failover from the servers' settings.
+    pub fn set_failover(&mut self, settings: &RecordedSettings) {
+        self.failover = self.plan.failover(settings);
     }
 
     pub fn has_warm_up(&self) -> bool {
@@ -270,6 +282,8 @@ impl<'a> WorkloadControl<'a> {
             self.standard = Some(
                 standard.with_storage(&topology.storage()).with_voters(&topology.known_voters()),
             );
+            self.baseline_rate = highest_rate(&self.log.operations, end)
+                .map(|of_node| of_node / self.plan.workload.clients as f64);
         }
     }
 
@@ -300,8 +314,8 @@ impl<'a> WorkloadControl<'a> {
         }
     }
 
-    /// What the current partition has yet to show.
-    pub fn missing(&mut self) -> Option<Missing> {
+    /// What the current partition has yet to show. `length` is its `for`.
+    pub fn missing(&mut self, length: Duration) -> Option<Missing> {
         // The partition may be extended only for the sake of another workload.
         if self.plan.member.is_some() && !self.plan.workload.judges_availability() {
             return None;
@@ -309,6 +323,12 @@ impl<'a> WorkloadControl<'a> {
         let now = self.applied.1;
         let partition = self.group.shared.tally.seen.latest_partition()?;
         self.end_baseline(std::slice::from_ref(&partition));
+        if self
+            .baseline_rate
+            .is_some_and(|it| partition_length::ends_on_time(&self.plan, length, it))
+        {
+            return None;
+        }
         self.outlook.is_void |= self.group.shared.tally.seen.has_unverified_partition()
             || self.plan.target.survey.missing_voters().is_some();
         let missing = self.missing_with(self.outlook, &partition)?;
@@ -324,7 +344,7 @@ impl<'a> WorkloadControl<'a> {
     fn missing_with(&self, outlook: Outlook, partition: &Partition) -> Option<Missing> {
         let (workload, standard) = (&self.plan.workload, self.standard.as_ref()?);
         let may_get_verdict = workload.wants_cap_verdict() && !workload.load.routing.moves();
-        let failover = may_get_verdict.then(|| self.plan.failover());
+        let failover = may_get_verdict.then_some(self.failover);
         [self.applied.1, self.applied.1 + HEAL_DELAY].into_iter().find_map(|heal_commanded| {
             let partition = Partition { heal_commanded, ..partition.clone() };
             outlook.missing(&self.log.operations, &partition, standard, failover)
@@ -360,6 +380,16 @@ impl<'a> WorkloadControl<'a> {
     fn now(&self) -> Time {
         self.group.shared.clock.now()
     }
+}
+
+/// The requests per second of the busiest node's clients before `end`. `None` if they sent none.
+fn highest_rate(operations: &[Operation], end: Time) -> Option<f64> {
+    let mut counts = BTreeMap::<_, u32>::new();
+    for operation in operations.iter().filter(|it| it.invoke < end) {
+        *counts.entry(&operation.node).or_default() += 1;
+    }
+    let seconds = end.since(operations.first()?.invoke).as_secs_f64();
+    Some(f64::from(counts.into_values().max()?) / seconds)
 }
 
 /// Rounds down to two significant digits.

@@ -12,6 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Function, Name, Time};
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_targets::driver::{Barrier, Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_targets::options::ServerOptions;
 use tokio::time::sleep;
 
 use super::process::Processes;
@@ -35,6 +36,8 @@ pub struct Design {
     pub is_sampled: bool,
     /// When the majority replaces an isolated leader.
     pub failover: Option<Duration>,
+    /// The option `timer` that its nodes report, in seconds.
+    pub timer: Option<u64>,
     /// Whether an isolated leader steps down before that.
     pub has_fencing: bool,
     /// Whether a node without a leader reads its own replica. With the setting `read: local` it always does.
@@ -363,6 +366,11 @@ impl Driver for SimulatedCluster {
 
     async fn primary(&self, _: &Cluster) -> Result<Option<Name>, String> {
         Ok(Some(NODES[self.state.lock().unwrap().leader].into()))
+    }
+
+    async fn options(&self, _: &Cluster, node: &Node, _: &[String]) -> Option<ServerOptions> {
+        let timer = self.state.lock().unwrap().design.timer?;
+        Some(ServerOptions::new(&node.name, Ok(vec![("timer".into(), timer.to_string())])))
     }
 }
 

@@ -278,6 +278,38 @@ async fn a_leader_that_serves_alone_is_cp_only_after_the_wait_or_a_declaration()
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_servers_timers_decide_the_wait_for_a_failover() {
+    let timers = "record: { driver: [timer] }\nfailover-timers: { detection: { timer: 1s } }";
+    for (timer, failover, kind, reason, length) in tier::sample(
+        3,
+        [
+            (5, None, Kind::CP, "no failover within 35 s", 35..40),
+            (100, Some(100), Kind::Neither, "", 100..150),
+            (200, Some(200), Kind::Inconclusive, "a failover may take 230 s", 180..181),
+        ],
+    ) {
+        let failover = failover.map(Duration::from_secs);
+        let design = Design { timer: Some(timer), failover, ..Design::default() };
+        let data = run(&plan(design, 1, timers), design).await;
+        assert_eq!(data.verdict.kind, kind, "{}", data.verdict.sentence);
+        assert!(data.verdict.reason.contains(reason), "{}", data.verdict.reason);
+        assert!(length.contains(&seconds(&data)[1]), "{:?}", seconds(&data));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_closed_loop_extends_a_partition_only_if_availability_is_asked_for() {
+    let workload = "type: register\nclients: 1\ntimeout: 5s\n\
+        phases: [healthy: 5s, { partition: { isolate: n2 }, for: 8s }, healthy: 5s]\n";
+    let design = Design { service_time: Duration::from_millis(100), ..Design::default() };
+    for (more, length) in [("", 8..9), ("check: [linearizable, available]", 25..181)] {
+        let plan = backend::load(&format!("{workload}{more}"), SANDBOX, true, 1);
+        let data = run(&plan, design).await;
+        assert!(length.contains(&seconds(&data)[0]), "{more}: {:?}", seconds(&data));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn background_errors_in_the_final_reads_do_not_prevent_a_pass() {
     let design = Design { errors: 0.02, ..Design::default() };
     let outcome = run(&plan(design, 1, NO_FAILOVER), design).await.outcome;

@@ -53,6 +53,7 @@ recipe when services:
   service: The services that the driver connects to, each as NAME or NAME:PORT. By default, those with the name or port of its database.
   settings: The values that `--set` can choose for each setting. The first is the default.
   record: The options that a run records, by entry of `options` or under `driver`, and the settings of the `clients`.
+  failover-timers: The recorded options that decide how long a run waits for a failover. Without them, it waits 90 s.
   remedies: The behaviours that the vendor documents, each with the setting that changes it. A failure that matches one names it.
   bootstrap-settings: The settings that a server ignores once it has data. A `restart` without `wipe` cannot change them.
   when: Overrides that apply to certain settings. Later entries win.
@@ -184,6 +185,11 @@ exclude:
   faults: The names of the faults that `hunt` skips.
   setting: "They are skipped only with these settings. Default: always."
   because: The reason, which `hunt` prints.
+
+failover-timers:
+  detection: The options that delay the first attempt at a failover, each with the time that one unit of its value adds.
+  retry: The same for the time from the first attempt to the second.
+  requires: The values that recorded options must have for these timers to apply.
 
 remedies:
   symptom: "The failure that it explains: writes that a failover lost in a partition, stale reads at a replica or a replaced leader, or divergence after a replaced leader led again."

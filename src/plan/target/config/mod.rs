@@ -7,6 +7,7 @@ mod changes;
 mod describe;
 mod dialects;
 mod errors;
+mod failover;
 mod file;
 mod given;
 mod record;
@@ -18,6 +19,7 @@ mod warnings;
 use super::recipe::Recipe;
 use crate::plan::yaml::fields::{Field, Fields, Reader};
 use crate::plan::yaml::shape::Shape;
+pub use failover::FIELD as FAILOVER_TIMERS;
 pub use given::Given;
 pub use record::FIELD as RECORD;
 pub use remedies::FIELD as REMEDIES;
@@ -34,7 +36,8 @@ const FOR_SERVICES: &str =
     "remove it, and put the options in each service's own command, environment or files";
 
 impl Recipe {
-    /// Reads `options`, `record`, `remedies` and `config` of a target file. Its services replace inherited ones of the same name.
+    /// Reads `options`, `record`, `failover-timers`, `remedies` and `config` of a target file. Its services replace
+    /// inherited ones of the same name.
     pub(super) fn read_config(&mut self, reader: &Reader, fields: &Fields, names: &[String]) {
         if let Some(entry) = fields.get(OPTIONS.0) {
             if !self.services.all.is_empty() {
@@ -55,6 +58,9 @@ impl Recipe {
         }
         if let Some(entry) = fields.get(RECORD.0) {
             self.read_record(reader, entry);
+        }
+        if let Some(entry) = fields.get(FAILOVER_TIMERS.0) {
+            self.read_failover_timers(reader, entry);
         }
         if let Some(entry) = fields.get(REMEDIES.0) {
             self.read_remedies(reader, entry);

@@ -111,7 +111,7 @@ impl Recipe {
         }
     }
 
-    fn records(&self, option: &str) -> bool {
+    pub(super) fn records(&self, option: &str) -> bool {
         self.record.services.iter().flat_map(|it| &it.options).any(|it| key(it) == key(option))
     }
 

@@ -17,6 +17,7 @@ fn the_sandbox_reads_back_and_an_existing_cluster_asks_the_driver() {
     let sandbox = plan("", "redis-sentinel");
     let existing = plan("", "redis-sentinel --attach 127.0.0.1:7001,127.0.0.1:7002");
     assert_eq!(recorded(&sandbox), recorded(&existing));
+    assert!(!existing.target.config.record.failover_timers.is_empty());
     for (plan, commands, is_manual) in [(sandbox, 3, false), (existing, 0, true)] {
         let config = plan.target.config;
         assert!(config.record.services.iter().all(|it| it.read_back.len() == commands));
@@ -36,7 +37,10 @@ fn a_setting_and_an_option_of_config_know_their_recorded_name() {
 #[test]
 fn an_extension_replaces_a_list_and_another_server_gets_no_remedy() {
     let extension = with_target("extends: redis-sentinel\nrecord: { redis: [hz] }", "").unwrap();
-    assert_eq!(recorded(&extension), ["hz", "down-after-milliseconds", "quorum"]);
+    assert_eq!(
+        recorded(&extension),
+        ["hz", "down-after-milliseconds", "failover-timeout", "quorum"]
+    );
     let own = with_target("driver: redis\nnodes: 1\nstart: exec own", "").unwrap();
     assert!(recorded(&own).contains(&"appendonly") && own.target.config.remedies.is_empty());
     // `--set` could not apply it.
@@ -53,6 +57,9 @@ fn secrets_and_unknown_names_are_rejected() {
         ("record: { driver: [primary_conninfo] }".into(), "`primary_conninfo` may hold a secret"),
         ("record: { reddis: [hz] }".into(), "`reddis` is not an entry of `options`"),
         ("record: { clients: [wiat] }".into(), "unknown setting `wiat`"),
+        ("failover-timers: { detection: { hz: 1ms } }".into(), "add `hz` to `record`"),
+        ("failover-timers: { detection: { quorum: 2 } }".into(), "`2` has no unit"),
+        ("failover-timers: { retry: { quorum: 1s } }".into(), "`detection`"),
         (
             format!("remedies: {{ {remedy}, setting: wiat, from: 0, to: 1 }}"),
             "unknown setting `wiat`",

@@ -15,6 +15,7 @@ use splitbrain_checkers::history::Function;
 use super::scale;
 use crate::plan::workload::{MOST_WEIGHT, running_time};
 
+use crate::spec::expect::Quantity;
 use crate::spec::{PhaseSpec, RunSpec, WorkloadSpec, built_in, cap_phases, operations_to_rate};
 use crate::support::duration;
 
@@ -41,6 +42,18 @@ pub fn needed(workload: &WorkloadSpec, failover_allowance: Duration) -> Option<D
 /// before the heal, which is then one second however long the timeout is. No shorter partition suffices.
 pub(crate) fn shortest(workload: &WorkloadSpec, failover_allowance: Duration) -> Option<Duration> {
     needed(&responsive(workload), failover_allowance)
+}
+
+/// Whether a closed loop at this measured rate per client is too slow to extend a partition of this length. The plan
+/// decides that for an open loop. A workload that asks for availability gets its time in any case.
+pub(crate) fn ends_on_time(plan: &RunSpec, length: Duration, rate: f64) -> bool {
+    let workload = &plan.workload;
+    if workload.rate.is_some() || plan.asks_about_cap() || workload.limits(Quantity::Available) {
+        return false;
+    }
+    let measured = WorkloadSpec { rate: Some(rate), ..workload.clone() };
+    let least = shortest(&measured, plan.target.failover_allowance);
+    least.is_none_or(|least| least > length.saturating_mul(STRETCH))
 }
 
 fn responsive(workload: &WorkloadSpec) -> WorkloadSpec {
