@@ -24,6 +24,8 @@ pub(super) fn of_clients(plan: &RunSpec, of_nodes: &Secrets) -> Arc<Secrets> {
         add_driver_section(&mut secrets, &view.target.driver_config);
         let Some(shell) = &view.workload.shell else { continue };
         shell.all().for_each(|(_, command)| add_literals(&mut secrets, "", &command.text));
+        shell.env.iter().for_each(|(name, value)| secrets.add_variable(name, value));
+        shell.code.iter().for_each(|code| add_literals(&mut secrets, "", code.name()));
         inherits_environment = true;
     }
     for (name, value) in std::env::vars_os().filter(|_| inherits_environment) {

@@ -108,8 +108,10 @@ impl<'a> Startup<'a> {
         // The workload's name could exceed a store's limit on the length of keys.
         let own = plan.member.as_ref().map(|_| format!("w{}-", index + 1)).unwrap_or_default();
         let (driver, prefix) = (Arc::clone(&run.drivers[index]), format!("{unique}{own}"));
-        let commands = Commands::new(run, &plan, driver.client_port(), &prefix)
-            .map_err(|error| HarnessFault::Sandbox(format!("cannot run `shell`: {error}")))?;
+        let commands =
+            Commands::new(run, &plan, driver.client_port(), &prefix).map_err(|error| {
+                HarnessFault::Sandbox(format!("cannot prepare the clients: {error}"))
+            })?;
         let prefix = run.round.map_or(prefix.clone(), |it| format!("{prefix}r{}-", it.number()));
         // The driver does not know where commands store a key.
         let sweeper = run.sweeper.clone().filter(|_| commands.is_none());

@@ -82,6 +82,11 @@ impl WorkloadSpec {
         self.sql.as_ref().or(commands.filter(|it| !it.invariants.is_empty()))
     }
 
+    /// Whether each operation starts a process.
+    pub fn spawns_processes(&self) -> bool {
+        self.shell.is_some() && self.code().is_none()
+    }
+
     /// The client under test.
     pub fn code(&self) -> Option<&Code> {
         self.shell.as_ref()?.code.as_ref()

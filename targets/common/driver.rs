@@ -34,6 +34,9 @@ pub const UNSUPPORTED: &str = "not supported: ";
 /// Prefix of a [`Reply::Broken`] for a target file that does not match the server's API.
 pub const INVALID_TARGET: &str = "invalid target: ";
 
+/// Prefix of the error of a command or function that succeeded, but whose result has the wrong shape.
+pub const UNREADABLE: &str = "unreadable output";
+
 /// A setting for the external and redis drivers, which is present if the target has `primary: false`.
 pub const NO_PRIMARY: &str = "splitbrain.no-primary";
 

@@ -10,6 +10,8 @@ mod waiting;
 mod watch;
 
 use std::collections::{BTreeMap, HashMap};
+use std::ffi::OsString;
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -46,6 +48,33 @@ pub struct ExternalDriver {
     /// How many clients of these there were.
     clients: AtomicU64,
     programs: Mutex<HashMap<Place, Arc<Program>>>,
+    /// Present if the program is the client under test, and not a part of the harness.
+    client: Option<ClientProgram>,
+}
+
+type Environment = dyn Fn(&Cluster, &Node) -> Vec<(String, OsString)> + Send + Sync;
+
+/// A workload's `code`: a program that calls the client library under test.
+pub struct ClientProgram {
+    command: String,
+    directory: PathBuf,
+    data_type: Option<&'static Type>,
+    login: Login,
+    environment: Box<Environment>,
+}
+
+impl ClientProgram {
+    /// `sh` runs `command` in `directory`, with the variables that `environment` returns for the process's
+    /// node. `data_type` is `None` for registers.
+    pub fn new(
+        command: String,
+        directory: PathBuf,
+        data_type: Option<&'static Type>,
+        login: Login,
+        environment: impl Fn(&Cluster, &Node) -> Vec<(String, OsString)> + Send + Sync + 'static,
+    ) -> ClientProgram {
+        ClientProgram { command, directory, data_type, login, environment: Box::new(environment) }
+    }
 }
 
 /// Where a program runs: its runtime and its node, without a node for the one that is asked who
@@ -94,10 +123,36 @@ impl ExternalDriver {
                     types,
                     clients,
                     programs,
+                    client: None,
                 })
             }
             _ => Err(mistakes),
         }
+    }
+
+    /// The driver for a client under test. Its requests have IDs, and it is never asked for the leader.
+    pub fn of_client(client: ClientProgram) -> ExternalDriver {
+        ExternalDriver {
+            command: client.command.clone(),
+            login: client.login.clone(),
+            wants_cuts: false,
+            wants_ids: true,
+            has_primary: false,
+            types: Vec::from_iter(client.data_type),
+            clients: AtomicU64::default(),
+            programs: Mutex::default(),
+            client: Some(client),
+        }
+    }
+
+    /// Starts the process of `node`, and waits until it takes requests. Call it where [`Driver::connect`] is.
+    ///
+    /// # Errors
+    /// The process has exited or does not follow the protocol. The message ends with its last output.
+    pub async fn start(&self, cluster: &Cluster, node: &Node) -> Result<(), String> {
+        let program = self.program(cluster, Some(node))?;
+        program.ready().await;
+        program.failure().map_or(Ok(()), Err)
     }
 
     /// The program beside `node` that belongs to this runtime, started if need be.
@@ -107,9 +162,11 @@ impl ExternalDriver {
         if let Some(program) = programs.get(&place) {
             return Ok(program.clone());
         }
-        let program = Program::start(&self.command, &self.login, cluster, node, self.wants_cuts);
+        let client = self.client.as_ref();
+        let program =
+            Program::start(&self.command, &self.login, cluster, node, self.wants_cuts, client);
         let program = program.map_err(|error| {
-            let folder = cluster.surroundings.folder.display();
+            let folder = client.map_or(&cluster.surroundings.folder, |it| &it.directory).display();
             format!("cannot start `{}` in {folder}: {error}", self.command)
         })?;
         let program = Arc::new(program);

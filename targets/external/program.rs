@@ -19,6 +19,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 
+use super::ClientProgram;
 use super::protocol::{Answer, Asked, Of, Request, RequestIds, Start};
 use super::waiting::{LATE, Response, Waiting};
 use crate::driver::{Cluster, Node, Reply, Suspended};
@@ -63,6 +64,8 @@ struct Shared {
     state: watch::Sender<State>,
     /// Its standard error; `None`: that of splitbrain.
     log: Option<PathBuf>,
+    /// Whether it is a client under test.
+    is_client: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -84,15 +87,20 @@ impl Program {
         cluster: &Cluster,
         node: Option<&Node>,
         wants_cuts: bool,
+        client: Option<&ClientProgram>,
     ) -> io::Result<Program> {
         let surroundings = &cluster.surroundings;
         let name = node.map_or("outside", |node| &*node.name);
-        let log = surroundings.logs.as_ref().map(|folder| folder.join(format!("{name}.log")));
+        // The target may have an external driver of its own.
+        let log = format!("{}{name}.log", if client.is_some() { "code/" } else { "" });
+        let log = surroundings.logs.as_ref().map(|folder| folder.join(log));
+        let environment = client.zip(node).map(|(it, node)| (it.environment)(cluster, node));
         let mut child = Command::new("sh")
             .arg("-c")
             .arg(command)
             .envs(tools::environment(&std::env::temp_dir()))
-            .current_dir(&surroundings.folder)
+            .envs(environment.unwrap_or_default())
+            .current_dir(client.map_or(&surroundings.folder, |it| &it.directory))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(log.as_deref().map_or_else(|| Ok(Stdio::inherit()), file)?)
@@ -109,6 +117,7 @@ impl Program {
             waiting: Mutex::default(),
             state: watch::Sender::new(State::Starting),
             log,
+            is_client: client.is_some(),
         });
         let (lines, queue) = mpsc::unbounded_channel();
         let cuts = node.filter(|_| wants_cuts).map(|node| (cluster.clone(), node.name.clone()));
@@ -131,13 +140,21 @@ impl Program {
         let _ = self.shared.state.subscribe().wait_for(|state| *state != State::Starting).await;
     }
 
+    /// Why it is broken, if it is.
+    pub fn failure(&self) -> Option<String> {
+        match &*self.shared.state.borrow() {
+            State::Broken(why) => Some(why.clone()),
+            _ => None,
+        }
+    }
+
     /// Stops all its processes.
     ///
     /// # Errors
     /// If it is broken, or cannot be signalled.
     pub fn suspend(&self) -> Result<Suspended, String> {
-        if let State::Broken(why) = &*self.shared.state.borrow() {
-            return Err(why.clone());
+        if let Some(why) = self.failure() {
+            return Err(why);
         }
         killpg(self.group, Signal::SIGSTOP)
             .map_err(|it| format!("cannot stop the driver: {it}"))?;
@@ -254,7 +271,8 @@ impl Shared {
     }
 
     fn breaks(&self, why: String) {
-        let last_words = self.log.as_deref().map(last_words).unwrap_or_default();
+        let last_words = self.log.as_deref().map(|log| last_words(log, self.is_client));
+        let last_words = last_words.unwrap_or_default();
         self.becomes(State::Broken(why + &last_words));
     }
 
@@ -278,7 +296,7 @@ impl Shared {
             let mut rest = (&mut output).take((LONGEST_LINE - line.len()) as u64);
             tokio::select! {
                 read = rest.read_until(b'\n', &mut line) => match read {
-                    Ok(_) if line.is_empty() => return ended(timeout(END, child.wait()).await),
+                    Ok(_) if line.is_empty() => return self.ended(timeout(END, child.wait()).await),
                     Ok(_) if line.len() == LONGEST_LINE => {
                         return format!("the driver wrote a line of {} MiB or more", LONGEST_LINE >> 20);
                     }
@@ -289,6 +307,10 @@ impl Shared {
                     Err(error) => return format!("cannot read the driver's output: {error}"),
                 },
                 _ = tick.tick() => {
+                    // A client responds when its call ends, which may be never.
+                    if self.is_client && *self.state.borrow() == State::Ready {
+                        continue;
+                    }
                     if let Some(why) = self.waiting().overdue(patience, Instant::now()) {
                         return why;
                     }
@@ -307,7 +329,10 @@ impl Shared {
         })?;
         let (id, session) = (answer.id, answer.session.take());
         let waiter = self.waiting().answered(id, Instant::now())?;
-        let reply = answer.reply(waiter.asked);
+        let reply = match self.is_client {
+            true => answer.reply_of_client(waiter.asked),
+            false => answer.reply(waiter.asked),
+        };
         let wrong = match &reply {
             Reply::Broken(why) => Err(format!("request {id}: {why}")),
             _ => Ok(()),
@@ -318,16 +343,21 @@ impl Shared {
         }
         wrong
     }
-}
 
-/// After the end of its answers.
-fn ended(status: Result<io::Result<ExitStatus>, Elapsed>) -> String {
-    let how = match status {
-        Ok(Ok(status)) => format!("the driver exited ({status})"),
-        Ok(Err(error)) => format!("the driver exited ({error})"),
-        Err(_) => "the driver closed its standard output".to_string(),
-    };
-    format!("{how}; accepted: a program that runs until its standard input is closed")
+    /// After the end of its answers.
+    fn ended(&self, status: Result<io::Result<ExitStatus>, Elapsed>) -> String {
+        let how = match status {
+            Ok(Ok(status)) => format!("exited ({status})"),
+            Ok(Err(error)) => format!("exited ({error})"),
+            Err(_) => "closed its standard output".to_string(),
+        };
+        match self.is_client {
+            true => format!("the client {how}"),
+            false => format!(
+                "the driver {how}; accepted: a program that runs until its standard input is closed"
+            ),
+        }
+    }
 }
 
 /// A new file, with the folder that it is in.
@@ -339,7 +369,7 @@ fn file(path: &Path) -> io::Result<Stdio> {
 }
 
 /// The end of what it said on standard error, and where the rest is.
-fn last_words(log: &Path) -> String {
+fn last_words(log: &Path, is_client: bool) -> String {
     let text = crate::bounded::log_tail(log);
     let lines: Vec<&str> = text.lines().collect();
     let tail = &lines[lines.len().saturating_sub(TAIL_LINES)..];
@@ -347,7 +377,8 @@ fn last_words(log: &Path) -> String {
     match quoted.is_empty() {
         true => String::new(),
         false => {
-            format!("\nthe driver's standard error is in {}\n{}", log.display(), quoted.join("\n"))
+            let what = if is_client { "its output" } else { "the driver's standard error" };
+            format!("\n{what} is in {}\n{}", log.display(), quoted.join("\n"))
         }
     }
 }

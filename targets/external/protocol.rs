@@ -7,9 +7,10 @@ use std::path::PathBuf;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::invariants::INVARIANT;
 
 use super::watch;
-use crate::driver::{Cluster, Node, RUN_SETTING, Reply};
+use crate::driver::{Cluster, Node, RUN_SETTING, Reply, UNREADABLE};
 use crate::login;
 use crate::text::{json_value, text_value};
 use crate::types::{self, Operation};
@@ -247,8 +248,26 @@ impl Asked {
 }
 
 impl Answer {
+    /// As [`Answer::reply`], for a client under test. A result that it got from its library is no fault of the
+    /// driver.
+    pub fn reply_of_client(&self, asked: Asked) -> Reply {
+        match self.reply(asked) {
+            Reply::Broken(_) if self.kind == Kind::Mismatch => Reply::Fail("returned false".into()),
+            Reply::Broken(_) => {
+                let value = self.value.as_ref().unwrap_or(&Json::Null).to_string();
+                let expected = match asked {
+                    Asked::Typed(it) if it.name == INVARIANT => "a list of the violations",
+                    _ => accepted(asked.answer()),
+                };
+                let value = if value.len() > 100 { "…" } else { &value };
+                Reply::Info(format!("{UNREADABLE} `{value}`; expected {expected}"))
+            }
+            reply => reply,
+        }
+    }
+
     /// What it means for a request of that kind: the one place where it is decided.
-    pub fn reply(self, asked: Asked) -> Reply {
+    pub fn reply(&self, asked: Asked) -> Reply {
         let error = |kind: &str| {
             self.error.clone().unwrap_or_else(|| format!("the driver responded with {kind}"))
         };
@@ -264,7 +283,7 @@ impl Answer {
                 Some(Some(value)) => Reply::Ok(value),
                 Some(None) => Reply::Broken(format!(
                     "the driver returned the invalid value {}; accepted: {accepted}",
-                    self.value.unwrap_or_default()
+                    self.value.clone().unwrap_or_default()
                 )),
                 None if answer == types::Answer::PerhapsValue => Reply::Ok(Value::Nil),
                 None => Reply::Broken(format!(

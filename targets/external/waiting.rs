@@ -13,6 +13,9 @@ use crate::driver::Reply;
 /// that never gives it. Long, because the machine may be busy.
 pub const LATE: Duration = Duration::from_secs(10);
 
+/// How long a program may take until its first response, which includes its imports.
+const START: Duration = Duration::from_secs(60);
+
 /// By numbers that grow from request to request.
 #[derive(Default)]
 pub struct Waiting {
@@ -73,7 +76,7 @@ impl Waiting {
     pub fn overdue(&self, patience: Duration, now: Instant) -> Option<String> {
         let (id, oldest) = self.requests.first_key_value()?;
         let waited = now - oldest.since;
-        if waited <= patience {
+        if waited <= patience || self.last_answer.is_none() && waited <= START {
             return None;
         }
         let what = format!("request {id} ({}) for {} s", json!(oldest.asked), waited.as_secs());
@@ -106,13 +109,12 @@ mod tests {
 
     /// What is wrong 12 s after a request, the oldest; the last answer was given then and belongs to a
     /// request of then, both in seconds after the first.
-    fn twelve_seconds_later(last_answer: Option<(u64, u64)>) -> String {
+    fn twelve_seconds_later((given, asked): (u64, u64)) -> String {
         let since = Instant::now();
         let at = |seconds| since + Duration::from_secs(seconds);
         let mut waiting = Waiting::default();
         add(&mut waiting, Asked::Read, since);
-        waiting.last_answer =
-            last_answer.map(|(given, asked)| LastAnswer { given: at(given), asked: at(asked) });
+        waiting.last_answer = Some(LastAnswer { given: at(given), asked: at(asked) });
         assert_eq!(waiting.overdue(PATIENCE, at(11)), None);
         waiting.overdue(PATIENCE, at(12)).unwrap()
     }
@@ -123,6 +125,8 @@ mod tests {
         let at = |seconds| began + Duration::from_secs(seconds);
         let mut waiting = Waiting::default();
         let [first, second, third] = [0, 0, 20].map(|s| add(&mut waiting, Asked::Sleep, at(s)));
+        assert_eq!(waiting.overdue(PATIENCE, began + START), None);
+        assert!(waiting.overdue(PATIENCE, began + START + PATIENCE).is_some());
         assert!(waiting.answered(second, at(20)).is_ok());
         assert_eq!(waiting.overdue(PATIENCE, at(31)), None);
         assert!(waiting.answered(third, at(30)).is_ok());
@@ -144,12 +148,8 @@ mod tests {
     #[test]
     fn a_forgotten_request_is_told_from_a_program_that_is_too_slow() {
         let forgotten = "the driver has not responded to request 0 (\"read\") for 12 s";
-        assert!(twelve_seconds_later(None).starts_with(forgotten));
-        assert!(twelve_seconds_later(Some((12, 11))).starts_with(forgotten));
-        assert!(twelve_seconds_later(Some((0, 0))).starts_with(forgotten));
-        assert!(
-            twelve_seconds_later(Some((12, 1)))
-                .starts_with("the driver or this host is overloaded")
-        );
+        assert!(twelve_seconds_later((12, 11)).starts_with(forgotten));
+        assert!(twelve_seconds_later((0, 0)).starts_with(forgotten));
+        assert!(twelve_seconds_later((12, 1)).starts_with("the driver or this host is overloaded"));
     }
 }

@@ -281,14 +281,24 @@ impl Bundle {
         Ok(paths)
     }
 
-    /// Copies the files that `shell` commands name, and returns their directories.
+    /// Copies the files that `shell` and `code` name, and returns their directories.
     fn add_shell(&mut self, plan: &RunSpec) -> Result<Vec<Root>> {
+        const MANIFESTS: &str = "package.json pyproject.toml requirements.txt";
         let mut roots = Vec::new();
         for shell in plan.workload.each().into_iter().filter_map(|it| it.shell) {
             let root = Root { from: shell.directory.clone(), to: workdir(plan, &shell.directory) };
             shell
                 .all()
                 .try_for_each(|(_, it)| self.files.copy_named(&root, "".as_ref(), &it.text))?;
+            if let Some(code) = &shell.code {
+                if let Some(file) = code.file() {
+                    self.files.copy(&root, &root.below(&shell.directory.join(file))?)?;
+                }
+                // The libraries are not copied, so the reader needs their versions.
+                let named = format!("{} {MANIFESTS}", code.name());
+                self.files.copy_named(&root, "".as_ref(), &named)?;
+                code.interpreter().into_iter().for_each(|it| self.prerequisites.add_program(it));
+            }
             // The directory must exist even if they name no file.
             self.files.add(root.to.join(".keep"), String::new());
             roots.push(root);

@@ -74,6 +74,12 @@ pub(super) fn check(plan: &RunSpec, workload: &str, options: &RunOptions) -> Res
     if is_recorded && !options.allow_shell {
         reject_stored_shell(plan).map_err(refuse)?;
     }
+    for workload in plan.workload.each() {
+        let Some(code) = workload.code() else { continue };
+        if let Some(why) = code.interpreter().and_then(program::rejection) {
+            return Err(refuse(format!("cannot run {}: {why}", text::plain(code.name()))));
+        }
+    }
     let Some(command) = &plan.command else { return Ok(()) };
     if is_recorded && options.command.is_empty() {
         let line = plan.replay(workload);
@@ -92,14 +98,17 @@ pub(super) fn reject_stored_shell(plan: &RunSpec) -> Result<(), String> {
     for shell in plan.workload.each().into_iter().filter_map(|it| it.shell) {
         let directory = format!("in {}", shell.directory.display());
         let commands = shell.all().map(|(name, command)| format!("{name}: {}", command.text));
-        for entry in [directory].into_iter().chain(commands) {
+        let code = shell.code.iter().map(|it| format!("code: {}", it.name()));
+        // A variable such as `BASH_ENV` executes code too.
+        let env = shell.env.iter().map(|(name, value)| format!("env: {name}={value}"));
+        for entry in [directory].into_iter().chain(env).chain(commands).chain(code) {
             lines.extend(entry.lines().map(|line| format!("\n  | {}", text::plain(line))));
         }
     }
     match lines.is_empty() {
         true => Ok(()),
         false => Err(format!(
-            "the recorded run has shell commands, which never run by themselves:{lines}\nIf you \
+            "the recorded run has shell commands or code, which never run by themselves:{lines}\nIf you \
              trust them, add `{ALLOW_FLAG}`"
         )),
     }

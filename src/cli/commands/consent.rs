@@ -336,6 +336,9 @@ fn data_rows(plan: &RunSpec) -> [Row; 4] {
         (!notices.is_empty()).then(|| notices.join("; "))
     };
     let keys = of_each(|it| match it.workload.shell {
+        Some(_) if it.workload.code().is_some() => {
+            Some("whatever `code` writes stays in the cluster".to_string())
+        }
         Some(_) => Some("whatever the `shell` commands write stays in the cluster".to_string()),
         None => drivers::key_notice(&it.target).filter(|_| it.workload.sql.is_none()),
     });

@@ -59,9 +59,13 @@ pub fn unused_by(
     settings: &Settings,
 ) -> Vec<Note> {
     let (chosen, defaults) = (resolved(context, recipe, settings), recipe.1.choose([]));
+    let source = shell.source().unwrap_or_default();
     let unused = |(name, value): (&String, &String)| {
         let variable = setting_variable(name);
-        if defaults.get(name) == Some(value) || shell.all().any(|it| mentions(it.1, &variable)) {
+        let is_used = shell.all().any(|it| mentions(it.1, &variable))
+            || source.contains(&variable)
+            || source.contains("settings");
+        if defaults.get(name) == Some(value) || is_used {
             return None;
         }
         let mut usual = defaults.clone();

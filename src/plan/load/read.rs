@@ -125,7 +125,7 @@ pub fn files<'a>(
     let workload = workload.filter(|file| file.is(Kind::Workload, &line, &arguments.workload));
     let is_built_in = workload.as_ref().is_some_and(Opened::is_built_in);
     let (mut written, mut selected) = (None, None);
-    let read = |reader: &Reader, root: &Node, name: &str| {
+    let mut read_root = |reader: &Reader, root: &Node, name: &str| {
         let single;
         (selected, single) = members::select(reader, root, index).unzip();
         let root = single.as_ref().unwrap_or(root);
@@ -142,6 +142,11 @@ pub fn files<'a>(
         chosen.extend(rate.as_ref().or(concurrency.as_ref()).map(|_| Subject::Clients));
         written = Some(chosen);
         draft
+    };
+    let read = |reader: &Reader, root: &Node, name: &str| {
+        // It is read even without `--control`, for which its errors must not wait.
+        let control = own_target::with_control_client(root).map(|it| read_root(reader, &it, name));
+        control.filter(|_| request.control).unwrap_or_else(|| read_root(reader, root, name))
     };
     let mut workload = match purpose {
         Purpose::Generated(workload, _) => {

@@ -44,7 +44,7 @@ pub(super) fn check(workload: &WorkloadSpec, cluster: &Cluster, problems: &mut P
             "use `timeout: TIME` instead of `long-timeout: TIME`",
         );
     }
-    if workload.shell.is_some() && workload.clients > MOST_PROCESSES {
+    if workload.spawns_processes() && workload.clients > MOST_PROCESSES {
         let message = format!("`shell` runs at most {MOST_PROCESSES} commands at a time per node");
         problems.add(Subject::Clients, message, "use fewer clients");
     }

@@ -129,7 +129,7 @@ fn padding_problem(workload: &WorkloadSpec, target: &TargetSpec) -> Option<(Stri
         let message = format!("`type: {name}` does not support `value-size`");
         return Some((message, format!("use {instead}, or one of the types {}", types.join(", "))));
     }
-    if workload.shell.is_some() && workload.data.value_size > Some(MOST_IN_VARIABLE) {
+    if workload.spawns_processes() && workload.data.value_size > Some(MOST_IN_VARIABLE) {
         let accepted = format!("at most {}", bytes::format(MOST_IN_VARIABLE));
         return Some(("`value-size` is too large for a command's environment".into(), accepted));
     }
@@ -146,8 +146,11 @@ fn preload_problem(
 ) -> Option<(String, String)> {
     let name = &target.name;
     let total = preload.keys.saturating_mul(preload.value_size.unwrap_or(SIZES.0));
-    let (message, accepted) = if workload.shell.is_some() {
-        ("`shell` does not support `preload`".into(), "write the data in `setup`".into())
+    let (message, accepted) = if let Some(shell) = &workload.shell {
+        (
+            format!("`{}` does not support `preload`", shell.field()),
+            "write the data in `setup`".into(),
+        )
     } else if !has_registers(target) {
         (
             format!("`preload` writes registers, which {name} does not have"),

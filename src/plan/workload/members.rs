@@ -24,7 +24,7 @@ pub const SCENARIO: Field = ("scenario", "cart", Shape::Text);
 /// Each workload has a client thread per node.
 const COUNT: RangeInclusive<usize> = 2..=8;
 /// The fields that describe clients.
-const OF_CLIENTS: [&str; 26] = [
+const OF_CLIENTS: [&str; 29] = [
     "type",
     "operations",
     "keys",
@@ -41,6 +41,9 @@ const OF_CLIENTS: [&str; 26] = [
     "long-timeout",
     "retries",
     "shell",
+    "code",
+    "functions",
+    "env",
     "workdir",
     "check",
     "isolation",
@@ -98,7 +101,7 @@ pub fn select(reader: &Reader, root: &Node, index: usize) -> Option<(Selected, N
         reader.refuse_field(entry, format!("invalid workload name `{}`", entry.key), accepted);
     }
     let (mut entries, set) = own_fields(reader, entry).unwrap_or_default();
-    if !entries.iter().any(|it| it.key == "type" || it.key == "shell") {
+    if !entries.iter().any(|it| ["type", "shell", "code"].contains(&&*it.key)) {
         // That has been reported. The shared fields can still be validated.
         entries = vec![Entry {
             key: "type".into(),
@@ -167,7 +170,8 @@ fn own_fields(reader: &Reader, entry: &Entry) -> Option<(Vec<Entry>, Vec<own_tar
 /// The fields of the built-in workload that `scenario` names, at the position of that name. Empty with `type`.
 fn scenario(reader: &Reader, fields: &Fields) -> Option<Vec<Entry>> {
     let Some(Entry { value, .. }) = fields.get(SCENARIO.0) else {
-        return fields.get("shell").or_else(|| fields.require("type")).map(|_| Vec::new());
+        let own = fields.get("shell").or(fields.get("code"));
+        return own.or_else(|| fields.require("type")).map(|_| Vec::new());
     };
     if let Some(entry) = fields.get("type") {
         reader.refuse_field(

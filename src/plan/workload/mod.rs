@@ -54,7 +54,8 @@ use crate::workload::{self, AUTO_WRITES_PER_KEY, HOLD, REGISTER_TYPE, REGISTRY, 
 use adapt::mode::{self, Mode};
 use data::DataFields;
 use own_target::{CONTROL, OwnTargets};
-use script::shell::{SHELL, WORKDIR};
+use script::code::{CODE, FUNCTIONS};
+use script::shell::{ENV, SHELL, WORKDIR};
 
 pub(super) use repeat::MOST_PHASES;
 
@@ -74,7 +75,7 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 43] = [
+pub const FIELDS: [Field; 46] = [
     ("type", "register", Shape::Word(|| workload::all().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -117,6 +118,9 @@ pub const FIELDS: [Field; 43] = [
     script::sql::TRANSACTIONS,
     script::INVARIANTS,
     SHELL,
+    CODE,
+    FUNCTIONS,
+    ENV,
     command::FIELD,
     WORKDIR,
     members::FIELD,
@@ -277,7 +281,7 @@ pub fn read_for(reader: &Reader, root: &Node, name: &str, seed: u64, soak: Durat
     draft.entries = fields.all().to_vec();
     let types: Vec<_> = workload::all().map(|data_type| (data_type.name, data_type)).collect();
     draft.is_untyped = fields.all().iter().all(is_of_schedule);
-    if let (Some(entry), None) = (fields.get(SHELL.0), fields.get("type")) {
+    if let (Some(entry), None) = (fields.get(SHELL.0).or(fields.get(CODE.0)), fields.get("type")) {
         draft.workload.data_type = COMMANDS;
         draft.put(Subject::Type, &entry.key_bytes);
     } else if !draft.is_untyped
@@ -345,7 +349,7 @@ fn is_of_schedule(entry: &Entry) -> bool {
             true
         }
         ("config" | "nodes" | "seed" | "regions" | "name" | "description", _) => true,
-        ("command" | "workdir" | "known-failure", _) => true,
+        ("command" | "workdir" | "env" | "known-failure", _) => true,
         ("clients", _) => entry.value.to_json() == 0,
         ("check", Kind::List(checks)) => checks.is_empty(),
         _ => false,

@@ -2,7 +2,10 @@
 
 use std::ops::Range;
 
-use crate::document::Entry;
+use super::command;
+use super::script::code::CODE;
+use super::script::shell::{ENV, SHELL};
+use crate::document::{Entry, Kind, Node};
 use crate::plan::arguments::{Arguments, Named};
 use crate::plan::target::config;
 use crate::plan::yaml::fields::{Fields, Reader, Schema};
@@ -15,8 +18,36 @@ pub const CONTROL: Schema = Schema {
         ("target", "postgres", Shape::Text),
         ("set", "{ isolation: serializable }", Shape::Named(&Shape::Text)),
         config::FIELD,
+        CODE,
+        SHELL,
+        ENV,
+        command::FIELD,
     ],
 };
+
+/// The workload with the client of its `control`. `None` if that does not change the client. The entries of
+/// `shell` and `env` are replaced one by one.
+pub fn with_control_client(root: &Node) -> Option<Node> {
+    let root = super::canonical(root);
+    let is_of_client = |it: &&Entry| [CODE.0, SHELL.0, ENV.0, command::FIELD.0].contains(&&*it.key);
+    let changes =
+        Vec::from_iter(root.entry("control")?.value.as_map()?.iter().filter(is_of_client));
+    let mut entries = root.as_map()?.to_vec();
+    for &change in &changes {
+        let (mut change, is_merged) = (change.clone(), [SHELL.0, ENV.0].contains(&&*change.key));
+        let old = root.entry(&change.key).and_then(|it| it.value.as_map()).filter(|_| is_merged);
+        if let (Some(old), Kind::Map(new)) = (old, &mut change.value.kind) {
+            let is_kept = |old: &&Entry| new.iter().all(|it| it.key != old.key);
+            *new = old.iter().filter(is_kept).chain(new.iter()).cloned().collect();
+        }
+        let is_operations = |key: &str| [CODE.0, SHELL.0].contains(&key);
+        entries.retain(|it| {
+            it.key != change.key && !(is_operations(&it.key) && is_operations(&change.key))
+        });
+        entries.push(change);
+    }
+    (!changes.is_empty()).then(|| Node { bytes: root.bytes.clone(), kind: Kind::Map(entries) })
+}
 
 /// A text with the place where it was written.
 pub type Written = (String, Range<usize>);

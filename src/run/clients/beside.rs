@@ -110,7 +110,7 @@ impl Beside {
             // Each background process keeps a connection.
             it.operations_per_node.saturating_sub(background.len()).max(1).min(wanted)
         });
-        let limit = if workload.shell.is_some() { limit.min(MOST_PROCESSES) } else { limit };
+        let limit = if workload.spawns_processes() { limit.min(MOST_PROCESSES) } else { limit };
         let long_waits = LongWaits::new(workload.load.long_timeout, limit);
         Rc::new(Beside {
             idle: IdlePool::keeping(workload.clients).into(),

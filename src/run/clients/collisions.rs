@@ -67,7 +67,7 @@ impl Beside {
         let source = shared.objects.source()?;
         let is_serial = self.limit == 1 && shared.cluster.nodes.len() == 1;
         let connections = shared.cluster.connection_limit();
-        let is_full = shared.workload.shell.is_some() && in_flight >= MOST_PROCESSES;
+        let is_full = shared.workload.spawns_processes() && in_flight >= MOST_PROCESSES;
         if is_serial || is_full || connections.is_some_and(|it| in_flight >= it.operations_per_node)
         {
             return None;

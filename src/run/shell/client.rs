@@ -10,17 +10,13 @@ use splitbrain_checkers::history::{Function, Value};
 use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION, printed};
 use splitbrain_targets::driver::{Client, Cluster, Node, Reply, Request};
 use splitbrain_targets::exchange::{self, Ids};
-use splitbrain_targets::loopback::{actual, url_host};
 use splitbrain_targets::types::{Answer, Operation, told};
 
-use super::Commands;
 use super::process::Process;
+use super::{Commands, KEPT};
 use crate::support::text;
 use crate::workload::script::Text;
 use crate::workload::shell::{REFUSED, UNREADABLE, mentions, operations_of, output};
-
-/// The characters of output that an error or an invariant's result keeps.
-const KEPT: usize = 400;
 
 type Variables = Vec<(String, String)>;
 
@@ -82,18 +78,19 @@ impl ShellClient {
                 .replace('\n', " ⏎ ")
         });
         // The last value of a name counts, so the user's parameters win.
-        let shared = self.commands.variables();
-        let own = self.addresses().into_iter().chain(ids).chain(arguments);
-        let own = Vec::from_iter(own.map(|(name, value)| (name, OsString::from(value))));
+        let mut variables = self.commands.variables.at(&self.cluster, &self.node);
+        // A workload with `shell` may have its own `$URL`.
+        let url = self.commands.launcher.as_ref().and_then(|it| it.url(&self.cluster, &self.node));
+        let own = url.map(|it| ("URL".to_string(), it)).into_iter().chain(ids).chain(arguments);
+        variables.extend(own.map(|(name, value)| (name, OsString::from(value))));
         // The store must not be blamed for a host that cannot start processes.
         let process =
-            Process::start(bash, &command.text, &shell.directory, shared.iter().chain(&own))
-                .map_err(|error| {
-                    Reply::Broken(format!(
-                        "cannot start bash in {}: {error}",
-                        shell.directory.display()
-                    ))
-                })?;
+            Process::start(bash, &command.text, &shell.directory, &variables).map_err(|error| {
+                Reply::Broken(format!(
+                    "cannot start bash in {}: {error}",
+                    shell.directory.display()
+                ))
+            })?;
         let output = process.output().await.map_err(|error| Reply::Info(error.to_string()))?;
         exchange::received(|| match self.text_of(&output) {
             text if text.is_empty() => status(&output),
@@ -103,29 +100,6 @@ impl ShellClient {
             *latest = self.describe(&output);
         }
         Ok(output)
-    }
-
-    fn addresses(&self) -> Variables {
-        let (own, moves) = (&self.node, self.commands.addresses.moves());
-        let port = |node: &Node| node.port.or(self.commands.port);
-        let host = |node: &Node| actual(moves.current_v4(node.ip)).to_string();
-        let address = |node: &Node| {
-            url_host(moves.current_v4(node.ip))
-                + &port(node).map(|it| format!(":{it}")).unwrap_or_default()
-        };
-        let is_other = |it: &&Node| {
-            it.name != own.name && !self.cluster.barrier.is_between(&own.name, &it.name)
-        };
-        let reachable = [own].into_iter().chain(self.cluster.nodes.iter().filter(is_other));
-        let all = [
-            ("NODE", own.name.to_string()),
-            ("HOST", host(own)),
-            ("ADDRESS", address(own)),
-            ("HOSTS", Vec::from_iter(reachable.clone().map(host)).join(" ")),
-            ("ADDRESSES", Vec::from_iter(reachable.map(address)).join(" ")),
-        ];
-        let all = all.into_iter().chain(port(own).map(|it| ("PORT", it.to_string())));
-        all.map(|(name, value)| (name.into(), value)).collect()
     }
 
     fn result(&self, f: &str, operation: Option<&Operation>, output: &Output) -> Reply {

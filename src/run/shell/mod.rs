@@ -1,42 +1,43 @@
-//! Executes the commands of a workload with `shell`.
+//! Executes the commands of a workload with `shell`, and the functions of one with `code`.
 
 mod client;
+mod code;
 mod process;
 pub(super) mod trial;
+mod variables;
 
-use std::ffi::OsString;
 use std::io;
 use std::path::{self, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name};
-use splitbrain_targets::driver::{Client, Cluster, Driver, MessageCounts, Node};
+use splitbrain_targets::driver::{Client, Cluster, Driver, MessageCounts, Node, Suspended};
+use splitbrain_targets::external::ExternalDriver;
 use splitbrain_targets::tools;
 
-use super::command::environment;
 use super::{Run, masking};
 use crate::spec::RunSpec;
-use crate::support::moves::AddressBook;
 use crate::support::secrets::Secrets;
 use crate::workload::REGISTER;
-use crate::workload::shell::{REFUSED, Shell, setting_variable};
+use crate::workload::shell::Shell;
 use client::ShellClient;
+use code::{CodeClient, Launcher};
+use variables::Variables;
 
-type Environment = Arc<[(String, OsString)]>;
+/// The characters of output that an error or an invariant's result keeps.
+const KEPT: usize = 400;
 
-/// What all commands of one workload share.
+/// What all commands or functions of one workload share.
 pub(super) struct Commands {
     /// The workload's view.
-    plan: RunSpec,
+    plan: Arc<RunSpec>,
     shell: Shell,
     bash: PathBuf,
-    addresses: AddressBook,
-    /// The driver's default port.
-    port: Option<u16>,
-    constants: Vec<(String, OsString)>,
-    /// The result of `variables`, with the version of the addresses in it.
-    cache: Mutex<Option<(u64, Environment)>>,
+    variables: Arc<Variables>,
+    launcher: Option<Arc<Launcher>>,
+    /// The processes of `code`.
+    pub code: Option<Arc<ExternalDriver>>,
     /// Output is masked before it is shortened.
     secrets: Arc<Secrets>,
     /// During the trial, the status and output of the latest command. A reply has them only for an error.
@@ -44,7 +45,7 @@ pub(super) struct Commands {
 }
 
 impl Commands {
-    /// `None` if the workload has no `shell`. Its keys start with `prefix`.
+    /// `None` if the workload has neither `shell` nor `code`. Its keys start with `prefix`.
     pub fn new(
         run: &Run<'_>,
         plan: &RunSpec,
@@ -56,49 +57,60 @@ impl Commands {
         };
         let bash = tools::find("bash").ok_or_else(|| io::Error::other("bash is not installed"))?;
         let secrets = masking::of_clients(plan, &run.expanded.secrets);
-        let constants = [
-            ("PATH", tools::search_path()),
-            ("SHARED", path::absolute(scratch.path())?.into()),
-            ("REFUSED", REFUSED.to_string().into()),
-            ("KEY", format!("{prefix}k0").into()),
-        ];
-        let mut constants = Vec::from(constants.map(|(name, value)| (name.to_string(), value)));
-        constants.extend(
-            plan.target.settings.iter().map(|(name, it)| (setting_variable(name), it.into())),
-        );
-        let (plan, addresses, cache) = (plan.clone(), run.addresses.clone(), Mutex::default());
+        let (plan, scratch) = (Arc::new(plan.clone()), path::absolute(scratch.path())?);
+        let variables = Arc::new(Variables::new(
+            Arc::clone(&plan),
+            run.addresses.clone(),
+            port,
+            prefix,
+            &scratch,
+        ));
+        let launcher =
+            shell.code.as_ref().map(|it| Launcher::new(it, &shell, &variables, &scratch));
+        let launcher = launcher.transpose()?.map(Arc::new);
         Ok(Some(Arc::new(Commands {
             plan,
             shell,
             bash,
-            addresses,
-            port,
-            constants,
-            cache,
+            variables,
+            code: launcher.as_ref().map(|it| Arc::new(it.driver())),
+            launcher,
             secrets,
             trial_output: Mutex::default(),
         })))
     }
 
+    /// A copy whose `code` runs in new processes.
+    pub fn separate(&self) -> Arc<Commands> {
+        Arc::new(Commands {
+            plan: Arc::clone(&self.plan),
+            shell: self.shell.clone(),
+            bash: self.bash.clone(),
+            variables: Arc::clone(&self.variables),
+            launcher: self.launcher.clone(),
+            code: self.launcher.as_ref().map(|it| Arc::new(it.driver())),
+            secrets: Arc::clone(&self.secrets),
+            trial_output: Mutex::default(),
+        })
+    }
+
+    async fn connect(
+        self: &Arc<Self>,
+        cluster: &Cluster,
+        node: &Node,
+    ) -> Result<Box<dyn Client>, String> {
+        match &self.code {
+            Some(driver) => Ok(Box::new(CodeClient::connect(self, driver, cluster, node).await?)),
+            None => Ok(Box::new(ShellClient::new(self, cluster, node))),
+        }
+    }
+
     fn trial_output(&self) -> MutexGuard<'_, Option<String>> {
         self.trial_output.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    /// The variables that depend on neither the client nor the request.
-    fn variables(&self) -> Environment {
-        let version = self.addresses.version();
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
-        cache.take_if(|(cached, _)| *cached != version);
-        let (_, all) = cache.get_or_insert_with(|| {
-            let cluster =
-                environment::of_cluster(&self.plan.target, &self.addresses, self.port, None);
-            (version, cluster.into_iter().chain(self.constants.clone()).collect())
-        });
-        Arc::clone(all)
-    }
 }
 
-/// Runs the workload's type as commands. The target's `driver` reports readiness and the leader.
+/// Runs the workload's type as commands or functions. The target's `driver` reports readiness and the leader.
 pub(super) struct ShellDriver {
     pub driver: Arc<dyn Driver>,
     pub commands: Arc<Commands>,
@@ -117,7 +129,11 @@ impl Driver for ShellDriver {
         cluster: &Cluster,
         node: &Node,
     ) -> Result<Box<dyn Client>, String> {
-        Ok(Box::new(ShellClient::new(&self.commands, cluster, node)))
+        self.commands.connect(cluster, node).await
+    }
+
+    fn suspend(&self, node: &Name) -> Result<Option<Suspended>, String> {
+        self.commands.code.as_ref().map_or(Ok(None), |it| it.suspend(node))
     }
 
     /// Those for the readiness probes. An existing cluster is ready, and need not have the driver's tables.

@@ -1,4 +1,4 @@
-//! Runs the `setup`, and tries each command before the first fault.
+//! Runs the `setup`, and tries each command or function before the first fault.
 //!
 //! A follower may reject a command and a new cluster may have no leader yet, so one that fails is repeated at
 //! each node in turn. So is one that exits without an error, but is refused or has no visible effect.
@@ -9,13 +9,14 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::DataType::Counter;
 use splitbrain_checkers::history::{Function, Kind, Value};
 use splitbrain_checkers::invariants::INVARIANT;
-use splitbrain_targets::driver::{Client, Reply, Request};
+use splitbrain_targets::driver::{Cluster, Node, Reply, Request};
 use splitbrain_targets::exchange::{ClientId, Ids};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -29,7 +30,7 @@ use crate::support::text;
 use crate::workload::Objects;
 use crate::workload::final_reads::SettleClient;
 use crate::workload::script::Text;
-use crate::workload::shell::operations_of;
+use crate::workload::shell::{Code, operations_of};
 
 /// How long failures are repeated if the cluster is known to be ready, and otherwise.
 const PATIENCE: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(30)];
@@ -66,29 +67,37 @@ struct Trial<'a> {
     failures: Vec<Failure<'a>>,
 }
 
-/// Does nothing for a workload without `shell`.
+/// Does nothing for a workload without `shell` or `code`.
 pub(in crate::run) async fn run(
     group: &ClientGroup,
     progress: &Progress,
 ) -> Result<(), HarnessFault> {
     let Some(commands) = &group.commands else { return Ok(()) };
-    progress.show(&Update { phase: "trying the commands".into(), ..Update::default() });
+    let code = commands.shell.code.as_ref();
+    let (one, several) = code.map_or(("command", "commands"), |_| ("function", "functions"));
+    progress.show(&Update { phase: format!("trying the {several}"), ..Update::default() });
     let nodes = group.serving().collect();
     let mut trial =
         Trial { commands, group, progress, nodes, failing_since: None, failures: Vec::new() };
     *commands.trial_output() = Some(String::new());
     trial.set_up().await;
-    if trial.failures.is_empty() {
+    let (one, several) = if trial.failures.is_empty() {
+        trial.start_code().await?;
         trial.try_commands().await;
-    }
+        (one, several)
+    } else {
+        ("command", "commands")
+    };
     *commands.trial_output() = None;
-    let count = text::count(trial.failures.len(), "command", "commands");
+    let count = text::count(trial.failures.len(), one, several);
     let mut message = format!("{count} failed before any fault");
     for Failure { command, node, error, .. } in &trial.failures {
-        let name =
-            commands.shell.all().find(|it| std::ptr::eq(it.1, *command)).map_or("", |it| it.0);
-        let place =
-            format!("{}:{}: `{name}` at {}", commands.shell.script.file, command.line, node.node);
+        let is_failed = |it: &(&str, &Text)| std::ptr::eq(it.1, *command);
+        let place = match commands.shell.all().find(is_failed) {
+            Some((name, _)) => format!("{}:{}: `{name}`", commands.shell.script.file, command.line),
+            None => format!("{}: `{}`", code.map_or("", Code::name), command.text),
+        };
+        let place = format!("{place} at {}", node.node);
         message += &format!("\n{}", text::plain(&place));
         let error = group.shared.recorder.mask_error(error);
         message.extend(error.lines().map(|line| format!("\n  | {}", text::plain(line))));
@@ -100,7 +109,8 @@ impl<'a> Trial<'a> {
     async fn set_up(&mut self) {
         for command in &self.commands.shell.script.setup {
             let attempt = async |trial: &Self, node| {
-                let (client, own) = (trial.client(node), command.clone());
+                let (cluster, own) = (&trial.group.shared.cluster, command.clone());
+                let client = ShellClient::new(trial.commands, cluster, trial.node(node));
                 let result =
                     execute(node, async move { within(SETUP_TIMEOUT, client.set_up(&own)).await });
                 result.await.map(drop).map_err(|error| Failure {
@@ -114,6 +124,32 @@ impl<'a> Trial<'a> {
                 self.repeat(attempt).await;
             }
         }
+    }
+
+    /// Waits until the process at each node has loaded the code, so that no import counts as an outage.
+    async fn start_code(&self) -> Result<(), HarnessFault> {
+        let Some((driver, code)) =
+            self.commands.code.as_ref().zip(self.commands.shell.code.as_ref())
+        else {
+            return Ok(());
+        };
+        let starts = self.nodes.iter().map(|at| {
+            let (driver, (cluster, node)) = (Arc::clone(driver), self.place(at));
+            at.run(async move { driver.start(&cluster, &node).await })
+        });
+        let results = join_all(starts).await;
+        let Some(error) = results.into_iter().find_map(|it| it.and_then(|started| started).err())
+        else {
+            return Ok(());
+        };
+        let error = self.group.shared.recorder.mask_error(&error);
+        let lines = Vec::from_iter(error.lines().map(text::plain)).join("\n");
+        Err(HarnessFault::Sandbox(format!("cannot load {}: {lines}", text::plain(code.name()))))
+    }
+
+    /// The first text for commands, and the second for functions.
+    fn wording(&self, of_shell: &'static str, of_code: &'static str) -> &'static str {
+        if self.commands.code.is_some() { of_code } else { of_shell }
     }
 
     async fn try_commands(&mut self) {
@@ -201,11 +237,15 @@ impl<'a> Trial<'a> {
             };
             let error = match value.as_pair() {
                 Some((Value::Int(1..), lines)) if read.f.as_str() == INVARIANT => {
-                    format!("it is violated before any command has run:\n{lines}")
+                    let what = self.wording("command", "function");
+                    format!("it is violated before any {what} has run:\n{lines}")
                 }
                 _ if copies.is_some() && !self.is_empty(&value) => format!(
-                    "it returned {value:#} before any write. Print nothing for a missing key, and \
-                     use `$KEY` or clear the data in `setup`"
+                    "it returned {value:#} before any write. {} or clear the data in `setup`",
+                    self.wording(
+                        "Print nothing for a missing key, and use `$KEY`",
+                        "Return nothing for a missing key, and use the key"
+                    )
                 ),
                 _ => continue,
             };
@@ -290,13 +330,16 @@ impl<'a> Trial<'a> {
                 done => Err(done.and_then(|it| it.error).unwrap_or_default().to_string()),
             }
         } else {
-            let (mut client, request, name) =
-                (self.client(node), request.clone(), node.node.clone());
-            let limit = self.commands.plan.workload.timeout;
+            let (commands, request) = (Arc::clone(self.commands), request.clone());
+            let ((cluster, at), limit) = (self.place(node), commands.plan.workload.timeout);
             let reply = async move {
+                let mut client = match commands.connect(&cluster, &at).await {
+                    Ok(client) => client,
+                    Err(error) => return Reply::Fail(error),
+                };
                 let work = pin!(within(limit, client.request(&request)));
                 let attempt =
-                    Attempt { node: &name, request: &request, retry: 0, ids: Ids::next_of(id) };
+                    Attempt { node: &at.name, request: &request, retry: 0, ids: Ids::next_of(id) };
                 attempt.run(false, work).await.0
             };
             execute(node, reply).await
@@ -315,10 +358,14 @@ impl<'a> Trial<'a> {
         Failure { may_lag: true, ..self.failure(node, request, format!("{why}\n{output}")) }
     }
 
-    fn client(&self, at: &NodeClients) -> ShellClient {
-        let cluster = &self.group.shared.cluster;
-        let node = cluster.nodes.iter().find(|it| it.name == at.node).expect("clients have a node");
-        ShellClient::new(self.commands, cluster, node)
+    fn node(&self, at: &NodeClients) -> &'a Node {
+        let nodes = &self.group.shared.cluster.nodes;
+        nodes.iter().find(|it| it.name == at.node).expect("clients have a node")
+    }
+
+    /// Copies, for work on the thread of the node's clients.
+    fn place(&self, at: &NodeClients) -> (Cluster, Node) {
+        (self.group.shared.cluster.clone(), self.node(at).clone())
     }
 }
 

@@ -1,10 +1,11 @@
-//! `shell`: the workload's operations are commands. `run::shell` executes them.
+//! `shell` and `code`: the workload's operations are commands or functions. `run::shell` executes them.
 
 pub mod code;
 mod commands;
 pub mod output;
 mod ports;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,7 @@ use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::Function;
 use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
 use splitbrain_targets::driver::Request;
-use splitbrain_targets::types::{self, Answer, Operation, REPLICA_READ, Takes};
+use splitbrain_targets::types::{self, Answer, Operation, REPLICA_READ, Takes, Type};
 
 use super::DataType;
 use super::script::{Script, Text};
@@ -20,11 +21,10 @@ use crate::support::text;
 pub use code::Code;
 pub use commands::COMMANDS;
 pub(crate) use ports::{addressed_write, check_ports};
+pub(crate) use splitbrain_targets::driver::UNREADABLE;
 
 /// The exit code of a definite refusal. curl's codes end near 100, grpcurl's at 80, and those for signals at 192.
 pub const REFUSED: i32 = 222;
-/// Marks the error of a command that exited with 0, but printed no result.
-pub const UNREADABLE: &str = "unreadable output";
 /// The most operations in flight at one node.
 pub const MOST_PROCESSES: usize = 48;
 /// The flag that lets the commands of a stored run execute.
@@ -45,13 +45,21 @@ const OF_REGISTERS: &[Operation] = &[
 
 /// The operations of a type that can be commands. Empty if they need a connection that lasts.
 pub fn operations_of(data_type: &DataType) -> &'static [Operation] {
+    match type_of(data_type) {
+        Some(known) => known.operations,
+        None if data_type.is_of_registers() => OF_REGISTERS,
+        None => &[],
+    }
+}
+
+/// The type as the external driver protocol has it. `None` also for registers.
+pub fn type_of(data_type: &DataType) -> Option<&'static Type> {
     let name = match data_type.copies {
-        _ if data_type.is_of_registers() => return OF_REGISTERS,
+        _ if data_type.is_of_registers() => return None,
         Some(convergence::DataType::Counter) => "counter",
         _ => data_type.name,
     };
-    let known = types::find(types::TYPES, name).or(types::find(types::TRANSACTIONS, name));
-    known.map_or(&[], |it| it.operations)
+    types::find(types::TYPES, name).or(types::find(types::TRANSACTIONS, name))
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -64,6 +72,9 @@ pub struct Shell {
     /// If present, the transactions and invariants of `script` are the names of its functions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<Code>,
+    /// The field `env`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub env: BTreeMap<String, String>,
 }
 
 impl Shell {
@@ -79,11 +90,26 @@ impl Shell {
             .filter_map(|it| Some((&*it.name, &it.steps.first()?.source)))
     }
 
-    /// The setup, the commands and the invariants, with their names.
+    /// The text of the file in `code`, if it can be read.
+    pub fn source(&self) -> Option<String> {
+        let bytes = std::fs::read(self.directory.join(self.code.as_ref()?.file()?)).ok()?;
+        Some(String::from_utf8_lossy(&bytes).into_owned())
+    }
+
+    /// The field that has the operations.
+    pub fn field(&self) -> &'static str {
+        if self.code.is_some() { "code" } else { "shell" }
+    }
+
+    /// The commands or functions that clients execute, with their names.
+    pub fn operations(&self) -> impl Iterator<Item = (&str, &Text)> {
+        self.commands().chain(self.script.invariants.iter().map(|it| (&*it.name, &it.query)))
+    }
+
+    /// Everything that Bash executes, with its name.
     pub fn all(&self) -> impl Iterator<Item = (&str, &Text)> {
         let setup = self.script.setup.iter().map(|it| ("setup", it));
-        let invariants = self.script.invariants.iter().map(|it| (&*it.name, &it.query));
-        setup.chain(self.commands()).chain(invariants)
+        setup.chain(self.operations().filter(|_| self.code.is_none()))
     }
 
     /// The command that executes a request.
@@ -102,7 +128,9 @@ impl Shell {
     pub fn has_keys(&self, data_type: &DataType) -> bool {
         let is_in_value = |it: &Operation| it.takes == Takes::Name || it.answer == Answer::Steps;
         let has_key = |it: &Operation| self.command(it.name).is_some_and(|it| mentions(it, "KEY"));
-        operations_of(data_type).iter().any(|it| is_in_value(it) || has_key(it))
+        // A function gets its key as an argument.
+        let is_keyed = |it: &Operation| self.code.is_some() || is_in_value(it) || has_key(it);
+        operations_of(data_type).iter().any(is_keyed)
     }
 }
 

@@ -10,7 +10,7 @@ use std::{env, fs};
 use regex_lite::Regex;
 use splitbrain_targets::driver::Node;
 
-use super::Shell;
+use super::{Code, Shell};
 use crate::support::text;
 
 /// A command-line client.
@@ -96,13 +96,33 @@ pub fn check_ports(shell: &Shell, nodes: &[&Node], usual: Option<u16>) -> Result
         }
     }
     if lines.is_empty() {
-        return Ok(());
+        return check_code(shell, &check);
     }
     Err(format!(
         "commands would reach another server than their node:\n  {}\n\
          help: pass `$PORT` with `$HOST`, or use `$ADDRESS`. For another service on the node's host, write its port",
         lines.join("\n  ")
     ))
+}
+
+/// Rejects a file that takes only the host from the argument of `connect`, if a node has another port.
+fn check_code(shell: &Shell, check: &PortCheck) -> Result<(), String> {
+    let Some(file) = shell.code.as_ref().and_then(Code::file) else { return Ok(()) };
+    let source = shell.source().unwrap_or_default().to_lowercase();
+    let has = |words: &[&str]| names(&source).any(|it| words.contains(&it));
+    if !has(&["host", "hosts"]) || has(&["port", "url", "address", "addresses"]) {
+        return Ok(());
+    }
+    match check.usual.map_or_else(|| check.sharing_a_host(), |usual| check.not_at(&[usual])) {
+        None => Ok(()),
+        Some(node) => Err(format!(
+            "{} would reach another server than {}, because it omits the port, which is {}\n\
+             help: use `url` or `address` in `connect`, or `port` with `host`",
+            text::plain(file),
+            node.name,
+            node.port.unwrap_or_default()
+        )),
+    }
 }
 
 /// The name of a command that may write, and that is given the address of a node.
@@ -112,7 +132,9 @@ pub fn addressed_write(shell: &Shell) -> Option<&str> {
         has_host(&code) || names(&code).any(|it| matches!(it, "PORT" | "ADDRESS" | "ADDRESSES"))
     };
     let mut writes = shell.commands().filter(|(name, _)| !["read", "replica-read"].contains(name));
-    writes.find(|(_, command)| is_addressed(&command.text)).map(|(name, _)| name)
+    writes
+        .find(|(_, command)| shell.code.is_some() || is_addressed(&command.text))
+        .map(|(name, _)| name)
 }
 
 struct PortCheck<'a> {

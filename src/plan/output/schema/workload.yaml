@@ -38,15 +38,20 @@ workload:
     that it has, and cannot be combined with `--control`.
   set: Settings of the target, as with `--set`.
   config: "The server's own options by the vendor's names, the path or the text of its configuration file, or a list of these. A key that names a node or a service holds the options of that."
-  control: The target, settings or server options with which the workload should pass, for `--control`.
-  setup: "For `type: sql`: the statements that create and fill the tables. With `shell`: the commands that run first."
+  control: The target, settings, server options or client with which the workload should pass, for `--control`.
+  setup: "For `type: sql`: the statements that create and fill the tables. With `shell` or `code`: the commands that run first."
   transactions: "For `type: sql`: the transactions by name, each with `weight`, `parameters` and `statements`."
-  invariants: "For `type: sql`: queries by name, which must never return a row. With `shell`: commands that must print nothing."
+  invariants: "For `type: sql`: queries by name, which must never return a row. With `shell`: commands that must print nothing. With `code`: a list of functions that must return an empty list."
   shell: >-
     A Bash command for each operation of the `type`, which gets `$HOST`, `$PORT`, `$KEY` and `$VALUE`. Without a `type`, the
     commands have any names, and `invariants` checks their effect.
+  code: >-
+    A Python or JavaScript file with a function for each operation of the `type`, which calls your client library. The
+    library is under test too.
+  functions: "For `code` without a `type`: the functions that clients call, as a list, or each with `weight` and `parameters`."
+  env: Environment variables for `shell`, `code` and their `setup`.
   command: Your own test, which runs while the faults are injected, as with `-- COMMAND`. Its exit status is a check.
-  workdir: The directory in which `command` and the `shell` commands run. The default is that of this file.
+  workdir: The directory in which `command`, `code` and the `shell` commands run. The default is that of this file.
   retries: How often a client repeats an indeterminate write, with the same request ID. It must take effect at most once.
   workloads: >-
     Several workloads by name, which share the cluster and the phases. Each has its own clients and checks. Its `set`
@@ -83,6 +88,13 @@ shell:
   parameters: Environment variables by name, each a range, a list, `unique` or `uuid`.
   run: The command.
 
+code:
+  run: A command in any language that speaks the external driver protocol.
+
+functions:
+  weight: How often the function is called, relative to the others.
+  parameters: Its arguments by name, each a range, a list, `unique` or `uuid`.
+
 named-workload:
   scenario: A built-in workload whose clients and checks this one takes, instead of a `type`.
 
@@ -117,6 +129,10 @@ control:
   target: "The target of the control, if not that of the workload. It gets only the control's settings."
   set: The settings with which the workload should pass.
   config: "The server's options with which the workload should pass. They take precedence over those of its own `config`."
+  code: The client with which the workload should pass.
+  shell: The commands with which the workload should pass. Each replaces the command of the same name.
+  env: The variables with which the workload should pass. Each replaces the variable of the same name.
+  command: The test command with which the workload should pass.
 
 transactions:
   weight: "Relative frequency of the transaction. 0 disables it. Default: 1."

@@ -62,10 +62,16 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     }
     if let Some(shell) = &workload.shell {
         let directory = text::plain(&shell.directory.to_string_lossy());
-        page.line(
-            "shell",
-            &format!("in {directory}, at most {MOST_PROCESSES} commands at a time per node"),
-        );
+        let about = match &shell.code {
+            Some(code) => {
+                format!("{} in {directory}, one process per node", text::plain(code.name()))
+            }
+            None => format!("in {directory}, at most {MOST_PROCESSES} commands at a time per node"),
+        };
+        page.line(shell.field(), &about);
+        if !shell.env.is_empty() {
+            page.line("env", &Vec::from_iter(shell.env.keys().map(String::as_str)).join(", "));
+        }
     }
     if page.with_commands {
         written(workload).lines().for_each(|line| page.put(&text::plain(line)));

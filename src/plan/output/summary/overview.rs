@@ -111,7 +111,11 @@ fn requests(view: &RunSpec) -> Vec<String> {
         }
     };
     let names = Vec::from_iter(weights.iter().filter(|it| it.1 > 0).map(|it| it.0));
-    let kind = if workload.shell.is_some() { "shell commands" } else { workload.data_type.name };
+    let kind = match workload.code() {
+        Some(code) => text::plain(code.name()),
+        None if workload.shell.is_some() => "shell commands".into(),
+        None => workload.data_type.name.into(),
+    };
     let clients = text::count(workload.clients * target.nodes.serving().len(), "client", "clients");
     let varies = view.adapts_rate() || !workload.phase_rates().is_empty();
     let rate = match workload.rate.and(workload.peak_rate()) {

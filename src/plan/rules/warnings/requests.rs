@@ -10,8 +10,9 @@ use crate::workload::shell::{mentions, operations_of};
 
 pub(super) fn warnings(plan: &RunSpec) -> impl Iterator<Item = String> {
     let shell = plan.workload.shell.as_ref();
-    let stays = shell.filter(|_| plan.target.is_attached()).map(|_| {
-        "the data that the `shell` commands write stays in this cluster after the run".to_string()
+    let stays = shell.filter(|_| plan.target.is_attached()).map(|it| {
+        let writer = if it.code.is_some() { "`code` writes" } else { "the `shell` commands write" };
+        format!("the data that {writer} stays in this cluster after the run")
     });
     retries(plan).into_iter().chain(stays).chain(unused_variables(plan))
 }
@@ -24,7 +25,9 @@ pub(super) fn unretried_conflicts(RunSpec { workload, .. }: &RunSpec) -> Option<
 
 /// A script may read them from its environment, so this is no error.
 fn unused_variables(RunSpec { workload, .. }: &RunSpec) -> Vec<String> {
-    let Some(shell) = &workload.shell else { return Vec::new() };
+    let Some(shell) = workload.shell.as_ref().filter(|it| it.code.is_none()) else {
+        return Vec::new();
+    };
     let has_keys = shell.commands().any(|(_, it)| mentions(it, "KEY") || it.text.contains("{key}"));
     let warning = |(written, (name, command)): (&Transaction, (&str, &Text))| {
         let operation = operations_of(workload.data_type).iter().find(|it| it.name == name);
@@ -65,8 +68,11 @@ fn retries(RunSpec { workload, target, .. }: &RunSpec) -> Option<String> {
         || target.driver_config["request-ids"] == true;
     let advice =
         if target.has_driver("external") { ". Set `request-ids: true` in `external`" } else { "" };
+    // The user's library may retry by itself.
+    let may_retry =
+        workload.code().is_some() || workload.shell.is_none() && target.has_driver("external");
     match workload.load.retries {
-        0 if workload.clients > 0 && workload.faults().any(loses) => Some(
+        0 if workload.clients > 0 && !may_retry && workload.faults().any(loses) => Some(
             "responses are lost, but the clients do not retry, so the run cannot show that a retry \
              takes effect twice. Add `retries: 3` to test that"
                 .into(),

@@ -1,5 +1,6 @@
-//! The user's own SQL or commands: `setup`, `transactions` or `shell`, and `invariants`.
+//! The user's own SQL, commands or code: `setup`, then `transactions`, `shell` or `code`, and `invariants`.
 
+pub mod code;
 mod parameters;
 mod place;
 pub mod shell;
@@ -21,7 +22,7 @@ pub const SETUP: Field =
 pub const INVARIANTS: Field = (
     "invariants",
     "{ valid-ids: \"SELECT id FROM seats WHERE id < 0\" }",
-    Shape::Named(&Shape::Text),
+    Shape::Either(&[Shape::Named(&Shape::Text), Shape::List(&Shape::Text)]),
 );
 const WEIGHT: Field = ("weight", "3", Shape::Count);
 const PARAMETERS: Field = ("parameters", "{ id: 1..10 }", Shape::Named(&Shape::Any));
@@ -52,7 +53,8 @@ pub fn require_use(reader: &Reader, fields: &Fields, Draft { workload, unclear, 
         let message = "the invariants would not be checked";
         reader.refuse(&entry.key_bytes, message, "add `invariants` to `check`");
     }
-    let what = workload.sql.as_ref().map(|_| "SQL").or(workload.shell.as_ref().map(|_| "commands"));
+    let of_shell = workload.code().map(|_| "code").or(workload.shell.as_ref().map(|_| "commands"));
+    let what = workload.sql.as_ref().map(|_| "SQL").or(of_shell);
     // Other workloads allow this with `-- COMMAND`.
     if let Some((entry, what)) = fields.get("clients").zip(what).filter(|_| workload.clients == 0) {
         let message = format!("the {what} would not run with `clients: 0`");
@@ -99,18 +101,22 @@ fn weighted<'a>(
     schema: &'a Schema,
     body: &str,
 ) -> Option<(Transaction, &'a Node)> {
-    let name = entry.key.clone();
-    let mut read = Transaction { name, weight: 1, parameters: Vec::new(), steps: Vec::new() };
     if !matches!(entry.value.kind, Kind::Map(_)) {
-        return Some((read, &entry.value));
+        let name = entry.key.clone();
+        let plain = Transaction { name, weight: 1, parameters: Vec::new(), steps: Vec::new() };
+        return Some((plain, &entry.value));
     }
     let fields = reader.fields(&entry.value, &entry.key_bytes, schema)?;
+    Some((head(reader, entry, &fields), &fields.require(body)?.value))
+}
+
+/// A transaction with the `weight` and the `parameters` in `fields`, but without steps.
+fn head(reader: &Reader, entry: &Entry, fields: &Fields) -> Transaction {
     let weight = |it: &Entry| reader.count(&it.value, "`weight`", MOST_WEIGHT.into(), "3");
-    read.weight = fields.get(WEIGHT.0).and_then(weight).map_or(1, |weight| weight as u32);
-    if let Some(entry) = fields.get(PARAMETERS.0) {
-        read.parameters = parameters::read(reader, &entry.value);
-    }
-    Some((read, &fields.require(body)?.value))
+    let weight = fields.get(WEIGHT.0).and_then(weight).map_or(1, |weight| weight as u32);
+    let parameters = fields.get(PARAMETERS.0).map(|it| parameters::read(reader, &it.value));
+    let parameters = parameters.unwrap_or_default();
+    Transaction { name: entry.key.clone(), weight, parameters, steps: Vec::new() }
 }
 
 /// The items of a map that must not be empty.

@@ -1,11 +1,13 @@
-//! Reads `shell` and `workdir`.
+//! Reads `shell`, and the fields that it shares with `code`.
 
+use std::collections::BTreeMap;
 use std::path::{self, Path, PathBuf};
 use std::time::Duration;
 
 use splitbrain_checkers::history::Function;
 use splitbrain_targets::types::{Operation, REPLICA_READ};
 
+use super::code::{self, CODE, FUNCTIONS};
 use super::{PARAMETERS, WEIGHT, invariants, setup, text, transactions, weighted};
 use crate::document::{Entry, Node};
 use crate::plan::rules::{Cluster, Subject};
@@ -16,6 +18,8 @@ use crate::spec::{NativeType, TargetSpec, WorkloadSpec};
 use crate::support::names::instead_of;
 use crate::workload::script::{Script, Step, Text, Transaction};
 use crate::workload::shell::{Shell, operations_of};
+use crate::workload::sql::is_name;
+use crate::workload::{DataType, WorkloadType};
 
 pub const SHELL: Field = (
     "shell",
@@ -23,44 +27,99 @@ pub const SHELL: Field = (
     Shape::Named(&Shape::Either(&[Shape::Text, Shape::Fields(&COMMAND)])),
 );
 pub const WORKDIR: Field = ("workdir", "..", Shape::Text);
+pub const ENV: Field = ("env", "{ RETRIES: 3 }", Shape::Named(&Shape::Text));
 const SETUP: Field = (super::SETUP.0, "./create-tables", super::SETUP.2);
 const INVARIANTS: Field =
     (super::INVARIANTS.0, "{ funded: ./list-overdrafts }", super::INVARIANTS.2);
 const RUN: Field = ("run", "./buy \"$id\"", Shape::Text);
 const COMMAND: Schema = Schema { what: "a command", fields: &[WEIGHT, PARAMETERS, RUN] };
 
-/// The defaults. A process per operation allows only a low rate, at which few keys give more conflicts.
-const CLIENTS: usize = 2;
-const RATE: f64 = 5.0;
+/// The default clients per node, and the rate of each. A process per operation allows only a low rate, at which few
+/// keys give more conflicts.
+const LOAD_OF_SHELL: (usize, f64) = (2, 5.0);
+const LOAD_OF_CODE: (usize, f64) = (4, 10.0);
 const KEYS: usize = 3;
 const TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The variables that splitbrain sets for each client or request.
+const RESERVED: &str = "ADDRESS ADDRESSES AMOUNT CLIENT EXPECTED FROM HOST HOSTS KEY NEW NODE PORT REFUSED REQUEST SHARED TO VALUE";
 
 pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
     let data_type = draft.workload.data_type;
     let is_typed = !data_type.features().own_fields.contains(&SHELL.0);
-    let Some(entry) = fields.get(SHELL.0) else {
+    let of_code = fields.get(CODE.0);
+    if let Some(entry) = fields.get(FUNCTIONS.0).filter(|_| is_typed || of_code.is_none()) {
+        let message = "`functions` requires `code` without a `type`";
+        reader.refuse(&entry.key_bytes, message, "remove it: a type has its own function names");
+    }
+    let Some(entry) = of_code.or(fields.get(SHELL.0)) else {
         if let (Some(entry), None) = (fields.get(WORKDIR.0), fields.get("command")) {
-            reader.refuse(&entry.key_bytes, "`workdir` requires `shell` or `command`", "remove it");
+            let message = "`workdir` requires `shell`, `code` or `command`";
+            reader.refuse(&entry.key_bytes, message, "remove it");
+        }
+        if let Some(entry) = fields.get(ENV.0) {
+            let accepted = "remove it. A `command` can start with `NAME=VALUE`";
+            reader.refuse(&entry.key_bytes, "`env` requires `shell` or `code`", accepted);
         }
         return;
     };
+    if let Some(other) = fields.get(SHELL.0).filter(|_| of_code.is_some()) {
+        let accepted = "remove one, or give each its own entry in `workloads`";
+        reader.refuse(&other.key_bytes, "a workload cannot have both `shell` and `code`", accepted);
+    }
     if is_typed && operations_of(data_type).is_empty() {
-        let message = format!("`type: {}` does not support `shell`", data_type.name);
+        let message = format!("`type: {}` does not support `{}`", data_type.name, entry.key);
         reader.refuse(
             &entry.key_bytes,
             message,
             "use another type, or `invariants` without a `type`",
         );
-    } else if is_typed && draft.places.contains_key(&Subject::Type) {
-        match_operations(reader, entry, draft);
-    }
-    for (field, example, _) in [SETUP, INVARIANTS] {
-        fields.get(field).into_iter().for_each(|entry| reader.set_example(entry, example));
     }
     if !is_typed && fields.get(INVARIANTS.0).is_none() {
-        let accepted = "add a `type` such as `register` if the commands are its operations, or \
-                        `invariants` with commands that print violations";
-        reader.refuse(&entry.key_bytes, "`shell` requires a `type` or `invariants`", accepted);
+        let (what, verb) = of_code.map_or(("commands", "print"), |_| ("functions", "return"));
+        let accepted = format!(
+            "add a `type` such as `register` if the {what} are its operations, or `invariants` \
+             with {what} that {verb} violations"
+        );
+        let message = format!("`{}` requires a `type` or `invariants`", entry.key);
+        reader.refuse(&entry.key_bytes, message, accepted);
+    }
+    fields.get(SETUP.0).into_iter().for_each(|entry| reader.set_example(entry, SETUP.1));
+    let script = Script {
+        file: reader.source.name.clone(),
+        setup: setup(reader, fields.get(SETUP.0), SETUP, command),
+        ..Script::default()
+    };
+    let (directory, env) = (directory(reader, fields), env(reader, fields));
+    let mut shell = Shell { script, directory, code: None, env };
+    match of_code.map(|entry| code::read(reader, entry, &shell.directory)) {
+        None => read_commands(reader, fields, entry, is_typed, draft, &mut shell.script),
+        Some(None) => {}
+        Some(Some((code, source))) => {
+            if is_typed {
+                shell.script.transactions = code::operations(&code, &source, draft);
+            } else if fields.get(INVARIANTS.0).is_some() {
+                shell.script.transactions = code::functions(reader, fields);
+                shell.script.invariants = code::invariants(reader, fields);
+            }
+            shell.code = Some(code);
+        }
+    }
+    draft.workload.shell = Some(shell);
+    set_defaults(fields, &mut draft.workload);
+}
+
+fn read_commands(
+    reader: &Reader,
+    fields: &Fields,
+    shell: &Entry,
+    is_typed: bool,
+    draft: &mut Draft,
+    script: &mut Script,
+) {
+    let has_operations = !operations_of(draft.workload.data_type).is_empty();
+    if is_typed && has_operations && draft.places.contains_key(&Subject::Type) {
+        match_operations(reader, shell, draft);
     }
     let transaction = |entry: &Entry| {
         if is_typed && entry.value.as_map().is_some() {
@@ -73,19 +132,30 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
             ..head
         })
     };
-    let script = Script {
-        file: reader.source.name.clone(),
-        setup: setup(reader, fields.get(SETUP.0), SETUP, command),
-        transactions: transactions(reader, fields, SHELL, transaction),
-        invariants: invariants(
-            reader,
-            fields.get(INVARIANTS.0).filter(|_| !is_typed),
-            INVARIANTS,
-            command,
-        ),
+    script.transactions = transactions(reader, fields, SHELL, transaction);
+    let entry = fields.get(INVARIANTS.0);
+    entry.into_iter().for_each(|entry| reader.set_example(entry, INVARIANTS.1));
+    script.invariants = invariants(reader, entry.filter(|_| !is_typed), INVARIANTS, command);
+}
+
+fn env(reader: &Reader, fields: &Fields) -> BTreeMap<String, String> {
+    let entries =
+        fields.get(ENV.0).and_then(|it| reader.entries(&it.value, "`env`", &["NAME: VALUE"]));
+    let variable = |Entry { key, key_bytes, value }: &Entry| {
+        let is_url = key == "URL" && fields.get(CODE.0).is_some();
+        if is_url || RESERVED.split(' ').any(|it| it == key) {
+            reader.refuse(
+                key_bytes,
+                format!("splitbrain sets `${key}` itself"),
+                "use another name",
+            );
+        } else if !is_name(key.trim_start_matches('_')) {
+            reader.refuse(key_bytes, format!("invalid name `{key}`"), "letters, digits and `_`");
+        }
+        let text = value.as_text().map(String::from);
+        Some((key.clone(), text.or_else(|| reader.text(value, "a variable's value", "3"))?))
     };
-    draft.workload.shell = Some(Shell { script, directory: directory(reader, fields), code: None });
-    set_defaults(fields, &mut draft.workload);
+    entries.unwrap_or_default().iter().filter_map(variable).collect()
 }
 
 fn command(reader: &Reader, node: &Node) -> Option<Text> {
@@ -113,12 +183,7 @@ fn match_operations(reader: &Reader, shell: &Entry, draft: &mut Draft) {
     let (data_type, weights) = (draft.workload.data_type, &mut draft.workload.operations);
     let has = |name: &str| shell.value.entry(name).is_some();
     let weighted = data_type.operation_names();
-    // Clients send these after another operation, or in the `settle` phase.
-    let is_implied = |name: &str| data_type.lapses.contains(&name);
-    let known = operations_of(data_type).iter().map(|Operation { name, .. }| *name);
-    let known = Vec::from_iter(
-        known.filter(|it| weighted.contains(it) || is_implied(it) || *it == REPLICA_READ),
-    );
+    let known = known_operations(data_type);
     let has_weights = draft.places.contains_key(&Subject::Operations);
     let mut is_misspelt = false;
     for Entry { key, key_bytes, .. } in commands {
@@ -141,25 +206,38 @@ fn match_operations(reader: &Reader, shell: &Entry, draft: &mut Draft) {
             reader.refuse(key_bytes, message, "give it a weight, which may be 0");
         }
     }
-    // The final reads need `read` whatever its weight.
-    let is_essential =
-        |name: &str| data_type.needed.contains(&name) || is_implied(name) || name == "read";
-    weights.retain(|f, _| has_weights || has(f.as_str()) || is_essential(f.as_str()));
-    let is_used =
-        |name: &str| is_essential(name) || weights.get(&Function::from_name(name)) > Some(&0);
+    weights.retain(|f, _| has_weights || has(f.as_str()) || is_essential(data_type, f.as_str()));
+    let is_used = |name: &str| {
+        is_essential(data_type, name) || weights.get(&Function::from_name(name)) > Some(&0)
+    };
     for name in known.iter().filter(|name| !is_misspelt && is_used(name) && !has(name)) {
         let message = format!("`shell` has no command for `{name}`");
         reader.refuse(&shell.key_bytes, message, format!("add `{name}: COMMAND`"));
     }
 }
 
+/// The operations that clients may send. Those in `lapses` follow another one, or belong to the `settle` phase.
+pub(super) fn known_operations(data_type: &'static dyn WorkloadType) -> Vec<&'static str> {
+    let weighted = data_type.operation_names();
+    let names = operations_of(data_type).iter().map(|Operation { name, .. }| *name);
+    names
+        .filter(|it| weighted.contains(it) || data_type.lapses.contains(it) || *it == REPLICA_READ)
+        .collect()
+}
+
+/// Whether it is sent whatever its weight. The final reads need `read`.
+pub(super) fn is_essential(data_type: &DataType, name: &str) -> bool {
+    data_type.needed.contains(&name) || data_type.lapses.contains(&name) || name == "read"
+}
+
 fn set_defaults(fields: &Fields, workload: &mut WorkloadSpec) {
     let lacks = |name| fields.get(name).is_none();
+    let (clients, rate) = if lacks(CODE.0) { LOAD_OF_SHELL } else { LOAD_OF_CODE };
     if lacks("clients") {
-        workload.clients = CLIENTS;
+        workload.clients = clients;
     }
     if lacks("clients") && lacks("rate") {
-        workload.rate = Some(RATE);
+        workload.rate = Some(rate);
     }
     if lacks("keys") {
         let is_single = workload.shell.as_ref().is_some_and(|it| !it.has_keys(workload.data_type));

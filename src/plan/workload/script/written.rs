@@ -6,9 +6,10 @@ use super::parameters::{UNIQUE, UUID};
 use crate::spec::WorkloadSpec;
 use crate::support::{duration, text};
 use crate::workload::script::{Generator, Parameter, Script, Step, Transaction};
+use crate::workload::shell::Code;
 use crate::workload::sql::is_number;
 
-/// The fields with the workload's SQL or commands, which [`read`](super::read) reads back.
+/// The fields with the workload's SQL, commands or code, which [`read`](super::read) reads back.
 pub fn written(workload: &WorkloadSpec) -> String {
     let Some(shell) = &workload.shell else {
         return workload
@@ -25,13 +26,42 @@ pub fn written(workload: &WorkloadSpec) -> String {
         }
     };
     let directory = quoted(&shell.directory.to_string_lossy());
-    format!("workdir: {directory}\n{}", fields(&shell.script, "shell", command))
+    let mut text = format!("workdir: {directory}\n");
+    if !shell.env.is_empty() {
+        text += &format!("env: {}\n", serde_json::json!(shell.env));
+    }
+    match &shell.code {
+        Some(code) => text + &code_fields(code, &shell.script),
+        None => text + &fields(&shell.script, "shell", command),
+    }
+}
+
+fn code_fields(code: &Code, script: &Script) -> String {
+    let mut lines = setup(script);
+    lines.push(match code.file() {
+        Some(file) => format!("code: {}", quoted(file)),
+        None => format!("code: {{ run: {} }}", quoted(code.name())),
+    });
+    if !script.invariants.is_empty() {
+        lines.push("functions:".into());
+        let function =
+            |it: &Transaction| format!("  {}: {{ {} }}", quoted(&it.name), it.head().join(", "));
+        lines.extend(script.transactions.iter().map(function));
+        let names = script.invariants.iter().map(|it| quoted(&it.name));
+        lines.push(format!("invariants: [{}]", joined(names)));
+    }
+    text::ended(&lines)
+}
+
+fn setup(script: &Script) -> Vec<String> {
+    let mut lines = Vec::from_iter(script.setup.first().map(|_| "setup:".to_string()));
+    lines.extend(script.setup.iter().map(|it| format!("  - {}", quoted(&it.text))));
+    lines
 }
 
 /// `name` is the field with the transactions, and `item` gives the lines of one.
 fn fields(script: &Script, name: &str, item: impl Fn(&Transaction) -> Vec<String>) -> String {
-    let mut lines = Vec::from_iter(script.setup.first().map(|_| "setup:".to_string()));
-    lines.extend(script.setup.iter().map(|it| format!("  - {}", quoted(&it.text))));
+    let mut lines = setup(script);
     lines.push(format!("{name}:"));
     for transaction in &script.transactions {
         lines.push(format!("  {}:", quoted(&transaction.name)));

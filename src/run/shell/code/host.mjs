@@ -1,0 +1,136 @@
+// Serves the external driver protocol from the functions in a user's file.
+//
+// Requests arrive on descriptor 3 and responses leave on 4, so nothing that is printed can disturb them.
+// A call gets its response when it ends, however late: splitbrain has its own timeout. An uncaught exception
+// ends the process, as it would end the application.
+
+import { Buffer } from 'node:buffer';
+import console from 'node:console';
+import { readFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import process from 'node:process';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
+
+const [REQUESTS, RESPONSES] = [3, 4];
+// The milliseconds for which the start waits for `connect`, so that the first calls do not time out.
+const CONNECT_WAIT = 10_000;
+
+const config = JSON.parse(process.env.SPLITBRAIN_CODE);
+delete process.env.SPLITBRAIN_CODE;
+
+async function load(file) {
+  try {
+    const module = await import(pathToFileURL(file).href);
+    // The exports of CommonJS are the default export.
+    return { ...module.default, ...module };
+  } catch (error) {
+    // Node names no line for a missing import.
+    const [, missing, importer] = /^Cannot find \w+ '(.*)' imported from (.*)/.exec(error?.message) ?? [];
+    if (missing) {
+      const lines = readFileSync(importer, 'utf8').split(/\r?\n/);
+      const name = missing.startsWith('/') ? missing.slice(missing.lastIndexOf('/')) : missing;
+      const index = lines.findIndex(line => /\b(import|from)\b/.test(line) && line.includes(name));
+      console.error(`${importer}:${index + 1}\n${lines[index] ?? ''}\n${error.message}`);
+      process.exit(1);
+    }
+    // Only an uncaught syntax error is printed with its line, which Node's own frames would push out of sight.
+    if (error?.stack) error.stack = error.stack.replaceAll(/\n +at .*(node:|host\.mjs).*/g, '');
+    throw error;
+  }
+}
+
+/** Converts what libraries return to JSON. A row becomes the list of its columns. */
+function plain(value) {
+  if (value === undefined || value === null) return null;
+  if (value instanceof Uint8Array) return Buffer.from(value).toString();
+  if (typeof value === 'boolean' || Number.isSafeInteger(value)) return value;
+  if (typeof value !== 'object') return String(value);
+  if (!(Symbol.iterator in value)) return plain(Object.entries(value));
+  const isRow = item => typeof item === 'object' && item !== null && !(Symbol.iterator in item);
+  return Array.from(value, item => plain(isRow(item) ? Object.values(item) : item));
+}
+
+const code = await load(config.file);
+const missing = config.functions.filter(name => typeof code[name] !== 'function');
+if (missing.length > 0) {
+  console.error(`the file exports no function \`${missing.join('`, `')}\`. ${config.advice}`);
+  process.exit(1);
+}
+
+let connection;
+
+/** The attempt that has succeeded or is in progress, or else a new one. */
+function connect() {
+  const attempt = async () => (code.connect ? code.connect(config.server) : config.server);
+  connection ??= attempt().catch(error => {
+    connection = undefined;
+    throw error;
+  });
+  return connection;
+}
+
+const logged = new Set();
+
+function describe(name, error) {
+  const kind = `${name} ${error?.name}`;
+  if (!logged.has(kind)) console.error(error);
+  logged.add(kind);
+  // An AggregateError has only a code.
+  return `raised ${error instanceof Error ? `${error.name}: ${error.message || error.code}` : inspect(error)}`;
+}
+
+/** The function's name, and its arguments after the client. */
+function call({ f, key, value }) {
+  if (f === 'transaction') return [key, Object.fromEntries(value)];
+  if (f === 'invariant') return [key];
+  if (f === 'transfer') return [f, key, ...value.map(([, number]) => number)];
+  if (f === 'cas' || f === 'insert') return [f, key, ...value];
+  return [f === 'replica-read' ? 'replicaRead' : f, ...[key, value].filter(it => it !== null)];
+}
+
+function response(f, result) {
+  if (f === 'invariant') {
+    const show = row => (typeof row === 'string' ? row : inspect(row, { breakLength: Infinity }));
+    const isList = typeof result === 'object' && result !== null && Symbol.iterator in result;
+    return { type: 'ok', value: isList ? Array.from(result, show) : show(result) };
+  }
+  if (result === false) return { type: 'mismatch' };
+  // Libraries report a refusal in these ways too, and taking one for a success would be a false alarm.
+  if (config.refusable.includes(f) && (result === null || (result === 0 && f !== 'acquire'))) {
+    return { type: 'info', error: `unreadable output \`${result}\`; expected false for a refusal` };
+  }
+  const hasValue = config.results.includes(f) && !(result === true && ['acquire', 'send'].includes(f));
+  return { type: 'ok', value: hasValue ? plain(result) : null };
+}
+
+async function execute(request) {
+  if (request.f === 'sleep') return sleep(request.value * 1000, { type: 'ok' });
+  let client;
+  try {
+    client = await connect();
+  } catch (error) {
+    return { type: 'fail', error: `connect ${describe('connect', error)}` };
+  }
+  const [name, ...rest] = call(request);
+  const ids = { clientId: request['client-id'], requestId: request['request-id'] };
+  try {
+    return response(request.f, await code[name](client, ...rest, ids));
+  } catch (error) {
+    return { type: 'info', error: describe(name, error) };
+  }
+}
+
+// The first call reports a failure.
+await Promise.race([connect().catch(() => {}), sleep(CONNECT_WAIT)]);
+const responses = new Socket({ fd: RESPONSES, readable: false });
+const requests = createInterface({ input: new Socket({ fd: REQUESTS, writable: false }) });
+requests.on('close', () => process.exit());
+requests.on('line', async line => {
+  const request = JSON.parse(line);
+  // `config` has more than the protocol's first line.
+  if (!('id' in request)) return;
+  responses.write(`${JSON.stringify({ id: request.id, ...(await execute(request)) })}\n`);
+});
