@@ -221,11 +221,15 @@ fn read_grpc_method(section: &mut Section, mistakes: &mut Vec<Mistake>) -> Optio
 }
 
 fn read_url(section: &mut Section, scope: &Scope, mistakes: &mut Vec<Mistake>) -> Option<Template> {
-    const URL: &str = "a URL such as http://{ip}:8080/{key}";
+    const URL: &str = "a path such as /kv/{key}, or a URL such as http://{ip}:8080/{key}";
     let json = section.require("url", URL, mistakes)?;
     match json.as_str() {
         Some(url) if url.starts_with("http://") || url.starts_with("https://") => {
             read_template(url, Place::Url, section.path("url"), scope, mistakes)
+        }
+        Some(path) if path.starts_with('/') => {
+            let url = format!("{}://{{address}}{path}", scope.scheme);
+            read_template(&url, Place::Url, section.path("url"), scope, mistakes)
         }
         _ => {
             mistakes.push(section.not_accepted("url", json, URL));

@@ -69,7 +69,9 @@ impl HttpDriver {
         #[cfg(feature = "grpc")]
         let grpc = (protocol == Protocol::Grpc)
             .then(|| Arc::new(super::grpc::Api::read(&mut section, config, &mut mistakes)));
-        let scope = Scope { slots: primary::SLOTS, taken: &[], constants: &constants, protocol };
+        let scheme = if login.tls.is_some() { "https" } else { "http" };
+        let scope =
+            Scope { slots: primary::SLOTS, taken: &[], constants: &constants, protocol, scheme };
         let mut operations = BTreeMap::new();
         for f in OPERATIONS {
             let name = field_name(&f);
@@ -137,7 +139,7 @@ impl HttpDriver {
             let inside = Section::new(json, section.path("version"), &mut mistakes)?;
             Version::read(inside, &scope, &mut mistakes)
         });
-        let members = EtcdMembers::take(&mut section, &login, &mut mistakes);
+        let members = EtcdMembers::take(&mut section, &scope, &mut mistakes);
         let table = section.take(table::FIELD).and_then(|json| {
             let inside = Section::new(json, section.path(table::FIELD), &mut mistakes)?;
             Table::read(inside, table_name, &scope, port, &mut mistakes)
@@ -233,7 +235,7 @@ fn no_operations(protocol: Protocol) -> Mistake {
 fn no_port() -> Mistake {
     Mistake {
         path: Vec::new(),
-        message: "`port` is missing, but `{address}` needs it".to_string(),
+        message: "`port` is missing, but `{address}` and relative URLs need it".to_string(),
         accepted: "port: 2379 (the database's default port)".to_string(),
     }
 }

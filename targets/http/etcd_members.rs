@@ -1,6 +1,5 @@
 //! `members: etcd`: the members of an etcd cluster, from the `Status` and `MemberList` calls of its JSON gateway.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use serde_json::{Value as Json, json};
@@ -9,7 +8,6 @@ use super::call::{Call, Link};
 use super::primary;
 use super::template::Scope;
 use crate::driver::Node;
-use crate::login::Login;
 use crate::members::{
     Member, Position, Replication, Roles, Status, correct_ports, is_wildcard, split_address,
 };
@@ -30,7 +28,7 @@ impl EtcdMembers {
     /// Reads the field `members` of the driver's section.
     pub fn take(
         section: &mut Section,
-        login: &Login,
+        scope: &Scope,
         mistakes: &mut Vec<Mistake>,
     ) -> Option<EtcdMembers> {
         let api = section.take(FIELD)?;
@@ -38,18 +36,11 @@ impl EtcdMembers {
             mistakes.push(section.not_accepted(FIELD, api, API));
             return None;
         }
-        let scheme = if login.tls.is_some() { "https" } else { "http" };
-        let scope = Scope {
-            slots: primary::SLOTS,
-            taken: &[],
-            constants: &BTreeMap::new(),
-            protocol: super::Protocol::Http,
-        };
         let mut call = |path: &str| {
-            let url = format!("{scheme}://{{address}}/v3/{path}");
+            let url = format!("/v3/{path}");
             let request = json!({ "method": "POST", "url": url, "body": {} });
             let mut request = Section::new(&request, section.path(FIELD), mistakes)?;
-            Call::read(&mut request, &scope, mistakes)
+            Call::read(&mut request, scope, mistakes)
         };
         Some(EtcdMembers {
             status: call("maintenance/status")?,
@@ -150,6 +141,8 @@ fn listed(list: &Json, asked: SocketAddr, learner_roles: Roles) -> Option<Vec<Me
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
     use crate::members::tests::lines;
 

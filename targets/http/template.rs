@@ -109,11 +109,18 @@ pub struct Scope<'a> {
     pub constants: &'a BTreeMap<String, Json>,
     /// The protocol of the section.
     pub protocol: Protocol,
+    /// That of relative URLs.
+    pub scheme: &'static str,
 }
 
 #[cfg(test)]
-pub const NO_PLACEHOLDERS: Scope =
-    Scope { slots: &[], taken: &[], constants: &NO_CONSTANTS, protocol: Protocol::Http };
+pub const NO_PLACEHOLDERS: Scope = Scope {
+    slots: &[],
+    taken: &[],
+    constants: &NO_CONSTANTS,
+    protocol: Protocol::Http,
+    scheme: "http",
+};
 #[cfg(test)]
 static NO_CONSTANTS: BTreeMap<String, Json> = BTreeMap::new();
 

@@ -114,6 +114,25 @@ async fn a_read_and_what_it_sends() {
 }
 
 #[tokio::test]
+async fn a_relative_url_is_at_the_nodes_address() {
+    let write = json!({ "method": "PUT", "url": "/kv/{key}", "body": { "url": "/{value}" } });
+    let config = |port: u16| json!({ "port": port, "write": write });
+    let (reply, _, sent) = run_with(config, Function::Write, Value::Int(1), &[EMPTY_200]).await;
+    assert!(matches!(reply, Reply::Ok(_)), "{reply:?}");
+    assert!(sent[0].starts_with("PUT /kv/x ") && sent[0].ends_with(r#"{"url":"/1"}"#), "{sent:?}");
+    let errors = HttpDriver::new(&json!({ "write": write }), &settings()).err().unwrap();
+    assert!(errors[0].message.contains("`port` is missing"), "{errors:?}");
+}
+
+#[tokio::test]
+async fn an_injected_error_is_indeterminate_whatever_its_status() {
+    let own = "HTTP/1.1 500 E\r\ncontent-length: 0\r\n\r\n";
+    let injected = "HTTP/1.1 500 E\r\nsplitbrain-fault: http-errors\r\ncontent-length: 0\r\n\r\n";
+    assert!(matches!(run(Function::Write, Value::Int(1), own).await.0, Reply::Fail(_)));
+    assert!(matches!(run(Function::Write, Value::Int(1), injected).await.0, Reply::Info(_)));
+}
+
+#[tokio::test]
 async fn a_missing_key_is_nil_but_an_error_is_not() {
     let missing = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
     assert_eq!(run(Function::Read, Value::Nil, missing).await.0, Reply::Ok(Value::Nil));

@@ -96,6 +96,7 @@ const READY: Schema = Schema {
     what: "`ready`",
     fields: &[
         ("http", "http://{ip}:2379/health", Shape::Text),
+        ("url", "/health", Shape::Text),
         ("command", "redis-cli -h {ip} ping", Shape::Text),
         ("contains", "PONG", Shape::Text),
         ("within", "30s", Shape::Text),
@@ -420,14 +421,15 @@ fn members(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Members> 
 
 fn ready(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Probe> {
     let fields = reader.fields(&entry.value, &entry.key_bytes, &READY)?;
-    let probe = match (fields.get("http"), fields.get("command")) {
-        (Some(probe), None) | (None, Some(probe)) => probe,
-        (Some(_), Some(second)) => {
-            let message = "`ready` cannot have both `http` and `command`";
+    let mut probes = ["http", "url", "command"].into_iter().filter_map(|name| fields.get(name));
+    let probe = match (probes.next(), probes.next()) {
+        (Some(probe), None) => probe,
+        (Some(first), Some(second)) => {
+            let message = format!("`ready` cannot have both `{}` and `{}`", first.key, second.key);
             reader.refuse(&second.key_bytes, message, "remove one of them");
             return None;
         }
-        (None, None) => {
+        (None, _) => {
             let message = "`ready` has no probe";
             reader.refuse(&entry.key_bytes, message, "add `http: URL` or `command: COMMAND`");
             return None;
@@ -445,5 +447,7 @@ fn ready(reader: &Reader, entry: &Entry, names: &[String]) -> Option<Probe> {
         Some(contains) => Some(contains?),
         None => None,
     };
-    Some(Probe { http: probe.key == "http", target: target?, contains, within })
+    let http = probe.key != "command";
+    let target = if http { target?.into_url() } else { target? };
+    Some(Probe { http, target, contains, within })
 }

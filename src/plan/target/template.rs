@@ -40,13 +40,17 @@ pub const FOLLOWERS: &str = "followers";
 pub const FIRST_IP: &str = "first-ip";
 pub const FIRST_NODE: &str = "first-node";
 pub const SHARED: &str = "shared";
+/// The addresses of all nodes, separated by spaces.
+pub const IPS: &str = "ips";
+/// `IP:PORT` of one node, as in the `http` section.
+pub const ADDRESS: &str = "address";
 /// The field `flags`, each after a space.
 pub const FLAGS: &str = "flags";
 /// The output of `members.add`.
 pub const ADDED: &str = "added";
 /// The derived placeholders that are the same on all nodes.
-const OF_A_CLUSTER: [&str; 7] =
-    [NODES, MAJORITY, MINORITY, FOLLOWERS, FIRST_IP, FIRST_NODE, SHARED];
+const OF_A_CLUSTER: [&str; 8] =
+    [NODES, MAJORITY, MINORITY, FOLLOWERS, FIRST_IP, FIRST_NODE, SHARED, IPS];
 
 /// The values of the placeholders that are known before the run.
 #[derive(Debug, Clone, Default)]
@@ -98,9 +102,10 @@ impl Scope {
     fn derived(self) -> Vec<&'static str> {
         let own: &[&'static str] = match self {
             Scope::Attached => return Vec::new(),
-            Scope::Item | Scope::Piece | Scope::Cluster | Scope::OtherNode => &[],
-            Scope::Node => &[FLAGS],
-            Scope::NewMember => &[FLAGS, ADDED],
+            Scope::Piece | Scope::Cluster => &[],
+            Scope::Item | Scope::OtherNode => &[ADDRESS],
+            Scope::Node => &[ADDRESS, FLAGS],
+            Scope::NewMember => &[ADDRESS, FLAGS, ADDED],
         };
         [&OF_A_CLUSTER[..], own].concat()
     }
@@ -129,7 +134,10 @@ impl Template {
         let text = reader.text(node, what, "a string, optionally with {placeholders}")?;
         let mut known = scope.built_in();
         known.extend(names.iter().map(String::as_str));
-        known.extend(scope.derived());
+        // In released recipes, `${ips}` and `${address}` are variables of the shell.
+        let (late, derived): (Vec<_>, Vec<_>) =
+            scope.derived().into_iter().partition(|name| [IPS, ADDRESS].contains(name));
+        known.extend(derived);
         let reject = |problem: &str, part: &str| {
             let accepted =
                 "use `{NAME}` for a placeholder, and `{{` and `}}` for all literal braces";
@@ -143,6 +151,7 @@ impl Template {
             Ambiguity::Unmatched(at) => reject("invalid placeholder", &excerpt(&text[at..])),
             Ambiguity::Mixed(at) => reject("doubled braces are mixed with", &excerpt(&text[at..])),
         });
+        known.extend(late);
         let pieces = split(&escaped.ok()?).map_err(|it| reject("invalid placeholder", &it)).ok()?;
         let mut complete = true;
         for piece in &pieces {
@@ -195,6 +204,16 @@ impl Template {
 
     pub fn prepend(&mut self, text: String) {
         self.0.insert(0, Piece::Text(text));
+    }
+
+    /// A URL, in which a path alone is at the node's `{address}`.
+    pub fn into_url(self) -> Template {
+        match self.0.first() {
+            Some(Piece::Text(text)) if text.starts_with('/') => Template(
+                [vec![Piece::Text("http://".into()), Piece::Derived(ADDRESS)], self.0].concat(),
+            ),
+            _ => self,
+        }
     }
 
     /// Whether it has that derived placeholder.
@@ -251,7 +270,12 @@ impl Template {
                 Piece::Placeholder(name) => {
                     values.named.get(name).cloned().unwrap_or_else(|| format!("{{{name}}}"))
                 }
-                Piece::Derived(name) => values.derived.get(name).cloned().unwrap_or_default(),
+                Piece::Derived(name) => match values.derived.get(name) {
+                    Some(value) => value.clone(),
+                    // The node has no port. An error that quotes the text shows the cause.
+                    None if *name == ADDRESS => format!("{{{name}}}"),
+                    None => String::new(),
+                },
             })
             .collect()
     }
@@ -275,8 +299,8 @@ fn excerpt(text: &str) -> String {
 }
 
 fn unknown_hint(name: &str, scope: Scope, known: &[&str]) -> String {
-    if scope == Scope::Cluster && OF_A_NODE.contains(&name) {
-        return "use `{first-ip}`, `{first-node}` or `lists`, because this field applies to the \
+    if scope == Scope::Cluster && (OF_A_NODE.contains(&name) || name == ADDRESS) {
+        return "use `{first-ip}`, `{first-node}`, `{ips}` or `lists`, because this field applies to the \
                 whole cluster. `after-start` runs on each node"
             .into();
     }

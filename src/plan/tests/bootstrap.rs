@@ -62,6 +62,20 @@ fn settings_lists_and_literal_braces_outrank_derived_placeholders() {
 }
 
 #[test]
+fn commands_and_probes_have_the_addresses_of_nodes() {
+    let text = with(TARGET, START, "x {address} {ips} ${ips} ${address}");
+    assert_rejected(&text, "n1 has no port for `{address}`");
+    let text = with(&text, "http: { read:", "http: { port: 81, read:");
+    assert_eq!(start(&text, &[]), "x 10.77.0.2:81 10.77.0.1 10.77.0.2 10.77.0.3 ${ips} ${address}");
+    for probe in ["url: /health", "http: \"http://{address}/health\""] {
+        let text = with(&text, "http: \"http://{ip}:80/health\"", probe);
+        let target = good(WORKLOAD, &text, &[], None).target;
+        let expected = crate::spec::ReadyProbe::Http("http://10.77.0.2:81/health".into());
+        assert_eq!(server(&target.nodes.all()[1]).ready.as_ref().unwrap().probe, expected);
+    }
+}
+
+#[test]
 fn a_list_can_leave_out_a_node() {
     let list =
         |except: &str| with(TARGET, "join: \",\"", &format!("join: \",\", except: {except}"));

@@ -247,7 +247,8 @@ request:
     url: &url
       type: string
       description: >-
-        The URL. Placeholders include {address}, {ip}, {key}, {value}, and {expected} and {new} in a compare-and-set.
+        The URL, or a path at the node's {address}. Placeholders include {ip}, {key}, {value}, and {expected} and {new} in a
+        compare-and-set.
       examples: ["http://{address}/{key}"]
     headers: &headers
       examples: [{ Accept: application/json }]

@@ -126,7 +126,8 @@ primary:
   contains: The node is the leader if the command's output contains this text.
 
 ready:
-  http: URL that responds with status 2xx when the node is ready.
+  http: "URL that responds with status 200 when the node is ready, or a path at `http://{address}`."
+  url: Another name for `http`.
   command: Shell command that exits with 0 when the node is ready.
   contains: Text that the response or the output must contain.
   within: "Time limit for a node to become ready. Default: 30s."

@@ -15,7 +15,7 @@ use splitbrain_checkers::history::Name;
 use super::layer::{INHERITED, Layer};
 use super::recipe::{Recipe, When};
 use super::services::Launch;
-use super::template::{SECOND_IP, TARGET_DIR, Template, Values};
+use super::template::{ADDRESS, SECOND_IP, TARGET_DIR, Template, Values};
 use crate::document::mistakes::Mistake;
 use crate::drivers::{kube_secret, password};
 use crate::faults::restart::Settings;
@@ -136,8 +136,32 @@ impl Recipe {
                 reader.note(Mistake { place: place.clone(), message, accepted });
             }
         }
+        self.validate_addresses(reader, &members, settings);
         if !self.options.is_empty() {
             self.check_files(reader, &self.named_values(settings, &members), settings);
+        }
+    }
+
+    /// `{address}` requires a port.
+    fn validate_addresses(&self, reader: &Reader, members: &[Member], settings: &Settings) {
+        let lacks_port = |member: &&Member| {
+            let mut layer = match self.service_of(member).map(|service| &service.launch) {
+                None => self.effective_on(Some(&*member.name), settings),
+                Some(Launch::Layer(layer)) => (**layer).clone(),
+                Some(Launch::Compose(_)) => return false,
+            };
+            let in_list = |it: &Template| {
+                self.lists.iter().any(|(name, list)| it.uses(name) && list.each.derives(ADDRESS))
+            };
+            let has_address = |it: &Template| it.derives(ADDRESS) || in_list(it);
+            let in_start = layer.start_templates().any(has_address);
+            (in_start || layer.commands_mut().any(|it| has_address(it)))
+                && self.port_of(member).is_none()
+        };
+        if let Some(Member { name, .. }) = members.iter().find(lacks_port) {
+            let message = format!("{name} has no port for `{{address}}` or a relative URL");
+            let accepted = "write `{ip}:PORT`, or set the driver's `port` or the service's `ports`";
+            reader.refuse(&self.driver_bytes, message, accepted);
         }
     }
 

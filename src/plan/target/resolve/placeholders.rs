@@ -33,13 +33,14 @@ impl Member {
     }
 
     /// Its own placeholders on top of `shared`.
-    fn values(&self, shared: &Values) -> Values {
+    fn values(&self, shared: &Values, port: Option<u16>) -> Values {
         let index = self.service.as_ref().map_or(self.ip.octets()[3].into(), |it| it.replica);
         let mut values = shared.clone();
         values.named.insert("node".to_string(), self.name.to_string());
         values.named.insert("index".to_string(), index.to_string());
         values.named.insert("ip".to_string(), self.ip.to_string());
         values.named.insert(SECOND_IP.to_string(), second_ip_of(self.ip).to_string());
+        values.derived.extend(port.map(|port| (template::ADDRESS, format!("{}:{port}", self.ip))));
         values
     }
 }
@@ -65,9 +66,11 @@ impl Recipe {
                 Omitted::First => listed.clone().next().map(|first| first.ip),
                 Omitted::Own => own.map(|own| own.ip),
             });
+            let first = listed.clone().next().filter(|_| list.each.derives(template::ADDRESS));
+            let port = first.and_then(|member| self.port_of(member));
             let members = listed.clone().filter(|member| Some(member.ip) != omitted);
             let pieces = members.map(|member| {
-                let mut values = member.values(&common);
+                let mut values = member.values(&common, port);
                 if list.each.uses(template::DATA) {
                     // The run would fill in the directory of the node that uses the list.
                     values.named.insert(template::DATA.into(), self.data_of(member, settings));
@@ -77,6 +80,17 @@ impl Recipe {
             values.named.insert(name.clone(), pieces.collect::<Vec<_>>().join(&list.join));
         }
         values
+    }
+
+    /// The port in a member's `{address}`.
+    pub(super) fn port_of(&self, member: &Member) -> Option<u16> {
+        let service = self.service_of(member);
+        if member.role != NodeRole::Database {
+            return Some(service?.ports.first()?.target);
+        }
+        // Spares most recipes the compilation of their driver.
+        let written = || u16::try_from(self.written_section()["port"].as_u64()?).ok();
+        service.and_then(|it| it.client_port).or_else(written).or_else(|| self.driver_port())
     }
 
     /// The path of a member's data directory, as its own processes see it.
@@ -95,8 +109,9 @@ impl Recipe {
     /// The placeholders of each member. Its lists cover the replicas of its service.
     pub(super) fn node_values(&self, settings: &Settings, members: &[Member]) -> Vec<Values> {
         let of_service = |replicas: &[Member]| {
+            let port = self.port_of(&replicas[0]);
             let values = |member: &Member| {
-                member.values(&self.shared_values(settings, replicas.iter(), Some(member)))
+                member.values(&self.shared_values(settings, replicas.iter(), Some(member)), port)
             };
             replicas.iter().map(values).collect::<Vec<_>>()
         };
@@ -128,6 +143,7 @@ fn derived<'m>(
 ) -> BTreeMap<&'static str, String> {
     let count = members.clone().count();
     let mut values = BTreeMap::from([(template::SHARED, data_paths::SHARED.to_string())]);
+    let ips = Vec::from_iter(members.clone().map(|member| member.ip.to_string()));
     if let Some(first) = members.next() {
         values.extend([
             (template::NODES, count.to_string()),
@@ -136,6 +152,7 @@ fn derived<'m>(
             (template::FOLLOWERS, (count - 1).to_string()),
             (template::FIRST_IP, first.ip.to_string()),
             (template::FIRST_NODE, first.name.to_string()),
+            (template::IPS, ips.join(" ")),
         ]);
     }
     values
