@@ -43,6 +43,14 @@ fn a_script_without_its_directory_gets_a_hint() {
 
 #[test]
 #[ignore = "long: make test-all"]
+fn the_example_client_passes_in_each_language() {
+    for template in ["python", "javascript"] {
+        assert!(follow(Scene::new().path(), template).contains("PASS"));
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
 fn the_example_store_is_cp_with_both_drivers_until_it_is_broken() {
     for template in ["http", "external"] {
         let scene = Scene::new();

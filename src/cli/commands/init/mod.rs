@@ -39,6 +39,10 @@ pub(crate) enum Template {
     External,
     /// The services of a Compose file, and a test that uses them
     Compose,
+    /// A Python client library, which your own functions call
+    Python,
+    /// A JavaScript client library, which your own functions call
+    Javascript,
 }
 
 struct NewFile {
@@ -124,6 +128,8 @@ fn project(arguments: &InitArgs, directory: &Path) -> Result<Project, Exit> {
             let driver = new_file("driver.py", "its driver", include_str!("templates/driver.py"));
             Ok(example_store(include_str!("templates/external.yaml"), Some(driver)))
         }
+        (Template::Python, _) => Ok(client("client.py", include_str!("templates/client.py"))),
+        (Template::Javascript, _) => Ok(client("client.mjs", include_str!("templates/client.mjs"))),
     }
 }
 
@@ -132,11 +138,21 @@ fn new_file(name: &str, about: &'static str, text: &str) -> NewFile {
 }
 
 /// The example store in Python. `section` is the driver's part of the target file.
-fn example_store(section: &str, driver: Option<NewFile>) -> Project {
+fn example_store(section: &str, client: Option<NewFile>) -> Project {
     let target = format!("{}\n{section}", include_str!("templates/store.yaml"));
     let program = include_str!("templates/store.py");
     let program = new_file("example-store.py", "a store to replace with yours", program);
-    store(&target, [program].into_iter().chain(driver))
+    store(&target, [program].into_iter().chain(client))
+}
+
+/// A client under test, and the example store for it.
+fn client(name: &str, source: &str) -> Project {
+    let code = new_file(name, "the functions that call your library", source);
+    let mut files = example_store(include_str!("templates/http.yaml"), Some(code)).files;
+    for workload in files.iter_mut().filter(|it| it.name == WORKLOAD) {
+        workload.text = include_str!("templates/code.yaml").replace("$FILE", name);
+    }
+    Project { files, commands: &["run workload.yaml"] }
 }
 
 fn store(target: &str, others: impl IntoIterator<Item = NewFile>) -> Project {

@@ -22,8 +22,13 @@ fn names(directory: &Path) -> Vec<String> {
 
 #[test]
 fn the_files_of_a_store_are_valid_and_linked_to_their_schemas() {
-    let stores =
-        [(None, "http"), (Some(Template::Grpc), "grpc"), (Some(Template::External), "external")];
+    let stores = [
+        (None, "http"),
+        (Some(Template::Grpc), "grpc"),
+        (Some(Template::External), "external"),
+        (Some(Template::Python), "http"),
+        (Some(Template::Javascript), "http"),
+    ];
     for (template, driver) in stores.into_iter().filter(|it| !splitbrain_targets::is_left_out(it.1))
     {
         let parent = tempfile::tempdir().unwrap();
