@@ -20,6 +20,7 @@ mod check_models;
 mod ci;
 mod clients;
 mod clocks;
+mod code;
 mod command;
 mod command_faults;
 mod compose;

@@ -9,7 +9,7 @@ const TARGET: &str =
 
 /// Expects this exit code, and these texts in the output.
 #[track_caller]
-fn expect(scene: &Scene, arguments: &[&str], code: i32, texts: &[&str]) -> Started {
+pub fn expect(scene: &Scene, arguments: &[&str], code: i32, texts: &[&str]) -> Started {
     let mut run = scene.start(&[&["run"], arguments].concat());
     let ended = run.end();
     let output = run.stdout() + &run.stderr();
@@ -19,7 +19,7 @@ fn expect(scene: &Scene, arguments: &[&str], code: i32, texts: &[&str]) -> Start
     run
 }
 
-fn workload(scene: &Scene, fields: &str) -> String {
+pub fn workload(scene: &Scene, fields: &str) -> String {
     scene.file("store.yaml", TARGET);
     scene.file(
         "commands.yaml",

@@ -4,6 +4,7 @@ mod adapt;
 mod admin;
 mod attached;
 mod bootstrap;
+mod code;
 mod command;
 mod config;
 mod data;

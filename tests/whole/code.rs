@@ -1,0 +1,111 @@
+//! Functions as operations. The files in `$SHARED` stand in for a store.
+
+use crate::scene::{Scene, text};
+use crate::shell::{expect, workload};
+
+/// A counter, with plain and async functions and every kind of output.
+const PYTHON: &str = "\u{feff}\
+import os, subprocess\r
+from sibling import path\r
+print('loading')\r
+def connect(server):\r
+    open(path('connected'), 'x').close()\r
+    return server.node\r
+def add(node, key, amount):\r
+    os.write(1, b'noise')\r
+    with open(path(key), 'a') as file:\r
+        file.write('+' * amount * int(os.environ['TIMES']))\r
+async def read(node, key):\r
+    subprocess.run('echo noise; cat', shell=True)\r
+    return b'%d' % os.path.getsize(path(key)) if os.path.exists(path(key)) else None\r
+";
+const SIBLING: &str = "import os\ndef path(name): return os.environ['SHARED'] + '/' + name";
+
+const COMMON_JS: &str = r#"
+const fs = require('fs'), path = name => `${process.env.SHARED}/${name}`
+module.exports = {
+  connect: async () => fs.writeFileSync(path('connected'), '', { flag: 'wx' }),
+  add(_, key, amount) {
+    fs.writeSync(1, 'noise')
+    fs.appendFileSync(path(key), '+'.repeat(amount * process.env.TIMES))
+  },
+  read: async (_, key) => fs.statSync(path(key), { bigint: true, throwIfNoEntry: false })?.size,
+}"#;
+
+#[test]
+fn a_client_that_counts_twice_fails_and_its_control_passes() {
+    for (name, source) in [("queue.py", PYTHON), ("counter.cjs", COMMON_JS)] {
+        let scene = Scene::new();
+        scene.file(name, source);
+        scene.file("sibling.py", SIBLING);
+        let fields = format!(
+            "type: counter\ncode: {name}\nclients: 1\nenv: {{ TIMES: 2 }}\ncontrol: {{ env: {{ TIMES: 1 }} }}"
+        );
+        let file = workload(&scene, &fields);
+        expect(&scene, &[&file], 1, &[name]);
+        let run = expect(&scene, &[&file, "--control"], 0, &[]).run();
+        assert!(text(&run.join("driver/code/n1.log")).contains("noise"));
+    }
+}
+
+#[test]
+fn an_invariant_returns_its_violations() {
+    let python = "import os\nseats = []\n\
+        def book(_, seat, request_id):\n if seat in seats and os.environ['CHECKS']: return False\n seats.append(seat)\n\
+        def twice(_): return [{'seat': it} for it in set(seats) if seats.count(it) > 1]";
+    let javascript = "const seats = []\n\
+        export const book = (_, { seat }) => !(process.env.CHECKS && seats.includes(seat)) && seats.push(seat)\n\
+        export const twice = () => seats.filter((it, at) => seats.indexOf(it) < at).map(seat => ({ seat }))";
+    for (name, source, checks, code, text) in
+        [("seats.py", python, "", 1, "'seat':"), ("seats.mjs", javascript, "yes", 0, "seats.mjs")]
+    {
+        let scene = Scene::new();
+        scene.file(name, source);
+        let fields = format!(
+            "code: {name}\nenv: {{ CHECKS: '{checks}' }}\ninvariants: [twice]\n\
+             functions: {{ book: {{ parameters: {{ seat: 1..12 }} }} }}"
+        );
+        expect(&scene, &[&workload(&scene, &fields)], code, &[text]);
+    }
+}
+
+#[test]
+fn an_error_in_the_file_is_shown_before_any_fault() {
+    for (name, source, texts) in [
+        ("a.py", "\ndef generate(:", &["cannot load a.py", "line 2", "SyntaxError"][..]),
+        ("a.mjs", "\nexport const generate = ;", &["a.mjs:2", "SyntaxError"]),
+        ("a.mjs", "\nimport 'no-such-package'", &["a.mjs:2", "no-such-package"]),
+        ("a.mjs", "function generate() {}", &["exports no function `generate`"]),
+        ("a.py", "def generate(_, key): 1 / 0", &["a.py: `generate` at n1", "ZeroDivisionError"]),
+    ] {
+        let scene = Scene::new();
+        scene.file(name, source);
+        expect(&scene, &[&workload(&scene, &format!("type: ids\ncode: {name}"))], 255, texts);
+    }
+}
+
+#[test]
+fn stored_code_runs_only_with_the_flag() {
+    let scene = Scene::new();
+    scene.file(
+        "a.py",
+        "open('ran', 'a').write('+')\ndef generate(_, key, request_id): return request_id",
+    );
+    let stored = expect(&scene, &[&workload(&scene, "type: ids\ncode: a.py")], 0, &[]).run();
+    let stored = stored.canonicalize().unwrap();
+    expect(&scene, &[stored.to_str().unwrap()], 254, &["code: a.py", "--allow-shell"]);
+    assert_eq!(text(&scene.path().join("ran")), "+");
+    expect(&scene, &[stored.to_str().unwrap(), "--allow-shell"], 0, &[]);
+    assert_eq!(text(&scene.path().join("ran")), "++");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_slow_import_is_no_outage() {
+    let scene = Scene::new();
+    scene.file(
+        "a.py",
+        "import time\ntime.sleep(20)\ndef generate(_, key, request_id): return request_id",
+    );
+    expect(&scene, &[&workload(&scene, "type: ids\ncode: a.py")], 0, &[]);
+}
