@@ -124,9 +124,9 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// The section of the manual under a heading.
+/// The section of the Compose guide under a heading.
 pub fn section(heading: &str) -> &'static str {
-    manual::section(include_str!("../../docs/attach.md"), heading)
+    manual::section(include_str!("../../docs/compose.md"), heading)
 }
 
 fn partition_is_real(access: Access) {
@@ -213,7 +213,8 @@ fn redis(namespace: &Namespace, port: u16, options: &[&str]) -> Server {
 fn the_manual_works() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let _cluster = etcd_on_ports(&namespace, &[2379, 22379, 32379]);
-    Shell::of(&namespace).follow(section("## Addresses"));
+    let guide = include_str!("../../docs/attach.md");
+    Shell::of(&namespace).follow(manual::section(guide, "## Addresses"));
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::shared::{binary, decided};
 use crate::support::shows;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-const MANUAL: &str = include_str!("../../docs/your-own-database.md");
+const MANUAL: &str = include_str!("../../docs/compose.md");
 
 /// A home directory with the program, the example and the projects of `tests/docker`. Their Compose files
 /// name archives in place of the engine's images.
@@ -60,16 +60,19 @@ impl User {
 #[test]
 #[ignore = "long: make test-all"]
 fn the_guide_finds_the_double_charge_and_passes_the_fix() {
-    follow(section(MANUAL, "## Compose files"), "was charged");
+    follow(section(MANUAL, "## Start a Compose file"), "was charged");
 }
 
 #[test]
 #[ignore = "long: make test-all"]
 fn an_http_workload_finds_the_double_charge_without_test_code() {
-    let guide = section(include_str!("../../docs/your-application.md"), "## An HTTP workload");
+    let guide = section(include_str!("../../docs/your-own-database.md"), "## An HTTP workload");
     assert!(guide.contains(include_str!("../../examples/payments/http.yaml")));
     assert!(guide.contains(include_str!("../../examples/payments/orders.yaml")));
-    follow(guide, "Duplicate element");
+    let (user, (test, _)) = (User::new(), commands(guide)[0]);
+    let printed = user.shell(&format!("cd examples/payments; {test}"), 1);
+    assert!(printed.contains("Duplicate element"), "{printed}");
+    user.shell(&format!("cd examples/payments; patch shop.py fix.patch; {test}"), 0);
 }
 
 #[test]

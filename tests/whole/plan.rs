@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::manual::blocks;
+use crate::manual::{block, blocks, section};
 use crate::scene::{Scene, text, workload};
 use crate::support::{run, splitbrain};
 
@@ -40,18 +40,14 @@ fn plan_without_warnings(workload: &str) -> String {
 
 #[test]
 fn the_workload_of_the_readme_plans_without_warnings() {
-    let [workload] = blocks(include_str!("../../README.md"), "yaml")[..] else {
-        panic!("expected one workload")
-    };
+    let workload = block(include_str!("../../README.md"), "yaml");
     assert!(plan_without_warnings(workload).contains("durable"));
 }
 
 #[test]
 fn every_step_of_the_workload_guide_plans_without_warnings() {
-    let [first, phases, checks] = blocks(include_str!("../../docs/first-workload.md"), "yaml")[..]
-    else {
-        panic!("expected three steps")
-    };
+    let guide = section(include_str!("../../docs/tutorial.md"), "## Write a workload");
+    let [first, phases, checks] = blocks(guide, "yaml")[..] else { panic!("expected three steps") };
     let second = first.split_once("phases:").unwrap().0.to_string() + phases;
     assert!(plan_without_warnings(first).contains("linearizable"));
     assert!(plan_without_warnings(&second).contains("kill"));

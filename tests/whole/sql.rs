@@ -2,13 +2,13 @@
 
 use serde_json::json;
 
-use crate::manual::{block, commands, section};
+use crate::manual::{block, commands};
 use crate::ordinary::Ordinary;
 use crate::scene::{Scene, text};
 use crate::support::{Run, run, shows};
 
 fn manual() -> &'static str {
-    section(include_str!("../../docs/your-application.md"), "## Your own SQL")
+    include_str!("../../docs/sql.md")
 }
 
 /// The workload that the manual shows.

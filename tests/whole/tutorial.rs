@@ -1,9 +1,9 @@
-//! Runs the commands of docs/tutorial.md in order, as a reader would.
+//! Runs the commands of "Find a bug and fix it" in docs/tutorial.md in order, as a reader would.
 
 use std::path::Path;
 use std::process::Command;
 
-use crate::manual::commands;
+use crate::manual::{commands, section};
 use crate::scene::Scene;
 use crate::shared;
 use crate::support::shows;
@@ -19,7 +19,7 @@ fn the_tutorial_goes_from_a_violation_to_a_pass() {
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
     let mut directory = scene.path().to_path_buf();
     let mut outcomes = Vec::new();
-    for (command, shown) in commands(TUTORIAL) {
+    for (command, shown) in commands(section(TUTORIAL, "## Find a bug and fix it")) {
         if let Some(name) = command.strip_prefix("cd ") {
             directory.push(name);
             continue;

@@ -1,5 +1,5 @@
 //! Histories recorded by Porcupine, Knossos and elle-cli: all are readable and have the expected
-//! results. docs/inside.md describes the directory layout.
+//! results. CONTRIBUTING.md describes the directory layout.
 //!
 //! The columns of `expected.tsv` are the file, the model, the options and our result. Where the
 //! original checker disagrees, two more give its result and the reason for ours. In Porcupine's logs a

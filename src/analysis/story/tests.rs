@@ -490,7 +490,7 @@ fn a_fault_after_the_write_had_gone_missing_is_left_out() {
 
 #[test]
 fn the_manual_states_every_rule() {
-    let manual = include_str!("../../../docs/report.md");
+    let manual = include_str!("../../../docs/reference/reports.md");
     for pattern in [
         SplitBrain,
         DeposedLeaderRead,

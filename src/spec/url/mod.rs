@@ -207,7 +207,8 @@ fn instead_of(scheme: Unusable, rest: &str) -> String {
             let hosts = if hosts.is_empty() { "HOST:PORT" } else { &hosts };
             format!(
                 "the target `{name}` takes addresses instead\nhelp: write `--target {name} --attach {hosts}`. For a \
-                 login or TLS, pass a target file with `driver: {name}` (docs/attach.md)"
+                 login or TLS, pass a target file with `driver: {name}` \
+                 (docs/reference/existing-clusters.md#logins)"
             )
         }
     }

@@ -1,4 +1,4 @@
-//! Decides which server certificates are accepted. The rules are in `docs/attach.md`.
+//! Decides which server certificates are accepted. The rules are in `docs/reference/existing-clusters.md`.
 //!
 //! rustls alone rejects what self-managed databases commonly have: a self-signed certificate that is marked as
 //! a CA, and a certificate with only a common name.

@@ -1,5 +1,5 @@
 //! Reads the target file of an existing cluster (`access:`) into a [`Recipe`] that starts nothing. The
-//! reference is `docs/attach.md`.
+//! reference is `docs/reference/existing-clusters.md`.
 //!
 //! `driver:` names a driver, or a built-in target whose requests, settings and operations then apply.
 //! Settings that only affect the start of that target are left out.
