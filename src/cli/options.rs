@@ -95,7 +95,7 @@ pub struct RunOptions {
     /// after the run
     #[arg(long, value_name = "DIR")]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Let the `shell` commands of a recorded run execute
+    /// Let the `shell` commands and `code` of a recorded run execute
     #[arg(long)]
     pub(crate) allow_shell: bool,
     /// Time limit of the command, from its start [default: until 60s after the schedule,

@@ -49,7 +49,7 @@ pub(crate) struct BundleArgs {
     /// Directory in which `latest` is looked up, and for the bundle's runs
     #[arg(long, default_value = "results", value_name = "DIR")]
     results: PathBuf,
-    /// Let the `shell` commands that the run has stored execute
+    /// Let the `shell` commands and `code` that the run has stored execute
     #[arg(long)]
     allow_shell: bool,
     /// The command of the run, if it had one

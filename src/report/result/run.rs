@@ -10,6 +10,7 @@ use crate::analysis::{
 use crate::report::command;
 use crate::report::remedy::Advice;
 use crate::spec::{PartKind, RunSpec};
+use crate::support::text;
 
 impl TestResult {
     pub fn of_run(data: &RunData) -> TestResult {
@@ -30,7 +31,14 @@ impl TestResult {
         TestResult {
             subject: match data.plan.member {
                 Some(_) => data.subject(),
-                None => format!("{} on {}", data.workload_name(), data.subject()),
+                None => {
+                    let client = data.plan.workload.code().map(|it| text::plain(it.name()));
+                    format!(
+                        "{} on {}",
+                        client.as_deref().unwrap_or(data.workload_name()),
+                        data.subject()
+                    )
+                }
             },
             outcome: Outcome {
                 headline: KeyPrefix::of(data).remove_from(&headline),
