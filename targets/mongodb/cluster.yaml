@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 driver: mongodb
-about: replica set; configurable write concern, read concern and read preference
+about: replica set named `splitbrain`; configurable write concern, read concern and read preference
 nodes: "{n}"
 private-tmp: true
 operations: [read, write, cas]

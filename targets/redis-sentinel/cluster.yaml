@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 driver: redis-sentinel
-about: Redis with one primary and two replicas; Sentinel handles failover
+about: Redis with one primary and two replicas; Sentinel (port 26379, group `main`) handles failover
 nodes: "{n}"
 private-tmp: true
 operations: [read, write, cas, delete]

@@ -55,6 +55,20 @@ fn every_step_of_the_workload_guide_plans_without_warnings() {
 }
 
 #[test]
+fn the_long_plan_says_how_a_command_connects() {
+    for (target, part) in [
+        ("postgres", "connection port 5432, user postgres, database postgres"),
+        ("etcd", "connection port 2379 "),
+        ("redis-sentinel", "connection port 6379 "),
+        ("redis-sentinel", "port 26379, group `main`"),
+    ] {
+        let Said { stdout, .. } = say(&["plan", "register", "--target", target, "-v"]);
+        let words = Vec::from_iter(stdout.split_whitespace()).join(" ");
+        assert!(words.contains(part), "{stdout}");
+    }
+}
+
+#[test]
 fn an_unwritable_results_directory_is_named_with_the_remedy() {
     let scene = Scene::new();
     let results = scene.file("a-file", "");

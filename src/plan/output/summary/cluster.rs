@@ -1,6 +1,7 @@
 //! The properties of the cluster as a whole.
 
 use super::page::Page;
+use crate::drivers;
 use crate::spec::TargetSpec;
 use crate::support::duration::format as time;
 use crate::support::text;
@@ -13,6 +14,29 @@ pub(super) fn driver_services(target: &TargetSpec) -> Option<String> {
     }));
     services.dedup();
     (target.driver.is_some() && !services.is_empty()).then(|| services.join(", "))
+}
+
+/// What a user's command needs besides a node's address: `port 5432, user postgres, database postgres`.
+/// An existing cluster has none, because its user supplied these values.
+fn connection(target: &TargetSpec) -> Option<String> {
+    if target.is_attached() {
+        return None;
+    }
+    let node = target.nodes.database().first()?;
+    let port = node.port.or_else(|| drivers::driver(target).ok()?.client_port());
+    let field = |name: &str| {
+        let default = match (target.driver_name(), name) {
+            ("postgres", "user" | "database") => Some("postgres"),
+            ("rabbitmq", "user") => Some("guest"),
+            _ => None,
+        };
+        let value = target.driver_config.get(name).map_or(default, |it| it.as_str())?;
+        Some(format!("{name} {}", text::plain(value)))
+    };
+    let port = port.map(|port| format!("port {port}"));
+    let fields = ["user", "database", "group"].into_iter().filter_map(field);
+    let parts = Vec::from_iter(port.into_iter().chain(fields));
+    (!parts.is_empty()).then(|| parts.join(", "))
 }
 
 pub(super) fn print(page: &mut Page, target: &TargetSpec) {
@@ -38,6 +62,9 @@ pub(super) fn print(page: &mut Page, target: &TargetSpec) {
             &format!("up to {} allowed{declared}", time(target.failover_allowance)),
         );
         page.line("warm-up", &format!("{} of unrecorded operations", time(target.warm_up)));
+        if let Some(connection) = connection(target) {
+            page.line("connection", &connection);
+        }
     } else {
         page.line("cluster", &text::count(all, "node", "nodes"));
     }
