@@ -80,7 +80,7 @@ pub(super) fn counterexample(
             && end(it) <= first.invoke
     });
     if let Some(held) = held {
-        sentence += &format!(" It still held there at {}.", clock.instant(held.invoke));
+        sentence += &format!(" It last held there at {}.", clock.instant(held.invoke));
     }
     let mut shown = suspects(&history.operations, first, held.map_or(Time(0), |it| it.invoke));
     let Terms { returned, row, .. } = Terms::of([first]);

@@ -212,7 +212,7 @@ pub const MONOTONIC_READS: Checker = checker(
 
 pub const READ_YOUR_WRITES: Checker = checker(
     Model::ReadYourWrites,
-    "after its own write, no process reads a value that it had seen before; O(n)",
+    "no process reads a value that its own write has replaced; O(n)",
     |history, options| check(Model::ReadYourWrites, history, options),
 );
 

@@ -228,7 +228,7 @@ Examples:
   splitbrain audit --target etcd
   splitbrain init http my-store
   splitbrain run kill --target my-store/cluster.yaml
-  splitbrain run failover --target postgres -- pytest tests/
+  splitbrain run kill --target postgres -- pytest tests/
   splitbrain hunt --compose shop -- pytest tests/
 
 Exit codes:

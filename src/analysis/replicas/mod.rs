@@ -336,7 +336,7 @@ impl Answers {
         if is_spread(finals) && BTreeSet::from_iter(holders).len() > 1 {
             return Some(format!("each of {keys} is on one node, which served its final reads"));
         }
-        let sample = self.sampled_keys.map(|it| format!(" ({it} timed)")).unwrap_or_default();
+        let sample = if self.sampled_keys.is_some() { " (sampled)" } else { "" };
         let time = self.time().map(|(_, most)| format!(" within {}{sample}", text::duration(most)));
         let claim =
             if self.inspected { "all nodes agreed" } else { "clients of all nodes read the same" };

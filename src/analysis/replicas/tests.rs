@@ -370,7 +370,7 @@ fn a_later_fault_hides_no_divergence_and_an_unjudged_heal_is_named() {
         assert_eq!(eventual.validity.is_invalid(), has_diverged, "{what}");
         assert_eq!(answers.agree, Some(!has_diverged), "{what}");
         assert_eq!(answers.unjudged.is_empty(), is_judged, "{what}");
-        let words = if has_diverged { "n3 differs on 1 key after fault 1" } else { "(1 timed)" };
+        let words = if has_diverged { "n3 differs on 1 key after fault 1" } else { "(sampled)" };
         assert!(eventual.summary.contains(words), "{what}: {}", eventual.summary);
     }
 }

@@ -21,8 +21,8 @@ use crate::support::text;
 
 pub const LOAD: Fault = Fault {
     name: "load",
-    about: "adds a noisy neighbour that takes the node's CPU (`processor: 90%`) or memory (`memory: 80%`)",
-    example: "{ node: one, processor: 90% }",
+    about: "adds a noisy neighbour that takes the node's CPU (`cpu: 90%`) or memory (`memory: 80%`)",
+    example: "{ node: one, cpu: 90% }",
     done: "under load",
     options: &[("processor", "90%"), ("memory", "80%")],
     subject: None,
@@ -110,11 +110,7 @@ struct Asked {
 fn asked(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
     let mut wrong = Vec::new();
     let mut refuse = |option, message| {
-        wrong.push(InvalidOption {
-            option,
-            message,
-            accepted: "`processor: 90%`, `memory: 80%`".into(),
-        });
+        wrong.push(InvalidOption { option, message, accepted: "`cpu: 90%`, `memory: 80%`".into() });
     };
     let mut part = |option| {
         let text = options.text(option)?;
@@ -129,7 +125,7 @@ fn asked(options: &Options) -> Result<Asked, Vec<InvalidOption>> {
         refuse("memory", "`memory` must be less than `100%`".into());
     }
     if options.is_empty() {
-        refuse("processor", "`load` requires `processor` or `memory`".into());
+        refuse("processor", "`load` requires `cpu` or `memory`".into());
     }
     if wrong.is_empty() { Ok(asked) } else { Err(wrong) }
 }
@@ -162,6 +158,6 @@ mod tests {
         );
         let all = told(&[("memory", "100%")]).unwrap_err();
         assert_eq!(all, ["`memory` must be less than `100%`"]);
-        assert_eq!(told(&[]).unwrap_err(), ["`load` requires `processor` or `memory`"]);
+        assert_eq!(told(&[]).unwrap_err(), ["`load` requires `cpu` or `memory`"]);
     }
 }

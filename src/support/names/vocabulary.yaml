@@ -88,7 +88,7 @@
     - { words: bump bump-clock strobe-clock time-chaos time-offset time-travel, aliases: skew clock-skew clock-jump, means: clock }
     - { words: power outage lazyfs lose-unfsynced-writes, aliases: power-loss power-failure power-off, means: power-cut }
     - { words: io io-chaos bitflip file-corruption corrupt-file truncate-file enospc storage fsync, means: disk }
-    - { words: cpu cpu-stress cpu-hog, means: load, advice: "use `load: { node: one, processor: 90% }`" }
+    - { words: cpu cpu-stress cpu-hog, means: load, advice: "use `load: { node: one, cpu: 90% }`" }
     - { words: oom memory-stress memory-hog, means: load, advice: "use `load: { node: one, memory: 80% }`" }
     - { words: stress stress-chaos stressor, means: load }
     - { words: dns dns-chaos, means: name }
@@ -168,7 +168,7 @@
 - has: [processor, memory]
   entries:
     - { aliases: cpu, means: processor }
-    - { words: limit quota throttle, advice: "use the share that is taken from the node: `processor: 90%` leaves it 10%" }
+    - { words: limit quota throttle, advice: "use the share that is taken from the node: `cpu: 90%` leaves it 10%" }
     - { words: mem ram, means: memory }
     - *duration
 - has: [process, node]
