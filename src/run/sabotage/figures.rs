@@ -119,8 +119,10 @@ impl ShardCase {
         let spread =
             log.dropped.iter().filter_map(|it| Some(seconds(*it.iter().min()?, *it.iter().max()?)));
         let latency = (LATENCY + store.delay).as_secs_f64();
-        // Ten reads or writes of a shard at one node.
-        let step = 10.0 * 2.0 * store.shards as f64 / RATE + latency;
+        // Ten reads or writes of a shard at one node. If a key's last request before the outage failed at random,
+        // the history cannot tell that from the outage, which then begins earlier.
+        let requests = if store.errors > 0.0 { 20.0 } else { 10.0 };
+        let step = requests * 2.0 * store.shards as f64 / RATE + latency;
         let shows_shards = store.shards == 1 || !self.limits_loss;
         let shows_leaders = !self.hides_leaders && store.election < FAULT;
         let share = 100.0 / running;
