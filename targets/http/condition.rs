@@ -1,6 +1,8 @@
 //! Conditions on a response: status, text in the body, JSON pointers, regular expressions and negation.
 
+use std::fmt::Display;
 use std::ops::RangeInclusive;
+use std::sync::OnceLock;
 
 use hyper::StatusCode;
 use hyper::header::HeaderMap;
@@ -19,8 +21,8 @@ pub struct Answer {
     pub status: u16,
     pub headers: HeaderMap,
     pub body: String,
-    /// The body, if it is JSON.
-    pub json: Option<Json>,
+    /// The cache of [`Answer::json`].
+    pub parsed: OnceLock<Option<Json>>,
     /// A protobuf message without the defaults that `json` has for its unset fields.
     pub set_fields: Option<Json>,
     /// Fills in the placeholders of pointers.
@@ -29,18 +31,25 @@ pub struct Answer {
 
 impl Answer {
     pub fn new(status: u16, headers: HeaderMap, body: String) -> Answer {
-        let json = serde_json::from_str(&body).ok();
-        let (protocol, request) = (Protocol::Http, Box::default());
-        Answer { protocol, status, headers, body, json, set_fields: None, request }
+        let (protocol, parsed, request) = (Protocol::Http, OnceLock::new(), Box::default());
+        Answer { protocol, status, headers, body, parsed, set_fields: None, request }
+    }
+
+    /// The body, if it is JSON. Most responses are judged without parsing it.
+    pub fn json(&self) -> Option<&Json> {
+        self.parsed.get_or_init(|| serde_json::from_str(&self.body).ok()).as_ref()
     }
 
     /// The status as users write it, followed by this text.
     pub fn with_status(&self, text: &str) -> String {
-        let status = match self.protocol {
-            Protocol::Http => &self.status.to_string(),
-            Protocol::Grpc => *GRPC_STATUSES.get(usize::from(self.status)).unwrap_or(&"OK"),
+        let text = text.trim_end();
+        let space = if text.is_empty() { "" } else { " " };
+        let name: &&str = GRPC_STATUSES.get(usize::from(self.status)).unwrap_or(&"OK");
+        let status: &dyn Display = match self.protocol {
+            Protocol::Http => &self.status,
+            Protocol::Grpc => name,
         };
-        format!("{status} {text}").trim_end().to_string()
+        format!("{status}{space}{text}")
     }
 
     /// For error texts: the status with the start of the body, or with its reason phrase.
@@ -106,7 +115,7 @@ impl Condition {
     /// Whether it holds. A condition on a pointer holds for no answer that is not JSON.
     pub fn holds(&self, answer: &Answer) -> bool {
         self.allows(answer.status)
-            && (answer.json.is_some() || !self.has_pointer())
+            && (!self.has_pointer() || answer.json().is_some())
             && self.matches.iter().all(|pattern| pattern.is_in(answer))
             && !self.not.iter().any(|negated| negated.holds(answer))
             && self.contains.iter().all(|text| answer.body.contains(text))

@@ -83,7 +83,7 @@ impl EtcdMembers {
 
 async fn send(call: &Call, link: &Link, node: &Node, to: SocketAddr) -> Result<Json, String> {
     let response = primary::ask(call, link, node, &to.to_string(), &[]).await?;
-    response.json.ok_or_else(|| "the response is not JSON".into())
+    response.json().cloned().ok_or_else(|| "the response is not JSON".into())
 }
 
 /// From the response to `Status`. The gateway omits fields that are zero.

@@ -73,13 +73,13 @@ impl Pointer {
 
     /// Whether the response has something there. An unset protobuf field is absent, although it has a value.
     pub fn is_present(&self, answer: &Answer) -> bool {
-        let json = answer.set_fields.as_ref().or(answer.json.as_ref());
+        let json = answer.set_fields.as_ref().or_else(|| answer.json());
         json.is_some_and(|json| json.pointer(&self.render(answer)).is_some())
     }
 
     /// What the response has there.
     pub fn find<'a>(&self, answer: &'a Answer) -> Option<&'a Json> {
-        answer.json.as_ref()?.pointer(&self.render(answer))
+        answer.json()?.pointer(&self.render(answer))
     }
 }
 

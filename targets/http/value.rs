@@ -116,14 +116,14 @@ impl ValuePlace {
         if has_one && self.pointer.is_none() {
             return self.decode(answer.body.trim_end_matches(['\r', '\n']));
         }
-        let json = answer.json.as_ref().ok_or("the response is not JSON")?;
+        let json = answer.json().ok_or("the response is not JSON")?;
         let render = |pointer: &Option<Pointer>| pointer.as_ref().map(|it| it.render(answer));
         let pointer = &render(&self.pointer).unwrap_or_default();
         if has_one {
             return self.value_at(json, pointer);
         }
         let items = json.pointer(pointer).and_then(Json::as_array);
-        let items = items.ok_or(format!("the response has no list at {pointer}"))?;
+        let items = items.ok_or_else(|| format!("the response has no list at {pointer}"))?;
         let (each, offset) = (&render(&self.each).unwrap_or_default(), render(&self.offset));
         let values = items.iter().map(|item| match &offset {
             Some(offset) => {
@@ -147,8 +147,9 @@ impl ValuePlace {
     }
 
     fn value_at(&self, json: &Json, pointer: &str) -> Result<Value, String> {
-        let found =
-            json.pointer(pointer).ok_or(format!("the response has nothing at {pointer}"))?;
+        let found = json
+            .pointer(pointer)
+            .ok_or_else(|| format!("the response has nothing at {pointer}"))?;
         match found {
             Json::String(text) => self.decode(text),
             Json::Number(number) if !self.base64 => {

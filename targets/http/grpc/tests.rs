@@ -343,7 +343,7 @@ fn a_field_of_an_unknown_type_hides_no_other() {
     // The fields 3 and 10.
     let bytes = [vec![24, 7, 82], any.encode_length_delimited_to_vec()].concat();
     let answer = json::decode(pool.get_message_by_name("kv.Item").unwrap(), &bytes).unwrap();
-    assert_eq!(answer.json.unwrap()["number"], 7);
+    assert_eq!(answer.json().unwrap()["number"], 7);
 }
 
 #[test]

@@ -170,7 +170,7 @@ fn items_at(pointer: &Pointer, answer: &Answer) -> Result<Vec<Answer>, String> {
         status: answer.status,
         headers: Default::default(),
         body: json.to_string(),
-        json: Some(json.clone()),
+        parsed: Some(json.clone()).into(),
         request: answer.request.clone(),
     };
     Ok(items.iter().enumerate().map(item).collect())
