@@ -1,7 +1,6 @@
 # How to start a node of store.py, and what a read and a write look like.
 driver: http
 nodes: 3
-lists: { ips: { each: "{ip}", join: " " } }
 start: exec python3 {target-dir}/store.py {ip} {ips}
 failover-allowance: 500ms      # the store never elects a new leader
 http:

@@ -344,6 +344,65 @@ fn a_lost_response_never_arrives() {
     });
 }
 
+const REQUEST: &[u8] = b"PUT /k HTTP/1.1\r\nHost: n1\r\n\r\n";
+const RESPONSE: &[u8] = b"HTTP/1.1 200 OK\r\n\r\n";
+const MEBIBYTE: usize = 1 << 20;
+
+fn transfer(mut from: &TcpStream, mut to: &TcpStream, message: &[u8]) {
+    from.write_all(message).unwrap();
+    let mut received = vec![0; message.len()];
+    to.read_exact(&mut received).unwrap();
+    assert_eq!(received, message);
+}
+
+#[track_caller]
+fn assert_only_error(mut client: &TcpStream, status: u16) {
+    let mut received = String::new();
+    client.read_to_string(&mut received).unwrap();
+    assert!(received.starts_with(&format!("HTTP/1.1 {status} ")), "{received}");
+    assert!(received.ends_with("Connection: close\r\n\r\n"), "{received}");
+}
+
+#[test]
+fn an_http_error_replaces_a_whole_final_response() {
+    in_a_sandbox("an_http_error_replaces_a_whole_final_response", || {
+        let world = World::new();
+        for ipv6 in [false, true] {
+            let [client, mut server] = world.connect(ipv6);
+            transfer(&client, &server, REQUEST);
+            transfer(&server, &client, RESPONSE);
+            let layer = world.links.impair(&[(1, impairment(|it| it.http_errors = 1.0))]).unwrap();
+            transfer(&client, &server, REQUEST);
+            transfer(&server, &client, b"HTTP/1.1 100 Continue\r\n\r\n");
+            // The reset may arrive during the write.
+            let _ = server.write_all(&RESPONSE.repeat(MEBIBYTE / RESPONSE.len()));
+            assert_only_error(&client, 503);
+            assert_ne!(read_byte(&server), Err(ErrorKind::WouldBlock));
+            assert_eq!(world.links.heal(layer).unwrap().links[0].1.replaced_responses, 1);
+        }
+    });
+}
+
+#[test]
+fn a_refused_request_never_reaches_the_server() {
+    in_a_sandbox("a_refused_request_never_reaches_the_server", || {
+        let world = World::new();
+        let errors = impairment(|it| (it.http_errors, it.http_status) = (1.0, Some(429)));
+        let layer = world.links.impair(&[(0, errors.clone()), (1, errors)]).unwrap();
+        for ipv6 in [false, true] {
+            let [mut client, server] = world.connect(ipv6);
+            client.set_write_timeout(Some(10_000 * MS)).unwrap();
+            client.write_all(REQUEST).unwrap();
+            // More than the socket's buffer takes.
+            client.write_all(&vec![0; 8 * MEBIBYTE]).unwrap();
+            assert_only_error(&client, 429);
+            assert_eq!(read_byte(&server), Err(ErrorKind::ConnectionReset));
+        }
+        let links = world.links.heal(layer).unwrap().links;
+        assert_eq!((links[0].1.refused_requests, links[1].1.replaced_responses), (2, 0));
+    });
+}
+
 /// What the packets of one link cost, engine alone:
 /// `cargo test --release -p splitbrain-injectors --test links cost -- --include-ignored --nocapture`.
 #[test]

@@ -77,6 +77,15 @@ fn an_http_workload_finds_the_double_charge_without_test_code() {
 
 #[test]
 #[ignore = "long: make test-all"]
+fn http_errors_between_services_find_the_double_charge() {
+    let (user, test) = (User::new(), "splitbrain run errors.yaml --target http.yaml");
+    let printed = user.shell(&format!("cd examples/payments; {test}"), 1);
+    assert!(printed.contains("Duplicate element"), "{printed}");
+    user.shell(&format!("cd examples/payments; patch shop.py fix.patch; {test}"), 0);
+}
+
+#[test]
+#[ignore = "long: make test-all"]
 fn a_test_with_the_fixture_finds_the_double_charge() {
     let (user, test) = (User::new(), "splitbrain up --target compose.yaml -- pytest");
     let printed = user.shell(&format!("cd examples/payments; {test}"), 1);

@@ -1,4 +1,4 @@
-//! The network of containers: addresses, names, silent nodes and lost responses.
+//! The network of containers: addresses, names, silent nodes, lost responses and HTTP errors.
 
 use std::fs;
 use std::path::Path;
@@ -125,6 +125,29 @@ fn only_responses_are_lost_between_services() {
         assert_eq!(run.exit, exit, "{}", run.story());
         assert_eq!(faults(&run.folder)[0].to_string().contains("lost as responses"), exit == 1);
     }
+}
+
+#[test]
+fn a_retry_after_an_http_error_repeats_only_an_executed_request() {
+    let scene = scene();
+    for (link, exit, seen) in [
+        ("to: clients", 1, "HTTP 500 after the server"),
+        ("from: clients", 0, "HTTP 500 before the request"),
+    ] {
+        let fault = format!("link: {{ {link}, http-errors: 50%, status: 500 }}");
+        let run = run(&scene, "orders.yaml", &[&fault], "orders.py test");
+        assert_eq!(run.exit, exit, "{}", run.story());
+        assert!(faults(&run.folder)[0].to_string().contains(seen), "{}", run.story());
+    }
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn http_errors_are_unverified_on_another_protocol() {
+    let fault = "link: { node: ledger, http-errors: 100% }";
+    let run = run(&scene(), "retries.yaml", &[fault], "retries.py test");
+    assert_eq!(run.exit, 2, "{}", run.story());
+    assert!(run.stdout.contains("no HTTP/1 response"), "{}", run.stdout);
 }
 
 #[test]
