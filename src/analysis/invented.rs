@@ -11,18 +11,28 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Function, History, Operation, Outcome, Value};
 
 use super::replicas::{members, written};
+use crate::analysis::describe::is_read;
+use crate::analysis::violations::end;
 use crate::support::text;
 use crate::workload::DataType;
 
+/// Client libraries repeat a request about this often at most. Retries do not explain a higher counter.
+const MOST_ATTEMPTS: i64 = 20;
+
 pub struct Invented {
     reads: usize,
+    is_of_counters: bool,
     /// The first of them.
     pub witness: Witness,
 }
 
 impl Invented {
     pub fn summary(&self) -> String {
-        format!("{} of unwritten values", text::count(self.reads, "read", "reads"))
+        let reads = text::count(self.reads, "read", "reads");
+        match self.is_of_counters {
+            true => format!("{reads} of sums that the increments cannot add up to"),
+            false => format!("{reads} of unwritten values"),
+        }
     }
 }
 
@@ -62,13 +72,35 @@ pub fn find(data_type: &DataType, history: &History) -> Option<Invented> {
         history.operations.iter().filter(returns_data).filter_map(|it| Some((it, invented(it)?)));
     let (read, value) = reads.next()?;
     let key = read.key.as_deref().unwrap_or_default();
+    let is_of_counters = data_type.copies == Some(Counter);
+    let why = match (keys.get(&read.key).unwrap_or(&unwritten).sums, &value) {
+        ((_, most), Value::Int(sum)) if is_of_counters && *sum > most => {
+            format!("although its increments add up to at most {most}")
+        }
+        _ => "which was never written".into(),
+    };
     let witness = Witness {
-        sentence: format!("a {} of key {key} returned {value:#}, which was never written", read.f),
+        sentence: format!("a {} of key {key} returned {value:#}, {why}", read.f),
         operations: vec![read.clone()],
         arrows: Vec::new(),
         instead: None,
     };
-    Some(Invented { reads: 1 + reads.count(), witness })
+    Some(Invented { reads: 1 + reads.count(), is_of_counters, witness })
+}
+
+/// Whether the counterexample reads a counter that exceeds all increments requested until then, by no more than
+/// their repetition explains. Rejected increments count as requested, since applying one is another bug.
+pub fn counts_twice(data_type: &DataType, history: &History, witness: &Witness) -> bool {
+    let is_too_high = |read: &Operation| {
+        let Value::Int(sum) = read.output else { return false };
+        let earlier = history.operations.iter().take_while(|it| it.invoke <= end(read));
+        let adds = earlier.filter(|it| it.key == read.key && it.f.as_str() == "add");
+        let amounts = adds.map(|it| if let Value::Int(amount) = it.input { amount } else { 0 });
+        let most = amounts.filter(|it| *it > 0).fold(0, i64::saturating_add);
+        most < sum && sum <= most.saturating_mul(MOST_ATTEMPTS)
+    };
+    data_type.copies == Some(Counter)
+        && witness.operations.iter().any(|it| is_read(it) && is_too_high(it))
 }
 
 /// Makes the finding a violation if a read returned such a value and it is not a violation already.
@@ -81,5 +113,33 @@ pub fn reject(finding: Finding, data_type: &DataType, history: &History) -> Find
         violations: invented.reads,
         validity: Validity::Invalid { witness: Box::new(invented.witness) },
         ..finding
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use splitbrain_checkers::notation;
+
+    use super::*;
+
+    /// The reads are the counterexample.
+    fn is_counted_twice(data_type: &str, lines: &str) -> bool {
+        let mut history = notation::history(&lines.replace("; ", "\n"));
+        history.operations.sort_by_key(|it| it.invoke);
+        let operations = history.operations.iter().filter(|it| is_read(it)).cloned().collect();
+        let witness =
+            Witness { sentence: String::new(), operations, arrows: Vec::new(), instead: None };
+        counts_twice(crate::workload::find(data_type).unwrap(), &history, &witness)
+    }
+
+    #[test]
+    fn a_counter_is_counted_twice_if_only_repeated_increments_explain_it() {
+        let adds = "1 add@k 1 10..11; 2 add@k 1 12..13; 1 add@other 1 14..15; 1 add@k 1 50..51";
+        for (sum, expected) in [(1, false), (2, false), (3, true), (4, true), (777_777, false)] {
+            let lines = format!("{adds}; 3 read@k -> {sum} 20..21");
+            assert_eq!(is_counted_twice("counter", &lines), expected, "{sum}");
+        }
+        assert!(!is_counted_twice("set", &format!("{adds}; 3 read@k -> 3 20..21")));
+        assert!(!is_counted_twice("counter", "3 read@k -> 1 20..21"));
     }
 }

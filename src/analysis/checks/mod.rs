@@ -225,6 +225,11 @@ pub(super) fn run_all(checks: &[&'static CheckDef], context: &Context<'_>) -> Ve
         if def.role.is_of_data() && context.recorded.reading.has_gaps() {
             result = CheckResult::new(def, super::evidence::unreadable(result.finding));
         }
+        if def.role.is_model() || result.shows_invention() {
+            let data_type = context.recorded.plan.workload.data_type;
+            result.counts_twice = (result.validity.witness())
+                .is_some_and(|it| super::invented::counts_twice(data_type, context.history(), it));
+        }
         // Such a result never claims that the check holds, and its reason does not depend on the rest of
         // the run.
         if def.listing != Listing::IfNotValid {

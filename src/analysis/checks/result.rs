@@ -26,6 +26,8 @@ pub struct CheckResult {
     /// Whether the earliest operations of the counterexample are only context for the later ones.
     pub(crate) starts_with_context: bool,
     pub(crate) anomaly: Option<Anomaly>,
+    /// Whether the counterexample is a counter that only repeated increments explain.
+    pub(crate) counts_twice: bool,
     /// Whether it found that a replaced primary still accepts writes, which is urgent for the cluster's owner.
     pub(crate) shows_two_primaries: bool,
     /// Why it is unknown, if its role does not imply that.
@@ -64,6 +66,7 @@ impl CheckResult {
             assertion: None,
             starts_with_context: false,
             anomaly: None,
+            counts_twice: false,
             shows_two_primaries: false,
             cause: None,
         }
@@ -117,6 +120,7 @@ impl CheckResult {
     /// The violation in a few words: `writes lost`, `not linearizable`, `crash`.
     pub(crate) fn label(&self) -> String {
         match self.def.label {
+            _ if self.counts_twice => "increments counted twice".into(),
             _ if self.shows_invention() && self.shows_rejected_write() => {
                 "rejected writes applied".into()
             }

@@ -217,10 +217,7 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
                 .filter(|_| !result.shows_invention())
                 .map(|it| it.answers.differing_nodes());
             let summary = nodes.as_ref().unwrap_or(summary);
-            let retries = Retries::of(data).filter(|it| it.total > 0 && result.shows_invention());
-            let retries =
-                retries.map(|it| format!(", with {}", text::count(it.total, "retry", "retries")));
-            format!("{}{after}: {summary}{}", result.label(), retries.unwrap_or_default())
+            format!("{}{after}: {summary}{}", result.label(), retries(data, result))
         }
         // Only the workload's author can state an invariant. A data type's default check is no
         // promise that the database made.
@@ -228,9 +225,18 @@ pub fn violation(data: &RunData, result: &CheckResult) -> String {
             format!("invariant violated{after}: \"{invariant}\" does not hold")
         }
         _ if !lost.is_empty() => format!("{lost}{after}"),
-        _ => stale_reads(data, result, &after)
-            .unwrap_or_else(|| format!("{}{after}: {summary}", result.label())),
+        _ => stale_reads(data, result, &after).unwrap_or_else(|| {
+            format!("{}{after}: {summary}{}", result.label(), retries(data, result))
+        }),
     }
+}
+
+/// `, with 31 retries`, if the workload's retries may explain the violation.
+fn retries(data: &RunData, result: &CheckResult) -> String {
+    let may_explain = result.shows_invention() || result.counts_twice;
+    let retries = Retries::of(data).filter(|it| it.total > 0 && may_explain);
+    retries
+        .map_or(String::new(), |it| format!(", with {}", text::count(it.total, "retry", "retries")))
 }
 
 /// `stale reads at n3, up to 7.7 s old`, if the counterexample of linearizability has one.

@@ -346,9 +346,14 @@ impl Answers {
     /// `2 values never written, 1 value of a rejected write`. `None` without such final values.
     pub fn inventions(&self, finals: &Convergence) -> Option<String> {
         let rejected = finals.phantoms.iter().filter(|it| it.failed_write.is_some()).count();
-        let too_high = finals.breaches.iter().filter(|it| excess(finals, it).is_some()).count();
+        let mut excesses =
+            finals.breaches.iter().filter_map(|it| Some((it.key(), excess(finals, it)?)));
+        let too_high = excesses.clone().count();
+        let counters = excesses.next().map(|(key, (value, most))| {
+            let counters = text::count(too_high, "counter is", "counters are");
+            format!("{counters} too high ({key} is {value}, but its increments add up to {most})")
+        });
         let kinds = [
-            (too_high, "counter is too high", "counters are too high"),
             (
                 self.invented.saturating_sub(rejected + too_high),
                 "value never written",
@@ -360,15 +365,20 @@ impl Answers {
             .into_iter()
             .filter(|it| it.0 > 0)
             .map(|(count, one, many)| text::count(count, one, many));
-        (self.invented > 0).then(|| Vec::from_iter(parts).join(", "))
+        (self.invented > 0).then(|| Vec::from_iter(counters.into_iter().chain(parts)).join(", "))
     }
 
     /// The violations of `eventual`, or else the agreement.
     fn summary(&self, finals: &Convergence) -> String {
-        let invented = self.inventions(finals);
-        let agreement =
-            self.agreement(finals).filter(|_| invented.is_none() || self.agree == Some(false));
-        invented.into_iter().chain(agreement).collect::<Vec<_>>().join("; ")
+        let is_replicated = finals.keys.iter().any(|key| key.cells.len() > 1) && !self.leader_only;
+        match (self.inventions(finals), self.agreement(finals)) {
+            (None, agreement) => agreement.unwrap_or_default(),
+            (Some(invented), Some(differences)) if self.agree == Some(false) => {
+                format!("{invented}; {differences}")
+            }
+            (Some(invented), Some(_)) if is_replicated => format!("{invented}; the nodes agree"),
+            (Some(invented), _) => invented,
+        }
     }
 }
 

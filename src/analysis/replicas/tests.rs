@@ -169,6 +169,9 @@ fn a_counter_that_is_too_low_discarded_writes_and_one_that_is_too_high_invented_
         let Replicas { answers, eventual, .. } = assess("counter", &lines);
         assert_eq!((answers.discarded, answers.invented), (discarded, invented));
         assert_eq!(eventual.validity.is_valid(), invented == 0);
+        let excess =
+            "1 counter is too high (k is 3, but its increments add up to 2); the nodes agree";
+        assert_eq!(eventual.summary == excess, invented == 1, "{}", eventual.summary);
     }
 }
 

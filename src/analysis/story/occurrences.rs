@@ -253,7 +253,7 @@ fn classify(
         (Role::Availability, _) => SymptomKind::Limit,
         _ if visible.is_some_and(Operation::answered) => SymptomKind::WrongResponse,
         _ if visible.is_some() => SymptomKind::FailedWriteVisible,
-        _ if result.shows_invention() => SymptomKind::InventedValue,
+        _ if result.shows_invention() || result.counts_twice => SymptomKind::InventedValue,
         _ if result.anomaly.is_some() => SymptomKind::Divergence,
         (_, Symptom::Stale { read, missed })
             if is_read(read)
@@ -335,6 +335,7 @@ fn name(run: &RunData, kind: SymptomKind, result: &CheckResult, witness: &Witnes
     let has_registers = run.plan.workload.data_type.features().consistency_ladder;
     match kind {
         SymptomKind::LostWrite => "lost write".into(),
+        SymptomKind::InventedValue if result.counts_twice => result.label(),
         SymptomKind::InventedValue => "invented value".into(),
         SymptomKind::NoRecovery => "no recovery".into(),
         SymptomKind::WrongResponse => "write applied despite a mismatch".into(),
