@@ -16,23 +16,26 @@ use super::checks::{CheckDef, Role, available};
 use super::evidence::Gaps;
 use super::replicas::{self, Events, Replicas};
 use super::{ClusterOutcome, CommandRun, Recorded, cap, recovery, window};
+use crate::store::client::ClientRecord;
 use crate::store::exits::Exits;
 use crate::store::node_logs::Logs;
 use crate::store::recovery::Recovery;
 use crate::store::rounds::{OldKeyReads, RoundRecord};
-use crate::store::{OLD_KEYS, ROUND, RunFolder};
+use crate::store::{CLIENT, OLD_KEYS, ROUND, RunFolder};
 
 /// How many steps the check of a key may take. Our workloads write unique values, which takes no
 /// search.
 pub(super) const CHECK_STEPS: u64 = 1_000_000;
 
-/// What a run recorded about its servers and the user's command.
+/// What a run recorded about its servers, the client under test and the user's command.
 pub(crate) struct Processes {
     pub exits: Exits,
     pub logs: Logs,
     /// `None` if everything recovered.
     pub recovery: Result<Option<Recovery>, recovery::Incomplete>,
     pub command: Option<CommandRun>,
+    /// `None` without `code`, or if the file is unreadable.
+    pub client: Option<ClientRecord>,
     pub cluster: Option<ClusterOutcome>,
     /// `None` unless this is a round that has to read the keys of earlier ones.
     pub old_keys: Option<std::io::Result<OldKeyReads>>,
@@ -54,6 +57,7 @@ impl Processes {
                 false => Ok(folder.recovery().context("recovery.json")?),
             },
             command: CommandRun::read(folder, recorded)?,
+            client: folder.read_json(CLIENT).ok(),
             cluster: ClusterOutcome::read(folder, &recorded.plan.target.survey),
         })
     }

@@ -97,7 +97,7 @@ pub use checks::command::CommandRun;
 use checks::convergent::CONVERGENT;
 use checks::linearizable::LINEARIZABLE;
 use checks::{CheckDef, durable};
-pub(crate) use checks::{Role, ServerFailure};
+pub(crate) use checks::{ClientFailure, Role, ServerFailure};
 pub(crate) use circumstances::{unpack_circumstances, with_circumstances};
 pub(crate) use cluster::ClusterOutcome;
 use context::{Context, Processes};

@@ -130,6 +130,7 @@ pub(crate) fn in_context<T>(
         logs,
         recovery: Ok(None),
         command: None,
+        client: None,
     };
     let mut context = Context::new(&recorded, &processes, &[]);
     context.gaps.incomplete.take_if(|_| is_complete);

@@ -36,6 +36,7 @@ pub(super) fn all(data: &RunData) -> Vec<Note> {
         rejected_writes::example(data).map(|it| RejectedWrites.with(it)),
         baseline::of(data).warning().map(|it| Errors.about("baseline", it)),
         unchecked.map(|it| UncheckedLoss.with(it)),
+        unreturned_calls(data).map(|it| Errors.about("unreturned", it)),
     ];
     if data.outcome.status == Status::Pass {
         let used_up = data.partitions.first().and_then(|it| exhausted(&data.history, it.commanded));
@@ -66,6 +67,13 @@ pub(super) fn all(data: &RunData) -> Vec<Note> {
         .chain(blind_spots)
         .chain(command)
         .collect()
+}
+
+/// An application would wait for each of them forever, unless it has a timeout of its own.
+fn unreturned_calls(data: &RunData) -> Option<String> {
+    let (code, count) = (data.plan.workload.code()?, data.diagnosis.client.unreturned_calls);
+    let calls = text::count(count, "call", "calls");
+    (count > 0).then(|| format!("{calls} of {} never returned.", code.name()))
 }
 
 /// A corrupt value, or an invariant that failed because of a fault, reaches no check.

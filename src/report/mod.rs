@@ -20,6 +20,7 @@
 mod available;
 pub mod badge;
 mod chart;
+mod client;
 mod command;
 pub mod compare;
 mod compat;

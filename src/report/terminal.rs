@@ -9,7 +9,7 @@ use super::frame::{Content, Frame, Printout, field, fixes, reproduce, verbatim};
 use super::labels::State;
 use super::overview::{CheckRow, Counterexample, FaultRow, OperationRow, Overview};
 use super::result::TestResult;
-use super::{command, fault_stats, logs, regions, remedy, replicas, requests, service};
+use super::{client, command, fault_stats, logs, regions, remedy, replicas, requests, service};
 use crate::analysis::story::{Event, Story};
 use crate::analysis::{Outcome, RunData, Scope, Status};
 use crate::store::{COMMAND_LOG, REPORT};
@@ -68,7 +68,11 @@ pub(super) fn details(
     let counterexample = overview.counterexample.as_ref().map(|it| counterexample(it, screen));
     let downtime = service::lines(overview.downtime.as_deref(), screen);
     let mut content = Content {
-        below: vec![counterexample.unwrap_or_default(), command::terminal_lines(data, screen)],
+        below: vec![
+            counterexample.unwrap_or_default(),
+            client::excerpt(data, usize::MAX, screen),
+            command::terminal_lines(data, screen),
+        ],
         end: [downtime, log_lines(data, Detail::Full, screen), end].concat(),
         ..top(overview, screen)
     };

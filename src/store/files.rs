@@ -47,6 +47,8 @@ run_files! {
     pub(super) const PROCESSES = "processes.jsonl";
     /// The recovery probes.
     pub(crate) const PROBES = "probes.jsonl";
+    /// The exits of a client under test, and whether it was stuck.
+    pub(crate) const CLIENT = "client.json";
     pub(super) const LEADERS = "leaders.jsonl";
     pub(super) const SHARD_LEADERS = "shard-leaders.jsonl";
     /// The containers, hosts and processes that several nodes reached during a partition.

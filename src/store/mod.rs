@@ -6,6 +6,7 @@
 //! An audit has `results/audit-<target>/<time>/` with `audit.json`, `audit.html` and `junit.xml`. Its runs
 //! are inside that directory, in the same layout. So are those of a hunt, in `results/hunt/<time>/`.
 
+pub(crate) mod client;
 pub(crate) mod command;
 mod crash_points;
 pub(crate) mod exits;

@@ -32,6 +32,7 @@
 //! ```
 
 pub(super) mod available;
+mod client;
 pub(crate) mod command;
 mod contention;
 pub(crate) mod convergent;
@@ -61,7 +62,7 @@ pub use result::CheckResult;
 pub(crate) use result::{Anomaly, Incident};
 
 /// Every check except the [`MODELS`], in the order of the reports.
-pub(crate) static CHECKS: [&CheckDef; 10] = [
+pub(crate) static CHECKS: [&CheckDef; 12] = [
     &linearizable::LINEARIZABLE,
     &convergent::CONVERGENT,
     &convergent::EVENTUAL,
@@ -71,6 +72,8 @@ pub(crate) static CHECKS: [&CheckDef; 10] = [
     &crash_free::CRASH_FREE,
     &recovers::RECOVERS,
     &error_free::ERROR_FREE,
+    &client::CLIENT_CRASH_FREE,
+    &client::CLIENT_RECOVERS,
     &command::COMMAND,
 ];
 
@@ -107,6 +110,8 @@ pub(crate) enum Role {
     Availability,
     /// The servers stay healthy. Nothing excuses a violation.
     Server(ServerFailure),
+    /// The client under test keeps working. Nothing excuses a violation.
+    Client(ClientFailure),
     /// The user's command succeeds. Nothing excuses a violation.
     Command,
 }
@@ -124,6 +129,13 @@ pub(crate) enum ServerFailure {
     Crash,
     NoRecovery,
     LoggedError,
+}
+
+/// What a violated check of the client under test has found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ClientFailure {
+    Crash,
+    Stuck,
 }
 
 /// When the reports list a check.
@@ -164,7 +176,7 @@ pub(crate) enum Rank {
     /// Precedes `Divergence`, because replicas that hang do not converge either.
     NoRecovery,
     Divergence,
-    /// A server or the user's command exited abnormally.
+    /// A server, the client under test or the user's command exited abnormally.
     Exit,
     LoggedError,
     Unavailability,
@@ -191,6 +203,11 @@ impl Role {
     /// Whether it judges the values that clients wrote and read.
     pub fn is_of_data(self) -> bool {
         matches!(self, Role::Model(_) | Role::Convergence | Role::Durability)
+    }
+
+    /// Whether a violation is an outage that outlasted the recovery deadline.
+    pub fn is_of_recovery(self) -> bool {
+        matches!(self, Role::Server(ServerFailure::NoRecovery) | Role::Client(ClientFailure::Stuck))
     }
 
     pub fn is_model(self) -> bool {

@@ -11,7 +11,7 @@ use splitbrain_checkers::history::{History, Name, Operation, Time};
 use splitbrain_checkers::response::Response;
 
 use super::{
-    CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure,
+    CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role, ServerFailure, client,
     failed_invariant,
 };
 use crate::analysis::unknown::{Cause, Doubt};
@@ -104,7 +104,7 @@ fn of_probes(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResul
         let doubt = Cause::DamagedRecording.doubt("probes.jsonl is missing or incomplete");
         return is_due(context).then(|| CheckResult::unknown(def, doubt));
     };
-    let recovery = recovery.as_ref()?;
+    let recovery = recovery.as_ref().filter(|_| client::stuck(context).is_none())?;
     let (plan, history) = (&context.recorded.plan, context.history());
     let first_fault = context.windows.iter().map(|window| window.commanded).min();
     let doubt = damage(&context.processes.exits, &context.recorded.faults)
@@ -182,6 +182,16 @@ fn check(
     let summary = format!("{what} and did not recover{within}");
     let finding = RECOVERS.finding(Validity::Invalid { witness }, summary, violations);
     Some(CheckResult::new(&RECOVERS, finding))
+}
+
+/// The evidence of the outages or else of the stalls, with the last success and the last failure of an outage.
+pub(super) fn failed_requests(
+    recovery: &Recovery,
+    data_type: &'static dyn WorkloadType,
+    operations: &[Operation],
+) -> Option<(String, Vec<Operation>)> {
+    let failure = of_outages(recovery, operations).or_else(|| of_requests(recovery, data_type))?;
+    Some((failure.evidence, failure.operations))
 }
 
 fn of_outages(recovery: &Recovery, operations: &[Operation]) -> Option<Failure> {

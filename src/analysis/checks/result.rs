@@ -86,6 +86,7 @@ impl CheckResult {
             Role::Server(ServerFailure::Crash) => Cause::DamagedNode,
             Role::Server(ServerFailure::NoRecovery) => Cause::UnhealthyNode,
             Role::Server(ServerFailure::LoggedError) => Cause::DamagedRecording,
+            Role::Client(_) => Cause::BusyHost,
             Role::Command => Cause::UnfinishedCommand,
         })
     }

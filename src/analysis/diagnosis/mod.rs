@@ -15,6 +15,7 @@ use super::requests::Requests;
 use super::story::Story;
 use super::violations::Violation;
 use super::{CommandRun, Processes, Role, RunData};
+use crate::store::client::ClientRecord;
 use crate::store::exits::Exit;
 use crate::store::node_data::KeptData;
 use crate::store::node_logs::{Line, LogFile, Quote, Severity};
@@ -46,6 +47,7 @@ pub struct Diagnosis {
     /// The processes whose threads and stacks were recorded.
     pub(crate) stacks: Vec<LogFile>,
     pub command: Option<CommandRun>,
+    pub(crate) client: ClientRecord,
     pub messages: Option<Messages>,
     pub(crate) exchange: Option<Exchange>,
     pub(crate) requests: Requests,
@@ -65,7 +67,7 @@ pub struct Quoted {
 
 /// Reads every log once. Files that cannot be read are left out.
 pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes) -> Diagnosis {
-    let Processes { exits, logs, recovery, command, cluster, .. } = processes;
+    let Processes { exits, logs, recovery, command, client, cluster, .. } = processes;
     // Nodes that are stopped one by one complain about each other.
     let last_probe = recovery.ok().flatten().map(|it| it.ended);
     let last_events = exits.exits.iter().map(|exit| exit.time).chain(last_probe);
@@ -110,6 +112,7 @@ pub(super) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         kept: folder.read_json(KEPT_DATA).ok(),
         stacks: files.iter().filter(has_stacks).cloned().collect(),
         command,
+        client: client.unwrap_or_default(),
         violations: Vec::new(),
         story: Story::default(),
         remedy: None,

@@ -53,7 +53,9 @@ impl<'d> Excuses<'d> {
         let has_cap = data.is_classified() && data.verdict.kind != Kind::Inconclusive;
         let is_advisory = data.plan.decisions.advisory_available && !data.plan.asks_about_cap();
         let excuse = match result.role() {
-            Role::Server(_) | Role::Command | Role::Retention => return Err(self.reason(result)),
+            Role::Server(_) | Role::Client(_) | Role::Command | Role::Retention => {
+                return Err(self.reason(result));
+            }
             _ if data.purpose == Purpose::Measure && is_violated => Some(INFORMATIONAL.into()),
             Role::Convergence => return self.of_replicas(result),
             // CP systems are meant to be unavailable on one side.

@@ -2,17 +2,21 @@
 
 use splitbrain_checkers::history::{Operation, Outcome, Value};
 use splitbrain_checkers::invariants::TRANSACTION;
+use splitbrain_checkers::response::Response;
 
 use super::cluster::abbreviated;
 use super::record::Record;
 use super::values::is_removal;
 use crate::analysis::RunData;
-use crate::analysis::describe::is_read;
+use crate::analysis::describe::{Description, is_read, is_routed};
 use crate::analysis::replicas::written;
 use crate::support::text;
+use crate::workload::shell::code::RAISED;
 
 /// Columns of a request.
 const REQUEST: usize = 72;
+/// Columns of an exception.
+const EXCEPTION: usize = 160;
 
 impl RunData {
     /// Whether the target describes its requests, and sends them to a named service or to test a promise.
@@ -40,11 +44,46 @@ impl Record<'_> {
             (Some(response), Outcome::Ok) => response.split(' ').next().unwrap_or_default().into(),
             (Some(response), _) => self.fit(response, REQUEST),
         };
-        let retries = match record.retries {
+        let retries = self.retries(operation);
+        Some(format!("{service}: {} -> {response}{retries}", self.fit(&last.request, REQUEST)))
+    }
+
+    /// ` after 2 retries`, or nothing.
+    pub fn retries(&self, operation: &Operation) -> String {
+        match self.run.diagnosis.requests.retries(operation) {
             0 => String::new(),
             retries => format!(" after {}", text::count(retries, "retry", "retries")),
+        }
+    }
+
+    /// `transfer(k3, 3, 2, 7) raised "Error: Query read timeout"`. `None` without `code`.
+    pub fn call(
+        &self,
+        operation: &Operation,
+        description: &Description,
+        is_pending: bool,
+    ) -> Option<String> {
+        let function = self.run.plan.workload.code()?.function(operation.f.as_str());
+        let call = match is_routed(operation) {
+            true => description.request.clone(),
+            false => format!("{function}({})", arguments(operation).join(", ")),
         };
-        Some(format!("{service}: {} -> {response}{retries}", self.fit(&last.request, REQUEST)))
+        let error = operation.error.as_deref().unwrap_or_default();
+        let result = match (operation.outcome, error.split_once(RAISED)) {
+            (Outcome::Ok, _) if is_pending => "was called".into(),
+            (Outcome::Ok, _) if description.response == "ok" => "returned".into(),
+            (Outcome::Ok, _) => format!("returned {}", self.fit(&description.response, REQUEST)),
+            (_, Some((_, exception))) => format!("raised \"{}\"", self.fit(exception, EXCEPTION)),
+            _ if operation.answered() => "returned false".into(),
+            _ if error.is_empty() || operation.response() == Response::Timeout => {
+                "did not return in time".into()
+            }
+            _ => format!("failed ({})", self.fit(error, EXCEPTION)),
+        };
+        let has_several = self.run.plan.target.nodes.serving().len() > 1;
+        let node = operation.node.as_ref().filter(|_| has_several);
+        let node = node.map_or(String::new(), |it| format!(" at {}", self.labelled(it)));
+        Some(format!("{}{node} {result}{}", self.fit(&call, REQUEST), self.retries(operation)))
     }
 
     /// `, printing "READONLY ..."`: what a `shell` command printed, unless the story shows that as its result. A
@@ -74,4 +113,15 @@ impl Record<'_> {
         };
         Some(format!("{}, {result}", self.exchange(read)?))
     }
+}
+
+/// The key and the values that a function of `code` gets. The input of a transfer names each of its values.
+fn arguments(operation: &Operation) -> Vec<String> {
+    let values = match &operation.input {
+        Value::Nil => &[][..],
+        Value::List(values) => &values[..],
+        value => std::slice::from_ref(value),
+    };
+    let values = values.iter().map(|it| format!("{:#}", it.as_pair().map_or(it, |pair| pair.1)));
+    operation.key.iter().map(ToString::to_string).chain(values).collect()
 }

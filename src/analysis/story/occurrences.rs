@@ -21,7 +21,7 @@ use crate::analysis::checks::Anomaly;
 use crate::analysis::describe::is_read;
 use crate::analysis::diagnosis::Quoted;
 use crate::analysis::violations::{Proof, Violation, end};
-use crate::analysis::{CheckResult, Role, RunData, ServerFailure};
+use crate::analysis::{CheckResult, ClientFailure, Role, RunData, ServerFailure};
 use crate::support::text;
 
 /// The keys that are examined for each kind of violation, node and fault window.
@@ -103,7 +103,7 @@ impl Occurrence {
 
 /// One occurrence per symptom and fault, the worst first. `failed` are the violated checks that are not excused.
 pub(crate) fn occurrences(run: &RunData, failed: &[&CheckResult]) -> Vec<Occurrence> {
-    let has_outage = failed.iter().any(|it| it.role() == Role::Server(ServerFailure::NoRecovery));
+    let has_outage = failed.iter().any(|it| it.role().is_of_recovery());
     let is_own =
         |it: &&&CheckResult| !has_outage || it.anomaly != Some(Anomaly::DivergenceInOutage);
     let mut all = Vec::new();
@@ -246,8 +246,10 @@ fn classify(
     let operations = &subject.witness.operations;
     let visible = visible_failure(record.run, operations);
     match (result.role(), subject.symptom) {
-        (Role::Server(ServerFailure::Crash), _) => SymptomKind::Crash,
-        (Role::Server(ServerFailure::NoRecovery), _) => SymptomKind::NoRecovery,
+        (Role::Server(ServerFailure::Crash) | Role::Client(ClientFailure::Crash), _) => {
+            SymptomKind::Crash
+        }
+        (role, _) if role.is_of_recovery() => SymptomKind::NoRecovery,
         (Role::Server(ServerFailure::LoggedError), _) => SymptomKind::LoggedError,
         (Role::Command, _) => SymptomKind::FailedCommand,
         (Role::Availability, _) => SymptomKind::Limit,
@@ -337,7 +339,6 @@ fn name(run: &RunData, kind: SymptomKind, result: &CheckResult, witness: &Witnes
         SymptomKind::LostWrite => "lost write".into(),
         SymptomKind::InventedValue if result.counts_twice => result.label(),
         SymptomKind::InventedValue => "invented value".into(),
-        SymptomKind::NoRecovery => "no recovery".into(),
         SymptomKind::WrongResponse => "write applied despite a mismatch".into(),
         SymptomKind::FailedWriteVisible => "failed write visible".into(),
         SymptomKind::RepeatedWrite => "overwritten value reappeared".into(),

@@ -8,7 +8,7 @@ use splitbrain_checkers::history::{Operation, Time};
 use super::faults::{Fault, LAG};
 use super::record::Record;
 use super::{Event, EventKind};
-use crate::analysis::{CheckResult, Role, ServerFailure};
+use crate::analysis::CheckResult;
 use crate::spec::expect::Quantity;
 use crate::support::text::{self, seconds};
 
@@ -20,10 +20,7 @@ pub(super) fn hang_before_faults<'a>(
     record: &Record<'_>,
     result: &'a CheckResult,
 ) -> Option<&'a Operation> {
-    let witness = result
-        .validity
-        .witness()
-        .filter(|_| result.role() == Role::Server(ServerFailure::NoRecovery))?;
+    let witness = result.validity.witness().filter(|_| result.role().is_of_recovery())?;
     let (last, fault) = (witness.operations.first()?, record.first_disturbance()?);
     let later = record
         .run

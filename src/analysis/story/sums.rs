@@ -83,13 +83,18 @@ impl<'a> Sum<'a> {
     }
 
     /// One update for each fault between the last right read and the first wrong one, or else the last updates.
-    /// Indeterminate ones are preferred, since they get retried.
+    /// Retried and indeterminate ones are preferred. A library retries unseen, which makes its call the slowest.
     pub fn suspects(&self, record: &Record<'a>, onset: &Onset<'_>) -> Vec<&'a Operation> {
         let right = onset.right.values().min().copied().unwrap_or_default();
         let before =
             self.updates.iter().copied().filter(|it| it.invoke <= onset.wrong.unwrap_or(Time::MAX));
         let recent = before.clone().filter(|it| right <= end(it) + LAG);
-        let rank = |it: &Operation| (it.outcome == Outcome::Info, it.outcome == Outcome::Ok);
+        let may_hide_retries = record.run.plan.workload.code().is_some();
+        let rank = |it: &Operation| {
+            let is_retried = record.run.diagnosis.requests.retries(it) > 0;
+            let latency = may_hide_retries.then(|| end(it).since(it.invoke));
+            (is_retried, it.outcome == Outcome::Info, it.outcome == Outcome::Ok, latency)
+        };
         let under = |fault: &Fault<'_>| {
             recent.clone().filter(|it| fault.interrupts(it)).max_by_key(|it| {
                 let is_touched = it.node.as_ref().is_some_and(|node| fault.touches(node));

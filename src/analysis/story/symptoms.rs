@@ -11,9 +11,9 @@ use super::stall::Stall;
 use super::subject::{Subject, Symptom};
 use super::values::{is_removal, shows};
 use super::{Event, EventKind};
+use crate::analysis::Role;
 use crate::analysis::describe::{self, Description, is_read, is_write};
 use crate::analysis::violations::{Violation, ViolationKind, end};
-use crate::analysis::{Role, ServerFailure};
 use crate::support::text;
 
 /// Columns of an operation.
@@ -72,9 +72,12 @@ impl Record<'_> {
             Some(it) if is_read(operation) && operation.outcome == Outcome::Ok => {
                 format!("{it}, {}", self.fit(&description.response, OPERATION))
             }
-            exchange => {
-                exchange.unwrap_or_else(|| text + &self.printed(operation).unwrap_or_default())
-            }
+            exchange => exchange
+                .or_else(|| self.call(operation, &description, is_pending))
+                .unwrap_or_else(|| {
+                    let retries = self.retries(operation);
+                    text + &retries + &self.printed(operation).unwrap_or_default()
+                }),
         };
         let time = if is_pending { operation.invoke } else { end(operation) };
         let event = Event::new(EventKind::Operations, time, text);
@@ -186,7 +189,7 @@ impl Record<'_> {
             Symptom::Contradiction { last } => {
                 event_of(last, explained(self.operation(subject, last).text))
             }
-            Symptom::Failure if role == Some(Role::Server(ServerFailure::NoRecovery)) => {
+            Symptom::Failure if role.is_some_and(Role::is_of_recovery) => {
                 let time = self.run.diagnosis.last_probe.unwrap_or(time);
                 Event::new(EventKind::Violation, time, self.labelled(&finding.summary))
             }
@@ -255,9 +258,11 @@ impl Record<'_> {
                 kept.push(sentence);
             }
         }
-        kept.extend(
-            instead.iter().map(|it| self.fit(&format!("In a correct store, {it}"), SENTENCE)),
-        );
+        let correct = match self.run.plan.workload.code() {
+            Some(_) => "With a correct client and store",
+            None => "In a correct store",
+        };
+        kept.extend(instead.iter().map(|it| self.fit(&format!("{correct}, {it}"), SENTENCE)));
         let Some(first) = kept.first() else { return clause };
         let separator = if first.starts_with(char::is_uppercase) { '.' } else { ':' };
         format!("{clause}{separator} {}", kept.join(". "))

@@ -7,7 +7,7 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome};
 
 use super::{Locator, Model, Proof, Violated, Violation, ViolationKind};
-use crate::analysis::{CheckResult, Role, RunData, ServerFailure, checks};
+use crate::analysis::{CheckResult, ClientFailure, Role, RunData, ServerFailure, checks};
 use crate::workload::audit::{self, Trail};
 
 /// In time order. Requires the crashes and the command of `data.diagnosis`.
@@ -80,6 +80,11 @@ fn add_processes(locator: &mut Locator<'_>, data: &RunData, result: &CheckResult
                 && let Some(time) = quoted.quote.time
             {
                 add(ViolationKind::LoggedError, time, Some(&quoted.log.node));
+            }
+        }
+        Role::Client(ClientFailure::Crash) => {
+            for crash in data.diagnosis.client.crashes() {
+                add(ViolationKind::Crash, crash.time, None);
             }
         }
         Role::Command => {

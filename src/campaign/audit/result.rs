@@ -18,8 +18,8 @@ use crate::analysis::story::Pattern;
 use crate::analysis::succession::Succession;
 use crate::analysis::unknown;
 use crate::analysis::{
-    CheckResult, Held, Outcome, Reason, Role, RunData, ServerFailure, Source, Status, faults_of,
-    notes, reasons_if,
+    CheckResult, ClientFailure, Held, Outcome, Reason, Role, RunData, ServerFailure, Source,
+    Status, faults_of, notes, reasons_if,
 };
 use crate::faults::FaultRecord;
 use crate::spec::{Assumed, Note};
@@ -382,7 +382,8 @@ impl ScheduleResult {
 
 /// Whether it is about a check of the clients' operations, which a verdict may excuse.
 pub fn is_of_clients(reason: &Reason) -> bool {
-    reason.source == Source::Check && !reason.is_of_server() && reason.role() != Some(Role::Command)
+    reason.source == Source::Check
+        && !matches!(reason.role(), Some(Role::Server(_) | Role::Client(_) | Role::Command))
 }
 
 fn unexcused(data: &RunData) -> BTreeMap<Assumed, Vec<Reason>> {
@@ -446,8 +447,12 @@ fn lost(data: &RunData) -> usize {
 fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
     let staleness = data.promises.as_ref().and_then(|promises| promises.measured());
     match reason.role() {
-        Some(Role::Server(ServerFailure::Crash)) => Anomaly::Crash,
-        Some(Role::Server(ServerFailure::NoRecovery)) => Anomaly::NoRecovery,
+        Some(Role::Server(ServerFailure::Crash) | Role::Client(ClientFailure::Crash)) => {
+            Anomaly::Crash
+        }
+        Some(Role::Server(ServerFailure::NoRecovery) | Role::Client(ClientFailure::Stuck)) => {
+            Anomaly::NoRecovery
+        }
         Some(Role::Server(ServerFailure::LoggedError)) => Anomaly::LoggedError,
         Some(Role::Model(ModelKind::Linearizability)) => match staleness {
             Some(reads) if reads.stale > 0 => Anomaly::StaleReads,

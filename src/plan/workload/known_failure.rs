@@ -12,7 +12,15 @@ pub const FIELD: Field =
     ("known-failure", "linearizable", Shape::Either(&[Shape::Text, Shape::List(&Shape::Text)]));
 
 /// The checks that no workload has to list.
-const IMPLICIT_CHECKS: [&str; 5] = ["retained", "crash-free", "recovers", "error-free", "command"];
+const IMPLICIT_CHECKS: [&str; 7] = [
+    "retained",
+    "crash-free",
+    "recovers",
+    "error-free",
+    "client-crash-free",
+    "client-recovers",
+    "command",
+];
 
 /// Reads the names, once the workload has its final checks and limits. `is_shared`: the file has `workloads`.
 pub fn read(reader: &Reader, draft: &Draft, is_shared: bool) -> Vec<String> {

@@ -16,7 +16,7 @@ use splitbrain_checkers::finding::Witness;
 use super::chart::{self, Facts};
 use super::html::HtmlError;
 use super::recording::Recording;
-use super::{command, counterexamples, labels, overview};
+use super::{client, command, counterexamples, labels, overview};
 use crate::analysis::{PhaseSpan, RunData};
 use crate::support::text::{self, direction};
 pub(crate) use assets::{STYLE, with_cluster};
@@ -98,7 +98,8 @@ impl Sections {
 /// The cards and the main counterexample of a run, for another page. `address` is that of the run's own.
 pub(crate) fn digest(data: &RunData, address: &str) -> askama::Result<(String, String)> {
     let recording = Recording::of_run(data);
-    let counterexample = main_counterexample(&recording)? + &command::failure(data);
+    let counterexample =
+        main_counterexample(&recording)? + &client::failure(data) + &command::failure(data);
     // A quotation mark in any text of the run has been escaped.
     let linked = |html: String| html.replace("href=\"#", &format!("href=\"{address}#"));
     Ok((linked(cards::render(&recording)?), linked(counterexample)))

@@ -14,7 +14,7 @@ use crate::faults::fault_names::isolates;
 use crate::report::frame::{Content, Density, Frame, PASS_LINES};
 use crate::report::labels::State;
 use crate::report::overview::{self, CheckRow, FaultRow, Overview};
-use crate::report::{command, downtime, regions, service};
+use crate::report::{client, command, downtime, regions, service};
 use crate::store::command::CommandStatus;
 use crate::support::screen::Screen;
 use crate::support::text;
@@ -69,7 +69,10 @@ pub(in crate::report) fn story(
     let exit = data.diagnosis.command.as_ref().and_then(|it| it.ended());
     let has_timed_out = exit.is_some_and(|it| matches!(it.status, CommandStatus::TimedOut));
     let result = data.result_named(check).filter(|it| {
-        matches!((it.role(), has_timed_out), (Role::Server(_), _) | (Role::Command, true))
+        matches!(
+            (it.role(), has_timed_out),
+            (Role::Server(_) | Role::Client(_), _) | (Role::Command, true)
+        )
     });
     let evidence = result.and_then(|it| it.validity.witness()).map(|it| &it.sentence);
     Some(steps(story, screen, |event| match event.kind {
@@ -87,9 +90,10 @@ pub(in crate::report) fn digest(data: &RunData, screen: Screen) -> Option<Vec<St
     data.diagnosis.remedy.is_some().then(|| steps(&data.diagnosis.story, screen, violation))
 }
 
-/// The output of a failed command.
+/// The output of a failed command, and the stack of a crashed client.
 pub(in crate::report) fn output(data: &RunData, density: Density, screen: Screen) -> Vec<String> {
-    command::excerpt(data, density.select([10, 6, 3]), screen)
+    let count = density.select([10, 6, 3]);
+    [command::excerpt(data, count, screen), client::excerpt(data, count, screen)].concat()
 }
 
 /// The latency without faults, and each fault with its effect.

@@ -246,7 +246,7 @@
     - { words: elle isolation serializability, advice: "use `{ isolation: serializable }`, with a type such as `list-append`" }
     - words: perf timeline stats latency latency-graph rate-graph clock-plot
       advice: remove it. Every report has the timeline and the latencies
-    - { words: crash-free recovers error-free unhandled-exceptions log-file-pattern, advice: remove it. Every run has this check }
+    - { words: crash-free recovers error-free client-crash-free client-recovers unhandled-exceptions log-file-pattern, advice: remove it. Every run has this check }
     - { words: cap, advice: "use `expect` for a CAP verdict, as in `expect: [CP]`" }
     - { words: total balance, aliases: total-balance constant-total no-negative-balance no-overdraft, means: bank }
     - { aliases: unique uniqueness no-duplicates, means: unique-ids at-most-once }
