@@ -102,6 +102,12 @@ impl TargetSpec {
         self.has_driver("http") || self.has_driver("grpc")
     }
 
+    /// Whether clients send HTTP/1 without TLS. The libraries of etcd use gRPC, unlike its driver.
+    pub(crate) fn speaks_plain_http(&self) -> bool {
+        let has_tls = self.driver_config.get("tls").is_some_and(|it| *it != false);
+        (self.has_driver("http") || self.has_driver("dynamodb")) && !has_tls
+    }
+
     /// Whether its driver repeats a write that the server aborted, which the history does not show.
     pub(crate) fn retries_conflicts(&self) -> bool {
         let mut requests = self.driver_config.as_object().into_iter().flat_map(|it| it.values());

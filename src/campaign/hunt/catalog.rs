@@ -4,6 +4,7 @@
 use super::crash_points::Cause;
 use super::effects::Effect::{self, *};
 use super::effects::{ADMINISTERS, ENDS_PROCESS};
+use super::faults::Variant;
 use super::goal::Pattern::{self, After, Backlog, CrashPoints, During, In, Prolonged, Repeated};
 use super::goal::Role::{self, Cluster, Follower, Leader};
 use super::goal::State::{self, CatchingUp, Electing, ReceivingSnapshot, Recovering, Steady};
@@ -100,6 +101,21 @@ const WEIGHTS: &[(Pattern, Role, u32)] = &[
     (After(Membership, Crash), Cluster, 2),
 ];
 
+/// The patterns that hurt a client under test. Its pool, its timeouts and its retries see a short pause, a restart
+/// and a failover, but not what happens between the servers or on their disks.
+const OF_CLIENTS: &[(Pattern, Role, u32)] = &[
+    (Repeated(Pause), Leader, 12),
+    (In(Steady, Crash), Leader, 8),
+    (In(Steady, Crash), Cluster, 4),
+    (In(Steady, Isolation), Leader, 4),
+    (In(Steady, Handover), Cluster, 4),
+];
+
+/// The faults of such a client's own connections, with their weights.
+const CLIENT_LINKS: [(&str, u32); 2] =
+    [("{ node: clients, reset: 10% }", 8), ("{ to: clients, lost-responses: 10% }", 4)];
+const HTTP_ERRORS: (&str, u32) = ("{ to: clients, http-errors: 10% }", 12);
+
 /// The weights of each cause of crash points, with a kill and with a power cut.
 const CRASH_POINTS: [(Cause, [u32; 2]); 5] = [
     (Cause::Recovery, [8, 3]),
@@ -141,6 +157,9 @@ pub fn classes(space: &SearchSpace, menu: &Menu) -> Vec<Class> {
     catalog.add_states(&[&[Leader, Follower, Cluster][..], &services].concat());
     catalog.add_pairs();
     catalog.add_kinds();
+    if space.tests_client() {
+        catalog.put_clients_first();
+    }
     catalog.classes
 }
 
@@ -223,6 +242,23 @@ impl Catalog<'_> {
                 let goal = all.find(|it| matches!(it.pattern, In(Steady, _))).cloned();
                 self.push(Vec::from_iter(goal), BASIC);
             }
+        }
+    }
+
+    /// Leaves the first round to the faults that hurt a client under test.
+    fn put_clients_first(&mut self) {
+        self.classes.iter_mut().for_each(|it| it.weight = it.weight.min(BASIC));
+        for &(pattern, role, weight) in OF_CLIENTS {
+            let goal = (pattern, self.known(role));
+            self.classes.retain(|it| (it.goals[0].pattern, it.goals[0].role) != goal);
+            self.add(pattern, role, weight);
+        }
+        let http = self.space.plan.target.speaks_plain_http().then_some(HTTP_ERRORS);
+        for (value, weight) in CLIENT_LINKS.into_iter().chain(http) {
+            let (name, effect, value) = ("link", LostResponses, value.into());
+            let source = Source::Variant(Variant { name, effect, weight, value, service: None });
+            let goal = Goal { pattern: In(Steady, effect), role: Cluster, source };
+            self.push(Vec::from_iter(self.menu.allows(&goal).then_some(goal)), weight);
         }
     }
 

@@ -12,7 +12,7 @@ use super::faults::{Random, Variant, Victim, millis};
 use super::goal::{Goal, Pattern, Role, Source, State};
 use super::menu::Menu;
 use super::novelty::Novelty;
-use super::scale::Scale;
+use super::scale::{Scale, in_steps};
 use super::services;
 use crate::faults::{Choice, FaultSpec, FaultTarget, NodeState, Trigger, TriggerEvent};
 use crate::plan::search_space::{SearchSpace, parse_fault};
@@ -27,6 +27,8 @@ const MOMENT: Duration = Duration::from_millis(200);
 const PAUSED: usize = 4;
 /// The pauses of one sweep.
 const PAUSES: u32 = 4;
+/// In seconds. The pauses for a client under test grow geometrically from one second to this.
+const LONGEST_CLIENT_PAUSE: f64 = 4.0;
 
 /// Draws the episodes of one run.
 pub struct Episodes<'a> {
@@ -196,6 +198,8 @@ impl Episodes<'_> {
             Effect::LostResponses if is_on_service && fault.is_link() => {
                 millis(8000, 10_000, random)
             }
+            // A pool that leaks a connection at some of the errors takes a while to run dry.
+            Effect::LostResponses if self.space.tests_client() => millis(4000, 5000, random),
             _ if effect.is(FAILS_WRITES) => millis(400, 700, random),
             Effect::Stall => scale.failovers(3.0, 3.5, random),
             _ => scale.steps(1.2, 1.6, random).max(SECOND),
@@ -336,15 +340,20 @@ impl Episodes<'_> {
         Some(phases)
     }
 
-    /// Pauses of increasing length up to the failover time, so that one just exceeds any timeout in between.
+    /// Pauses of increasing length up to the failover time, so that one just exceeds any timeout in between. For a
+    /// client under test, they span the usual timeouts of libraries instead.
     fn sweep(&mut self, scene: &mut Scene) -> Option<PhaseSpec> {
         let (mut faults, mut from) = (Vec::new(), Duration::ZERO);
         let (pause, offset) = (self.fault(Effect::Pause, scene)?, self.random.random::<f64>());
         for number in 0..PAUSES {
-            let share = 0.4 + 0.5 * (f64::from(number) + offset) / f64::from(PAUSES);
+            let position = (f64::from(number) + offset) / f64::from(PAUSES);
+            let share = 0.4 + 0.5 * position;
             let mut pause = pause.clone();
             pause.timing.from = from;
-            pause.timing.lasts = self.scale.failovers(share, share, self.random);
+            pause.timing.lasts = match self.space.tests_client() {
+                true => in_steps(SECOND.mul_f64(LONGEST_CLIENT_PAUSE.powf(position))),
+                false => self.scale.failovers(share, share, self.random),
+            };
             from += pause.timing.lasts + millis(300, 400, self.random);
             faults.push(pause);
         }

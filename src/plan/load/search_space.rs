@@ -228,6 +228,11 @@ impl SearchSpace {
         self.each().iter().map(|it| &it.plan.workload)
     }
 
+    /// Whether a workload has `code`.
+    pub fn tests_client(&self) -> bool {
+        self.workloads().any(|it| it.code().is_some())
+    }
+
     fn problems(&self, workload: &WorkloadSpec) -> impl Iterator<Item = rules::Problem> {
         let each = workload.each().into_iter().zip(self.each());
         each.flat_map(|(it, space)| rules::problems(&it, Unclear::default(), &space.cluster))
