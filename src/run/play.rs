@@ -11,6 +11,7 @@ use super::controller::Controller;
 use super::feed::Feed;
 use super::leaders::LeaderSampler;
 use super::log_follower::LogFollower;
+use super::recovery::Prober;
 use super::session::Session;
 use super::timeline::Timeline;
 use super::usage::MemorySampler;
@@ -142,6 +143,7 @@ impl Run<'_> {
         }
         let probers = session.probers();
         probers.iter().try_for_each(|it| it.open_journal()).map_err(HarnessFault::unwritten)?;
+        probers.iter().for_each(Prober::supervise_client);
         // A session of `up` keeps its rate.
         let mut controller = match self.is_interactive() {
             true => Controller::with_fixed_rate(self.current_plan(), &session),
@@ -206,7 +208,8 @@ impl Run<'_> {
         let recorded = session.record_crash_points().await;
         let recorded = recorded.and(network::record(&session, network).await);
         let overloads = self.folder.write_json(OVERLOADS, &session.heart.overloads());
-        let recorded = recorded.and(overloads.map_err(HarnessFault::unwritten));
+        let clients = session.probers().iter().try_for_each(Prober::record_client);
+        let recorded = recorded.and(overloads.and(clients).map_err(HarnessFault::unwritten));
         if played.is_ok() && !*self.stop.borrow() {
             versions::check_upgraded(self, &session).await?;
         }

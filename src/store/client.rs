@@ -20,7 +20,7 @@ pub struct ClientExit {
     /// The node whose calls it made.
     pub node: Name,
     pub time: Time,
-    /// `exit status: 1`.
+    /// `exited (exit status: 1)`.
     pub status: String,
     /// Whether SIGKILL ended it, which the kernel also sends when the host runs out of memory.
     pub was_killed: bool,

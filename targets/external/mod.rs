@@ -6,6 +6,7 @@
 
 mod program;
 mod protocol;
+mod supervisor;
 mod waiting;
 mod watch;
 
@@ -13,7 +14,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -22,6 +23,7 @@ use splitbrain_checkers::history::{Name, Value};
 
 use self::program::Program;
 use self::protocol::{Asked, Of, RequestIds};
+pub use self::supervisor::{ProcessExit, Supervisor};
 use crate::driver::{
     Client, Cluster, Driver, NO_PRIMARY, Node, Reply, Request, SessionToken, Suspended,
 };
@@ -50,6 +52,7 @@ pub struct ExternalDriver {
     programs: Mutex<HashMap<Place, Arc<Program>>>,
     /// Present if the program is the client under test, and not a part of the harness.
     client: Option<ClientProgram>,
+    supervisor: Arc<Supervisor>,
 }
 
 type Environment = dyn Fn(&Cluster, &Node) -> Vec<(String, OsString)> + Send + Sync;
@@ -124,6 +127,7 @@ impl ExternalDriver {
                     clients,
                     programs,
                     client: None,
+                    supervisor: Arc::default(),
                 })
             }
             _ => Err(mistakes),
@@ -142,7 +146,27 @@ impl ExternalDriver {
             clients: AtomicU64::default(),
             programs: Mutex::default(),
             client: Some(client),
+            supervisor: Arc::default(),
         }
+    }
+
+    /// The record of its processes' exits.
+    pub fn supervisor(&self) -> &Supervisor {
+        &self.supervisor
+    }
+
+    /// How many requests its current processes have not responded to, although their callers have timed out.
+    pub fn abandoned_requests(&self) -> usize {
+        self.programs().values().map(|it| it.abandoned_requests()).sum()
+    }
+
+    /// Kills its processes, which the supervisor does not record.
+    pub fn kill(&self) {
+        self.programs().values().for_each(|it| it.kill());
+    }
+
+    fn programs(&self) -> MutexGuard<'_, HashMap<Place, Arc<Program>>> {
+        self.programs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Starts the process of `node`, and waits until it takes requests. Call it where [`Driver::connect`] is.
@@ -158,13 +182,12 @@ impl ExternalDriver {
     /// The program beside `node` that belongs to this runtime, started if need be.
     fn program(&self, cluster: &Cluster, node: Option<&Node>) -> Result<Arc<Program>, String> {
         let place = (tokio::runtime::Handle::current().id(), node.map(|node| node.name.clone()));
-        let mut programs = self.programs.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(program) = programs.get(&place) {
+        let mut programs = self.programs();
+        if let Some(program) = programs.get(&place).filter(|it| !it.has_exited()) {
             return Ok(program.clone());
         }
         let client = self.client.as_ref();
-        let program =
-            Program::start(&self.command, &self.login, cluster, node, self.wants_cuts, client);
+        let program = Program::start(self, cluster, node);
         let program = program.map_err(|error| {
             let folder = client.map_or(&cluster.surroundings.folder, |it| &it.directory).display();
             format!("cannot start `{}` in {folder}: {error}", self.command)
@@ -227,8 +250,11 @@ impl Driver for ExternalDriver {
 
     fn suspend(&self, node: &Name) -> Result<Option<Suspended>, String> {
         let place = (tokio::runtime::Handle::current().id(), Some(node.clone()));
-        let programs = self.programs.lock().unwrap_or_else(PoisonError::into_inner);
-        programs.get(&place).map(|program| program.suspend()).transpose()
+        self.programs()
+            .get(&place)
+            .filter(|it| !it.has_exited())
+            .map(|program| program.suspend())
+            .transpose()
     }
 
     /// The protocol's `delete` is optional, and applies only to registers.

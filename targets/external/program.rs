@@ -3,7 +3,8 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::os::unix::process::ExitStatusExt;
+use std::path::{self, Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -19,11 +20,10 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 
-use super::ClientProgram;
 use super::protocol::{Answer, Asked, Of, Request, RequestIds, Start};
 use super::waiting::{LATE, Response, Waiting};
+use super::{ExternalDriver, ProcessExit, Supervisor};
 use crate::driver::{Cluster, Node, Reply, Suspended};
-use crate::login::Login;
 use crate::tools;
 
 /// Operations that a run may have in flight at a node while nothing is answered there.
@@ -35,6 +35,8 @@ const SLEEP_SECONDS: u64 = 5;
 const END: Duration = Duration::from_secs(1);
 /// Lines of its standard error that a message quotes.
 const TAIL_LINES: usize = 12;
+/// Names the file to which a client under test may write its uncaught exception.
+const STACK_FILE: &str = "SPLITBRAIN_STACK_FILE";
 /// Bytes of the longest response.
 const LONGEST_LINE: usize = 256 << 20;
 
@@ -66,6 +68,8 @@ struct Shared {
     log: Option<PathBuf>,
     /// Whether it is a client under test.
     is_client: bool,
+    node: Name,
+    supervisor: Arc<Supervisor>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -74,21 +78,22 @@ enum State {
     Starting,
     Ready,
     Broken(String),
+    /// It was supervised, so another one can replace it.
+    Exited,
 }
 
 impl Program {
-    /// Starts `command` for `node`, in the calling thread's network namespace.
+    /// Starts the driver's command for `node`, in the calling thread's network namespace.
     ///
     /// # Errors
     /// If no shell can be started, or its log not be made.
     pub fn start(
-        command: &str,
-        login: &Login,
+        driver: &ExternalDriver,
         cluster: &Cluster,
         node: Option<&Node>,
-        wants_cuts: bool,
-        client: Option<&ClientProgram>,
     ) -> io::Result<Program> {
+        let (ExternalDriver { command, login, wants_cuts, .. }, client) =
+            (driver, driver.client.as_ref());
         let surroundings = &cluster.surroundings;
         let name = node.map_or("outside", |node| &*node.name);
         // The target may have an external driver of its own.
@@ -100,10 +105,14 @@ impl Program {
             .arg(command)
             .envs(tools::environment(&std::env::temp_dir()))
             .envs(environment.unwrap_or_default())
+            .envs(client.and(log.as_deref()).and_then(stack_file).map(|it| (STACK_FILE, it)))
             .current_dir(client.map_or(&surroundings.folder, |it| &it.directory))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(log.as_deref().map_or_else(|| Ok(Stdio::inherit()), file)?)
+            .stderr(
+                log.as_deref()
+                    .map_or_else(|| Ok(Stdio::inherit()), |it| file(it, client.is_some()))?,
+            )
             // An interrupt from the terminal is for the run, which heals first.
             .process_group(0)
             .kill_on_drop(true)
@@ -118,9 +127,11 @@ impl Program {
             state: watch::Sender::new(State::Starting),
             log,
             is_client: client.is_some(),
+            node: name.into(),
+            supervisor: driver.supervisor.clone(),
         });
         let (lines, queue) = mpsc::unbounded_channel();
-        let cuts = node.filter(|_| wants_cuts).map(|node| (cluster.clone(), node.name.clone()));
+        let cuts = node.filter(|_| *wants_cuts).map(|node| (cluster.clone(), node.name.clone()));
         let program =
             Program { shared: shared.clone(), group: Pid::from_raw(id as i32), cuts, lines };
         program.send(&Start::new(login, cluster, node));
@@ -145,6 +156,24 @@ impl Program {
         match &*self.shared.state.borrow() {
             State::Broken(why) => Some(why.clone()),
             _ => None,
+        }
+    }
+
+    /// Whether it has exited under supervision.
+    pub fn has_exited(&self) -> bool {
+        *self.shared.state.borrow() == State::Exited
+    }
+
+    /// See [`Waiting::abandoned`].
+    pub fn abandoned_requests(&self) -> usize {
+        self.shared.waiting().abandoned()
+    }
+
+    /// Kills all its processes.
+    pub fn kill(&self) {
+        if self.shared.becomes(State::Exited) {
+            // An error means that they are gone already.
+            let _ = killpg(self.group, Signal::SIGKILL);
         }
     }
 
@@ -179,16 +208,18 @@ impl Program {
                 *session = token.or(session.take());
                 reply
             }
-            why = self.broken() => Reply::Broken(why),
+            reply = self.ended() => reply,
         }
     }
 
-    /// Waits until it is broken, and says why.
-    async fn broken(&self) -> String {
+    /// Waits until it is broken or has exited, and returns the reply to its open requests.
+    async fn ended(&self) -> Reply {
         let mut states = self.shared.state.subscribe();
         loop {
-            if let State::Broken(why) = &*states.borrow_and_update() {
-                return why.clone();
+            match &*states.borrow_and_update() {
+                State::Broken(why) => return Reply::Broken(why.clone()),
+                State::Exited => return Reply::Info("the client exited".into()),
+                State::Starting | State::Ready => {}
             }
             // The sender is ours, so there is no error.
             let _ = states.changed().await;
@@ -237,7 +268,10 @@ impl Program {
             let wrong = tokio::select! {
                 biased;
                 Ok((reply, _)) = quick => match reply {
-                    Reply::Ok(_) => return shared.becomes(State::Ready),
+                    Reply::Ok(_) => {
+                        shared.becomes(State::Ready);
+                        return;
+                    }
                     _ => "the driver does not support the request `sleep`",
                 },
                 Ok(_) = first => match began.elapsed() < Duration::from_secs(SLEEP_SECONDS) {
@@ -276,15 +310,15 @@ impl Shared {
         self.becomes(State::Broken(why + &last_words));
     }
 
-    /// What is broken stays so, for the first reason: others often follow from it.
-    fn becomes(&self, next: State) {
+    /// What is broken stays so, for the first reason: others often follow from it. Returns whether it changed.
+    fn becomes(&self, next: State) -> bool {
         self.state.send_if_modified(|state| {
-            let changes = !matches!(state, State::Broken(_));
+            let changes = matches!(state, State::Starting | State::Ready);
             if changes {
                 *state = next;
             }
             changes
-        });
+        })
     }
 
     /// Reads answers until something is wrong, and returns what. The program ends then.
@@ -308,7 +342,8 @@ impl Shared {
                 },
                 _ = tick.tick() => {
                     // A client responds when its call ends, which may be never.
-                    if self.is_client && *self.state.borrow() == State::Ready {
+                    let is_ready = *self.state.borrow() == State::Ready;
+                    if self.is_client && (is_ready || self.supervisor.is_enabled()) {
                         continue;
                     }
                     if let Some(why) = self.waiting().overdue(patience, Instant::now()) {
@@ -339,18 +374,35 @@ impl Shared {
         };
         if wrong.is_ok() {
             // A closed channel means that the caller has given up.
-            let _ = waiter.reply.send((reply, session));
+            let late = waiter.reply.send((reply, session));
+            if matches!(late, Err((Reply::Ok(_), _))) && waiter.asked != Asked::Sleep {
+                self.supervisor.add_late_success();
+            }
         }
         wrong
     }
 
     /// After the end of its answers.
     fn ended(&self, status: Result<io::Result<ExitStatus>, Elapsed>) -> String {
+        // A shell reports the signal of its child as an exit code.
+        let kill = Signal::SIGKILL as i32;
+        let was_killed = matches!(&status, Ok(Ok(it)) if it.signal() == Some(kill) || it.code() == Some(128 + kill));
         let how = match status {
             Ok(Ok(status)) => format!("exited ({status})"),
             Ok(Err(error)) => format!("exited ({error})"),
             Err(_) => "closed its standard output".to_string(),
         };
+        if self.supervisor.is_enabled() && self.becomes(State::Exited) {
+            let log = self.log.as_deref();
+            self.supervisor.add_exit(ProcessExit {
+                node: self.node.clone(),
+                time: Instant::now(),
+                status: how.clone(),
+                was_killed,
+                exception: log.and_then(take_stack),
+                output: log.map(last_lines).unwrap_or_default().join("\n"),
+            });
+        }
         match self.is_client {
             true => format!("the client {how}"),
             false => format!(
@@ -360,20 +412,40 @@ impl Shared {
     }
 }
 
-/// A new file, with the folder that it is in.
-fn file(path: &Path) -> io::Result<Stdio> {
+/// Opens a log, with the folder that it is in. The process that replaces a crashed one `appends`.
+fn file(path: &Path, appends: bool) -> io::Result<Stdio> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
-    File::create(path).map(Stdio::from)
+    File::options()
+        .create(true)
+        .write(true)
+        .append(appends)
+        .truncate(!appends)
+        .open(path)
+        .map(Stdio::from)
+}
+
+fn stack_file(log: &Path) -> Option<PathBuf> {
+    path::absolute(log.with_extension("stack")).ok()
+}
+
+/// Removes the file, so that it does not explain a later exit too.
+fn take_stack(log: &Path) -> Option<String> {
+    let file = stack_file(log)?;
+    let stack = crate::bounded::log_tail(&file);
+    fs::remove_file(file).ok().map(|()| stack)
+}
+
+fn last_lines(log: &Path) -> Vec<String> {
+    let text = crate::bounded::log_tail(log);
+    let lines = Vec::from_iter(text.lines().map(String::from));
+    lines[lines.len().saturating_sub(TAIL_LINES)..].to_vec()
 }
 
 /// The end of what it said on standard error, and where the rest is.
 fn last_words(log: &Path, is_client: bool) -> String {
-    let text = crate::bounded::log_tail(log);
-    let lines: Vec<&str> = text.lines().collect();
-    let tail = &lines[lines.len().saturating_sub(TAIL_LINES)..];
-    let quoted: Vec<String> = tail.iter().map(|line| format!("  | {line}")).collect();
+    let quoted: Vec<String> = last_lines(log).iter().map(|line| format!("  | {line}")).collect();
     match quoted.is_empty() {
         true => String::new(),
         false => {

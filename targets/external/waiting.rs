@@ -67,6 +67,12 @@ impl Waiting {
         Ok(waiter)
     }
 
+    /// How many operations have no response, although their callers have given up.
+    pub fn abandoned(&self) -> usize {
+        let is_abandoned = |it: &&Waiter| it.asked != Asked::Sleep && it.reply.is_closed();
+        self.requests.values().filter(is_abandoned).count()
+    }
+
     /// Counts the wait of every request from now.
     pub fn restart(&mut self, now: Instant) {
         self.requests.values_mut().for_each(|waiter| waiter.since = now);

@@ -18,6 +18,7 @@ mod check_host;
 mod check_isolation;
 mod check_models;
 mod ci;
+mod client_failures;
 mod clients;
 mod clocks;
 mod code;

@@ -75,7 +75,7 @@ fn of_exits(name: &str, record: &ClientRecord, history: &[Operation]) -> Option<
     };
     let what = match exception.as_ref().and_then(|it| it.lines().next()) {
         Some(line) => format!("did not catch \"{}\"", text::fit(&text::plain(line), MESSAGE)),
-        None => format!("exited ({status})"),
+        None => status.clone(),
     };
     let count = record.crashes().count();
     let summary = match count {
@@ -151,7 +151,7 @@ mod tests {
         ClientExit {
             node: "n1".into(),
             time: Time(4_000_000_000),
-            status: "exit status: 3".into(),
+            status: "exited (exit status: 3)".into(),
             was_killed,
             exception: exception.map(String::from),
             output: String::new(),

@@ -10,7 +10,8 @@
 //! - most requests had failed before the first fault and the last success, which suggests a backlog;
 //! - a fault may need an operator: `wipe`, `run`, or a `disk` fault that is neither `slow` nor
 //!   `recoverable`;
-//! - a new client was served after the deadline, so the load or a stuck client may be the cause;
+//! - a new client was served after the deadline, so the load or a stuck client may be the cause. A stuck client
+//!   under test violates `client-recovers` instead;
 //! - the node refuses as a follower, which no node did before; or
 //! - only some keys or SQL transactions fail, without conflicts, as with a list that reaches a size limit.
 //!

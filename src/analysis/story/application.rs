@@ -11,7 +11,7 @@ use crate::analysis::RunData;
 use crate::analysis::describe::{Description, is_read, is_routed};
 use crate::analysis::replicas::written;
 use crate::support::text;
-use crate::workload::shell::code::RAISED;
+use crate::workload::shell::code::{self, RAISED};
 
 /// Columns of a request.
 const REQUEST: usize = 72;
@@ -56,7 +56,7 @@ impl Record<'_> {
         }
     }
 
-    /// `transfer(k3, 3, 2, 7) raised "Error: Query read timeout"`. `None` without `code`.
+    /// `transfer("k3", 3, 2, 7) raised "Error: Query read timeout"`. `None` without `code`.
     pub fn call(
         &self,
         operation: &Operation,
@@ -66,7 +66,10 @@ impl Record<'_> {
         let function = self.run.plan.workload.code()?.function(operation.f.as_str());
         let call = match is_routed(operation) {
             true => description.request.clone(),
-            false => format!("{function}({})", arguments(operation).join(", ")),
+            false => {
+                let key = operation.key.as_deref().unwrap_or_default();
+                code::call(&function, &operation.f, key, &operation.input)
+            }
         };
         let error = operation.error.as_deref().unwrap_or_default();
         let result = match (operation.outcome, error.split_once(RAISED)) {
@@ -113,15 +116,4 @@ impl Record<'_> {
         };
         Some(format!("{}, {result}", self.exchange(read)?))
     }
-}
-
-/// The key and the values that a function of `code` gets. The input of a transfer names each of its values.
-fn arguments(operation: &Operation) -> Vec<String> {
-    let values = match &operation.input {
-        Value::Nil => &[][..],
-        Value::List(values) => &values[..],
-        value => std::slice::from_ref(value),
-    };
-    let values = values.iter().map(|it| format!("{:#}", it.as_pair().map_or(it, |pair| pair.1)));
-    operation.key.iter().map(ToString::to_string).chain(values).collect()
 }

@@ -30,7 +30,8 @@ const REFUSED: &str = "refused as a conflict or mismatch";
 /// One test of a node, on a new connection.
 pub(in crate::run) enum Probe {
     Service(ServiceProbe),
-    Suspect(Stalled),
+    /// With a driver to use instead of the workload's.
+    Suspect(Stalled, Option<Arc<dyn Driver>>),
     /// A replica read of this key, before the workload.
     Replica(Name),
 }
@@ -64,12 +65,25 @@ impl Beside {
                 self.connection(self.shared.driver.clone()).send(&read).await.map(drop)
             }
             Probe::Service(probe) => self.probe_service(probe).await,
-            Probe::Suspect(Stalled::Key(key)) => self.probe_key(&key).await,
-            Probe::Suspect(Stalled::Read(key)) => self.probe_read(&key).await,
-            Probe::Suspect(Stalled::Operation(f)) => {
-                self.probe_kind(&Function::from_name(&f)).await
+            Probe::Suspect(suspect, separate) => {
+                let connection = self.connection(self.workload_driver(separate));
+                match suspect {
+                    Stalled::Key(key) => self.probe_key(connection, &key).await,
+                    Stalled::Read(key) => self.probe_read(connection, &key).await,
+                    Stalled::Operation(f) => {
+                        self.probe_kind(connection, &Function::from_name(&f)).await
+                    }
+                    Stalled::Subscription(_) => self.probe_background().await,
+                }
             }
-            Probe::Suspect(Stalled::Subscription(_)) => self.probe_background().await,
+        }
+    }
+
+    /// The driver for the workload's requests, or its equivalent on a `separate` one.
+    fn workload_driver(&self, separate: Option<Arc<dyn Driver>>) -> Arc<dyn Driver> {
+        match separate {
+            Some(separate) => self.shared.workload.data_type.driver(separate, &[Function::Cas]),
+            None => self.shared.driver.clone(),
         }
     }
 
@@ -82,10 +96,9 @@ impl Beside {
         let uses_register = service == Service::Writes
             && data_type.on_cas.is_some()
             && !registers.types().contains(&data_type.name);
-        let mut connection = self.connection(match separate.clone() {
-            _ if uses_register => registers.clone(),
-            Some(separate) => data_type.driver(separate, &[Function::Cas]),
-            None => shared.driver.clone(),
+        let mut connection = self.connection(match uses_register {
+            true => registers.clone(),
+            false => self.workload_driver(separate.clone()),
         });
         let objects = shared.objects(!spares_data || service != Service::Writes);
         let mut refusal = String::new();
@@ -108,29 +121,24 @@ impl Beside {
         failed(refusal)
     }
 
-    async fn probe_key(&self, key: &Name) -> Result<(), String> {
+    async fn probe_key(&self, mut connection: Connection<'_>, key: &Name) -> Result<(), String> {
         let shared = &*self.shared;
         let Some(f) = shared.workload.plainest(Class::Write) else { return Ok(()) };
         let mut random = random(shared);
         let requests = (0..DRAWS).map(|_| shared.objects.request_for(key, &f, &mut random));
         let Some(request) = first_for(Service::Writes, requests) else { return Ok(()) };
-        let mut connection = self.connection(shared.driver.clone());
         self.of_write(connection.send_for(&shared.warm_up_objects, &request).await)
     }
 
-    async fn probe_read(&self, key: &Name) -> Result<(), String> {
+    async fn probe_read(&self, mut connection: Connection<'_>, key: &Name) -> Result<(), String> {
         let Some(request) = self.shared.workload.data_type.read(key) else {
             return Ok(());
         };
-        unexplained(
-            self.connection(self.shared.driver.clone()).send(&request).await.map(drop),
-            false,
-        )
+        unexplained(connection.send(&request).await.map(drop), false)
     }
 
-    async fn probe_kind(&self, f: &Function) -> Result<(), String> {
-        let ClientContext { objects, driver, .. } = &*self.shared;
-        let mut connection = self.connection(driver.clone());
+    async fn probe_kind(&self, mut connection: Connection<'_>, f: &Function) -> Result<(), String> {
+        let objects = &self.shared.objects;
         if *f == Function::Cas {
             // Only this probe knows which value to expect.
             return self.of_write(connection.update_register(true).await);

@@ -9,6 +9,7 @@ use splitbrain_checkers::partition::Pulse;
 
 use super::suspects::Suspects;
 use crate::analysis::recovery::Tracker;
+use crate::store::client::Stuck;
 use crate::store::probes::{Fact, Sample, Snapshot};
 
 /// The longest time that one sample of the load covers.
@@ -18,6 +19,8 @@ const SAMPLE: Duration = Duration::from_millis(250);
 pub struct Journal {
     pub file: Option<BufWriter<File>>,
     pub suspects: Suspects,
+    /// Set if a client under test is the cause of the outages.
+    pub stuck: Option<Stuck>,
     lines: usize,
     tracker: Tracker,
     /// The samples that are still growing, and until when they do.

@@ -2,6 +2,7 @@
 //!
 //! They stay out of the history, so no checker sees them.
 
+mod client;
 mod journal;
 mod separate;
 mod snapshot;
@@ -127,7 +128,13 @@ impl Prober<'_> {
 
     /// Repeats the probes with a separate driver. Those of the other nodes show whether the host has CPU time.
     pub async fn probe_separately(&self) {
-        let driver = Separate::start(&self.group.target, &self.group.shared);
+        let driver = Separate::start(self.group);
+        if let Some(driver) = &driver
+            && let Some(stuck) = self.find_stuck_client(driver).await
+        {
+            self.journal().stuck = Some(stuck);
+            return;
+        }
         let (end, mut rounds) = (Instant::now() + LAST_PROBES, 0);
         while rounds < STEADY || Instant::now() < end && !self.outages().is_empty() {
             sleep(PAUSE).await;
@@ -156,7 +163,8 @@ impl Prober<'_> {
         for clients in self.group.serving() {
             let (mut own, sent) = (suspects.clone(), self.now());
             own.retain(|it| !matches!(it, Stalled::Subscription(node) if *node != clients.node));
-            let results = clients.probe(own.iter().cloned().map(Probe::Suspect).collect()).await;
+            let probes = own.iter().map(|it| Probe::Suspect(it.clone(), None));
+            let results = clients.probe(probes.collect()).await;
             for (suspect, result) in own.into_iter().zip(results) {
                 suspects.retain(|it| result.is_err() || *it != suspect);
                 let error = result.err().map(|it| self.group.shared.recorder.mask_error(&it));
@@ -165,9 +173,21 @@ impl Prober<'_> {
         }
     }
 
-    /// Sends all probes at once.
+    /// Sends the probes, and records their results.
     async fn probe(&self, probes: BTreeSet<(Name, Service)>, driver: Option<&Arc<dyn Driver>>) {
-        let (session, start) = (self.session, self.now());
+        let start = self.now();
+        for (probe, result) in self.attempt(&probes, driver).await {
+            self.record(&probe, start..self.now(), result);
+        }
+    }
+
+    /// Sends all probes at once.
+    async fn attempt(
+        &self,
+        probes: &BTreeSet<(Name, Service)>,
+        driver: Option<&Arc<dyn Driver>>,
+    ) -> Vec<((Name, Service), Result<(), String>)> {
+        let session = self.session;
         // An outage may be limited to the workload's keys, but one of its locks may be held.
         let spares_data = !self.group.target.warm_up.is_zero()
             && (self.group.shared.workload.data_type.is_held()
@@ -201,9 +221,8 @@ impl Prober<'_> {
         let checks = probes.iter().filter(|it| !it.1.is_request());
         let requests = join_all(self.group.clients.iter().map(request));
         let (checked, requested) = tokio::join!(join_all(checks.clone().map(check)), requests);
-        for (probe, result) in checks.zip(checked).chain(requested.into_iter().flatten()) {
-            self.record(probe, start..self.now(), result);
-        }
+        let results = checks.zip(checked).chain(requested.into_iter().flatten());
+        results.map(|(probe, result)| (probe.clone(), result)).collect()
     }
 
     fn record(&self, probe: &(Name, Service), during: Range<Time>, result: Result<(), String>) {

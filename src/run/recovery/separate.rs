@@ -8,8 +8,8 @@ use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node};
 
 use crate::drivers;
-use crate::run::clients::ClientContext;
-use crate::spec::TargetSpec;
+use crate::run::clients::ClientGroup;
+use crate::run::shell::ShellDriver;
 
 pub struct Separate {
     driver: Arc<dyn Driver>,
@@ -19,16 +19,21 @@ pub struct Separate {
 
 impl Separate {
     /// `None` if the workload cannot use one, and for Maelstrom, whose client IDs must be unique.
-    pub fn start(target: &TargetSpec, shared: &ClientContext) -> Option<Arc<dyn Driver>> {
-        if shared.workload.data_type.features().needs_prepared_driver
-            || shared.workload.shell.is_some()
-            || target.is_maelstrom()
-        {
-            return None;
-        }
+    pub fn start(
+        ClientGroup { target, shared, commands, .. }: &ClientGroup,
+    ) -> Option<Arc<dyn Driver>> {
+        let driver: Arc<dyn Driver> = match commands.as_ref().map(|it| it.separate()) {
+            Some(commands) => {
+                // `shell` has no lasting process. An exit of the new one of `code` only fails its probes.
+                commands.code.as_ref()?.supervisor().enable();
+                Arc::new(ShellDriver { driver: Arc::clone(&shared.registers), commands })
+            }
+            None if shared.workload.data_type.features().needs_prepared_driver => return None,
+            None if target.is_maelstrom() => return None,
+            None => drivers::following(target, &shared.addresses).ok()?,
+        };
         let mut cluster = shared.cluster.clone();
         cluster.surroundings.logs = cluster.surroundings.logs.map(|logs| logs.join("recovery"));
-        let driver = drivers::following(target, &shared.addresses).ok()?;
         Some(Arc::new(Separate { driver, cluster }))
     }
 }

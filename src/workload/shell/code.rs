@@ -3,6 +3,9 @@
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
+use serde_json::json;
+use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
 use splitbrain_targets::types::REPLICA_READ;
 
 /// Starts the error of a function that raised an exception. The exception's type and message follow.
@@ -55,4 +58,20 @@ impl Code {
             _ => operation.into(),
         }
     }
+}
+
+/// `transfer("k1", 3, 2, 7)`: an operation with the arguments that its function gets after the client.
+pub fn call(function: &str, f: &Function, key: &str, value: &Value) -> String {
+    let is_named = matches!(f.as_str(), TRANSACTION | INVARIANT);
+    let key = (!is_named && !key.is_empty()).then(|| json!(key));
+    let values = match (f.as_str(), value) {
+        (INVARIANT, _) | (_, Value::Nil) => Vec::new(),
+        ("transfer", Value::List(named)) => {
+            named.iter().filter_map(Value::as_pair).map(|(_, value)| value).collect()
+        }
+        ("cas" | "insert", Value::List(values)) => values.iter().collect(),
+        _ => vec![value],
+    };
+    let arguments = key.into_iter().chain(values.into_iter().map(|it| json!(it)));
+    format!("{function}({})", Vec::from_iter(arguments.map(|it| it.to_string())).join(", "))
 }

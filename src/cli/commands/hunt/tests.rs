@@ -508,3 +508,22 @@ fn the_order_of_workloads_changes_no_fault() {
         assert!(drawn == schedules(other, plain) && drawn != usual, "{other}");
     }
 }
+
+#[test]
+fn a_hunt_on_a_client_starts_with_its_connections_pauses_and_restarts() {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("client.py"), "").unwrap();
+    let workload = directory.path().join("counter.yaml");
+    std::fs::write(&workload, "type: counter\ncode: client.py").unwrap();
+    for (target, speaks_http) in [("redis", false), ("seaweedfs", true)] {
+        let cases = cases(workload.to_str().unwrap(), target, "", 5);
+        let has = |option: &str| {
+            let mut faults = cases.iter().flat_map(|it| it.workload.faults());
+            faults.any(|it| it.options.value(option).is_some())
+        };
+        assert_eq!((has("reset"), has("http-errors")), (true, speaks_http), "{target}");
+        let names = names(&cases);
+        assert!(names.contains("pause") && names.contains("kill"), "{names:?}");
+        assert!(!names.contains("disk") && !names.contains("power-cut"), "{names:?}");
+    }
+}

@@ -6,7 +6,7 @@
 
 import { Buffer } from 'node:buffer';
 import console from 'node:console';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
@@ -59,6 +59,12 @@ if (missing.length > 0) {
   console.error(`the file exports no function \`${missing.join('`, `')}\`. ${config.advice}`);
   process.exit(1);
 }
+
+// The log also has the exceptions that were handled, so the one that ends the process gets a file of its own.
+process.on('uncaughtExceptionMonitor', error => {
+  const file = process.env.SPLITBRAIN_STACK_FILE;
+  if (file && process.listenerCount('uncaughtException') === 0) writeFileSync(file, String(error?.stack ?? inspect(error)));
+});
 
 let connection;
 

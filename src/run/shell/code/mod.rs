@@ -22,6 +22,7 @@ use super::{Commands, KEPT};
 use crate::drivers::password;
 use crate::spec::{RunSpec, quoted};
 use crate::support::text;
+use crate::workload::shell::code::call;
 use crate::workload::shell::{Code, Shell, UNREADABLE, operations_of, type_of};
 
 /// The requests of a workload without a `type`. Their key is the function's name.
@@ -214,7 +215,9 @@ impl Client for CodeClient {
         let Some(function) = commands.shell.command_for(request) else {
             return Reply::Fail(format!("`code` has no function for `{}`", request.f));
         };
-        exchange::sending(&self.node.name, || call(&function.text, request));
+        exchange::sending(&self.node.name, || {
+            call(&function.text, &request.f, &request.key, &request.value)
+        });
         let mut sent = request.clone();
         if sent.f == Function::ReplicaRead && commands.shell.command(REPLICA_READ).is_none() {
             sent.f = Function::Read;
@@ -245,13 +248,4 @@ fn has_only_integers(value: &Value) -> bool {
         Value::List(items) => items.iter().all(has_only_integers),
         other => matches!(other, Value::Nil | Value::Int(_)),
     }
-}
-
-/// `add("k1", 7)`.
-fn call(function: &str, Request { f, key, value }: &Request) -> String {
-    let is_named = matches!(f.as_str(), TRANSACTION | INVARIANT);
-    let key = (!is_named && !key.is_empty()).then(|| json!(&**key));
-    let value = (*value != Value::Nil && f.as_str() != INVARIANT).then(|| json!(value));
-    let arguments = Vec::from_iter(key.into_iter().chain(value).map(|it| it.to_string()));
-    format!("{function}({})", arguments.join(", "))
 }
