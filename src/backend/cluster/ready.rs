@@ -17,6 +17,8 @@ use crate::support::text::{excerpt, root_cause};
 
 /// Pause between two questions.
 const PAUSE: Duration = Duration::from_millis(50);
+/// The longest pause after a slow ready check.
+const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 /// How long a server may take to listen where `prepare` waits for it.
 const PORT_WITHIN: Duration = Duration::from_secs(120);
 /// How long one question may take.
@@ -31,6 +33,7 @@ pub async fn wait(ready: &Ready, node: &RunningNode) -> Result<(), HarnessFault>
         .build()
         .map_err(|error| HarnessFault::Sandbox(format!("cannot create an HTTP client: {error}")))?;
     loop {
+        let asked = Instant::now();
         let reason = match ask(&ready.probe, node, &client).await {
             Ok(answer) if answer.contains(&ready.contains) => return Ok(()),
             Ok(answer) => format!(
@@ -47,8 +50,13 @@ pub async fn wait(ready: &Ready, node: &RunningNode) -> Result<(), HarnessFault>
                 last_words: node.last_words(),
             });
         }
-        sleep(PAUSE).await;
+        sleep(pause_after(asked.elapsed())).await;
     }
+}
+
+/// A check that starts programs competes with the servers for the CPU, so it gets only a part of the time.
+fn pause_after(check: Duration) -> Duration {
+    (3 * check).clamp(PAUSE, LONGEST_PAUSE)
 }
 
 /// Waits until somebody listens there.
