@@ -195,7 +195,7 @@ struct Requests<'a> {
 }
 
 impl<'a> Requests<'a> {
-    /// `None` if there were none.
+    /// `None` if there were none before the clients stopped, as with the reads of a workload that only writes.
     fn new(service: Service<'a>, rule: &ServiceRule, class: Class) -> Option<Requests<'a>> {
         let request = |it: &'a Operation| {
             Some(Request {
@@ -218,7 +218,8 @@ impl<'a> Requests<'a> {
         };
         let nodes = BTreeSet::from_iter(all.iter().map(|it| it.node));
         let nodes = BTreeMap::from_iter(nodes.into_iter().map(stops));
-        (!all.is_empty()).then_some(Requests { service, class, all, successes, nodes })
+        let is_in_load = all.first()?.during.start < service.load().end;
+        is_in_load.then_some(Requests { service, class, all, successes, nodes })
     }
 
     fn outages(&self, of_nodes: &Outages<'_>, estimate: Estimate) -> Vec<ServiceOutage> {

@@ -179,6 +179,17 @@ fn a_time_without_writes_is_no_downtime_and_no_pass() {
 }
 
 #[test]
+fn final_reads_alone_leave_no_doubt_about_reads() {
+    let mut run = run(30, |_, _, _| OK);
+    let mut read = run.history.operations[0].clone();
+    (read.f, read.invoke, read.complete) = (Function::Read, at(END), Some(at(END)));
+    run.history.operations.push(read);
+    run.availability.classes.insert(0, Class::Read);
+    assert!(run.downtimes(Estimate::Longest).keys().all(|it| it.1 == Class::Write));
+    assert_eq!(held("downtime<1s", &run), Held::Valid);
+}
+
+#[test]
 fn a_freeze_is_downtime_and_steadily_slow_responses_are_not() {
     let frozen = run(30, |_, _, time| match time {
         6_000..6_900 => Reply::Served(6_902 - time),
