@@ -5,6 +5,9 @@ use super::{Comparison, Row};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text;
 
+/// The width of a value, unless one is longer or the screen is narrow.
+const COLUMN: usize = 40;
+
 /// Further phases that differ are only counted in the table.
 const PHASES_SHOWN: usize = 8;
 
@@ -17,7 +20,10 @@ pub fn table(comparison: &Comparison, names: [&str; 2], screen: Screen) -> Strin
 pub(super) fn lines(rows: &[Row], names: [&str; 2], screen: Screen) -> Vec<String> {
     let name = rows.iter().map(|row| text::columns(row.label())).max().unwrap_or(0);
     let name = name.min(screen.columns / 3) + 2;
-    let value = (screen.columns - name) / 2;
+    let values = rows.iter().flat_map(Row::shown).chain(names).flat_map(str::lines);
+    let widest = values.map(text::columns).max().unwrap_or(0);
+    // On a wide screen, the two values stay close to each other.
+    let value = ((screen.columns - name) / 2).min(COLUMN.max(widest + 2));
     let line = |cells: [&str; 3]| {
         let [head, one, other] = cells.map(text::plain);
         text::left(&text::fit(&head, name - 2), name)
