@@ -1,0 +1,4 @@
+driver: redis-replication
+nodes: 1
+failover: false
+start: exec redis-server --bind {ip} --protected-mode no --save ""
