@@ -124,6 +124,9 @@ const OTHERS: &[(&str, &str)] = &[
         "findings/redis-empty-restart",
         include_str!("../../workloads/findings/redis-empty-restart.yaml"),
     ),
+    ("findings/knex-timeout", include_str!("../../workloads/findings/knex-timeout.yaml")),
+    ("findings/drizzle-pool", include_str!("../../workloads/findings/drizzle-pool.yaml")),
+    ("findings/obstore-retries", include_str!("../../workloads/findings/obstore-retries.yaml")),
     ("findings/redis-py-retries", include_str!("../../workloads/findings/redis-py-retries.yaml")),
     (
         "findings/seaweedfs-conditional-writes",
@@ -227,6 +230,8 @@ pub const OWN_TARGETS: &[(&str, &str)] = &[
         include_str!("../../workloads/findings/targets/galera-pymysql.yaml"),
     ),
     ("findings/pysyncobj", include_str!("../../workloads/findings/targets/pysyncobj.yaml")),
+    ("findings/node-postgres", include_str!("../../workloads/findings/targets/node-postgres.yaml")),
+    ("findings/obstore", include_str!("../../workloads/findings/targets/obstore.yaml")),
     ("findings/redis-py", include_str!("../../workloads/findings/targets/redis-py.yaml")),
     ("findings/postgres-12.3", include_str!("../../workloads/findings/targets/postgres-12.3.yaml")),
     (

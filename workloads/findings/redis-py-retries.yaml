@@ -5,9 +5,11 @@ target: findings/redis-py
 set: { retry: default }
 control: { set: { retry: none } }
 
+code: findings/redis-py.py
 type: counter
 adapt: true
 clients: 3
+keys: 10
 rate: 20/s
 timeout: 8s                           # leaves time for the retries
 phases:

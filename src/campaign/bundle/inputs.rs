@@ -290,7 +290,7 @@ impl Bundle {
             shell
                 .all()
                 .try_for_each(|(_, it)| self.files.copy_named(&root, "".as_ref(), &it.text))?;
-            if let Some(code) = &shell.code {
+            if let Some(code) = shell.code.as_ref().filter(|it| it.built_in().is_none()) {
                 if let Some(file) = code.file() {
                     self.files.copy(&root, &root.below(&shell.directory.join(file))?)?;
                 }

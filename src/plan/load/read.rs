@@ -129,6 +129,8 @@ pub fn files<'a>(
         let single;
         (selected, single) = members::select(reader, root, index).unzip();
         let root = single.as_ref().unwrap_or(root);
+        let with_client = own_target::with_redis_py_client(root, &request.target);
+        let root = with_client.as_ref().unwrap_or(root);
         let seed = request.seed.or(workload::own_seed(reader, root)).unwrap_or(seed);
         if !may_be_open || !search_space::is_open(root, is_built_in.then_some(&request.workload)) {
             let soak = super::soak::length(request).filter(|_| request.time.is_none());

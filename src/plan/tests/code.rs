@@ -5,6 +5,7 @@ use std::fs;
 use tempfile::TempDir;
 
 use super::{Mistakes, TARGET, good, limit_warnings, load_spec, registry};
+use crate::cli::commands::with_registry;
 use crate::plan::{plan_file, workload_yaml};
 use crate::spec::{RunRequest, RunSpec};
 
@@ -118,4 +119,19 @@ fn a_library_may_retry_by_itself() {
     let fields = "type: ids\ncode: a.py\n\
         phases: [healthy: 1s, { link: { to: clients, lost-responses: 9% }, for: 1s }, healthy: 1s]";
     assert_eq!(limit_warnings(&Project::new("").plan(fields)).concat(), "");
+}
+
+#[test]
+fn the_target_of_redis_py_tests_that_library_or_is_rejected() {
+    let client = |workload: &str| {
+        let target = "findings/redis-py".into();
+        let request = RunRequest { workload: workload.into(), target, ..RunRequest::default() };
+        let plan = with_registry(|it| Ok(load_spec(&request, it).ok())).unwrap()?;
+        Some(plan.workload.code().unwrap().built_in().unwrap())
+    };
+    for workload in ["findings/redis-py-retries", "counter", "single"] {
+        assert!(client(workload).expect(workload).contains("from redis import"));
+    }
+    // The client's `add` increments a counter.
+    assert_eq!(client("set"), None);
 }

@@ -92,7 +92,11 @@ impl Shell {
 
     /// The text of the file in `code`, if it can be read.
     pub fn source(&self) -> Option<String> {
-        let bytes = std::fs::read(self.directory.join(self.code.as_ref()?.file()?)).ok()?;
+        let code = self.code.as_ref()?;
+        if let Some(source) = code.built_in() {
+            return Some(source.into());
+        }
+        let bytes = std::fs::read(self.directory.join(code.file()?)).ok()?;
         Some(String::from_utf8_lossy(&bytes).into_owned())
     }
 

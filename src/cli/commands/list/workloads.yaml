@@ -102,6 +102,9 @@ reproductions of published bugs (`--control` runs the passing configuration):
   findings/rqlite-snapshot: snapshots are not synced
   findings/redis-empty-restart: an empty primary wipes its replicas
   findings/redis-py-retries: a retried increment counts twice
+  findings/knex-timeout: Knex commits half a transaction
+  findings/drizzle-pool: connection resets drain Drizzle's pool
+  findings/obstore-retries: a successful write reports a conflict
   findings/redis-mixed-versions: an upgraded replica does not restart
   findings/sentinel-manual-failover: a forced failover loses writes
   findings/unclean-election: Kafka elects a lagging replica

@@ -42,6 +42,9 @@ pub(super) fn read(reader: &Reader, entry: &Entry, directory: &Path) -> Option<(
         reader.refuse(&value.bytes, "`code` is not a Python or JavaScript file", accepted);
         return None;
     };
+    if let Some(source) = code.built_in() {
+        return Some((code, source.into()));
+    }
     let path = directory.join(file);
     let source = fs::read(&path).unwrap_or_else(|error| {
         let message = format!("cannot read {}: {error}", path.display());

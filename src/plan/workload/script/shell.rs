@@ -102,6 +102,10 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
                 shell.script.transactions = code::functions(reader, fields);
                 shell.script.invariants = code::invariants(reader, fields);
             }
+            // The plan of a built-in client is the same in every directory.
+            if code.built_in().is_some() && fields.get(WORKDIR.0).is_none() {
+                shell.directory = ".".into();
+            }
             shell.code = Some(code);
         }
     }

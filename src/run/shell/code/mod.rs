@@ -5,7 +5,7 @@ mod url;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::{fs, io};
+use std::{env, fs, io};
 
 use async_trait::async_trait;
 use serde_json::{Value as Json, json};
@@ -15,12 +15,13 @@ use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::exchange;
 use splitbrain_targets::external::{ClientProgram, ExternalDriver};
 use splitbrain_targets::login::Login;
+use splitbrain_targets::tools;
 use splitbrain_targets::types::{Answer, Operation, REPLICA_READ, Takes, Type};
 
 use super::variables::Variables;
 use super::{Commands, KEPT};
 use crate::drivers::password;
-use crate::spec::{RunSpec, quoted};
+use crate::spec::{Origin, RunSpec, TargetSpec, quoted};
 use crate::support::text;
 use crate::workload::shell::code::call;
 use crate::workload::shell::{Code, Shell, UNREADABLE, operations_of, type_of};
@@ -77,7 +78,7 @@ impl Launcher {
             Vec::from_iter(operations.iter().filter(|it| is_wanted(it)).map(|it| it.name))
         };
         let config = json!({
-            "file": shell.directory.join(code.name()).to_string_lossy(),
+            "file": file(code, shell, scratch)?.to_string_lossy(),
             "functions": Vec::from_iter(shell.operations().map(|(_, function)| &function.text)),
             "results": names(|it| it.answer != Answer::Nothing),
             "refusable": names(|it| it.refusal.is_some()),
@@ -124,6 +125,9 @@ impl Launcher {
             return all;
         }
         let (reachable, plan) = (self.variables.reachable(cluster, node), &self.variables.plan);
+        if self.code.built_in().is_some() {
+            all.extend(library_paths(&plan.target));
+        }
         let mut config = self.config.clone();
         config["server"] = json!({
             "url": url,
@@ -143,6 +147,36 @@ impl Launcher {
     }
 }
 
+/// Writes an embedded file, and returns its path.
+fn write(scratch: &Path, name: &str, source: &str) -> io::Result<PathBuf> {
+    let path = scratch.join(".host").join(name);
+    path.parent().map(fs::create_dir_all).transpose()?;
+    fs::write(&path, source)?;
+    Ok(path)
+}
+
+/// The file that the host loads.
+fn file(code: &Code, shell: &Shell, scratch: &Path) -> io::Result<PathBuf> {
+    match code.built_in() {
+        Some(source) => write(scratch, code.name(), source),
+        None => Ok(shell.directory.join(code.name())),
+    }
+}
+
+/// The variables with which a built-in client finds the libraries in the target's `needs`.
+fn library_paths(target: &TargetSpec) -> [(String, OsString); 2] {
+    let (mut python, mut node) = (Vec::new(), Vec::new());
+    for need in &target.needs {
+        match need.from {
+            Origin::Pypi(_) => python.push(tools::place(&need.program)),
+            Origin::Npm(_) => node.push(tools::place(&need.program).join("node_modules")),
+            _ => {}
+        }
+    }
+    [("PYTHONPATH", python), ("NODE_PATH", node)]
+        .map(|(name, paths)| (name.to_string(), env::join_paths(paths).unwrap_or_default()))
+}
+
 /// The shell command that starts a process.
 fn command(code: &Code, scratch: &Path) -> io::Result<String> {
     let (interpreter, name, source) = match code {
@@ -150,10 +184,7 @@ fn command(code: &Code, scratch: &Path) -> io::Result<String> {
         Code::Javascript(_) => ("node", "host.mjs", include_str!("host.mjs")),
         Code::Program(command) => return Ok(command.clone()),
     };
-    let directory = scratch.join(".host");
-    fs::create_dir_all(&directory)?;
-    let host = directory.join(name);
-    fs::write(&host, source)?;
+    let host = write(scratch, name, source)?;
     Ok(format!("exec {interpreter} {} {REDIRECTIONS}", quoted(&host.to_string_lossy())))
 }
 

@@ -1,0 +1,19 @@
+# yaml-language-server: $schema=../schema.json
+# After a 503, obstore 0.12.1 repeats a conditional write. If the first attempt
+# took effect, the second fails its precondition, and the caller is told of a
+# conflict. The usual read-modify-write loop then counts twice.
+target: findings/obstore
+env: { RETRIES: default }
+control: { env: { RETRIES: none } }
+
+code: findings/obstore-counter.py
+type: counter
+adapt: true
+clients: 2
+rate: 8/s
+timeout: 10s                          # leaves time for the retries
+phases:
+  - healthy: 2s
+  - { link: { to: clients, http-errors: 10% }, for: 12s }
+  - healthy: 3s
+  - settle: 15s
