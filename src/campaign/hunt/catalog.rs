@@ -4,7 +4,7 @@
 use super::crash_points::Cause;
 use super::effects::Effect::{self, *};
 use super::effects::{ADMINISTERS, ENDS_PROCESS};
-use super::faults::Variant;
+use super::faults::{Row, Variant};
 use super::goal::Pattern::{self, After, Backlog, CrashPoints, During, In, Prolonged, Repeated};
 use super::goal::Role::{self, Cluster, Follower, Leader};
 use super::goal::State::{self, CatchingUp, Electing, ReceivingSnapshot, Recovering, Steady};
@@ -112,9 +112,11 @@ const OF_CLIENTS: &[(Pattern, Role, u32)] = &[
 ];
 
 /// The faults of such a client's own connections, with their weights.
-const CLIENT_LINKS: [(&str, u32); 2] =
-    [("{ node: clients, reset: 10% }", 8), ("{ to: clients, lost-responses: 10% }", 4)];
-const HTTP_ERRORS: (&str, u32) = ("{ to: clients, http-errors: 10% }", 12);
+const CLIENT_LINKS: [Row; 2] = [
+    (LostResponses, 8, "{ node: clients, reset: 10% }"),
+    (LostResponses, 4, "{ to: clients, lost-responses: 10% }"),
+];
+const HTTP_ERRORS: Row = (HttpErrors, 12, "{ to: clients, http-errors: 10% }");
 
 /// The weights of each cause of crash points, with a kill and with a power cut.
 const CRASH_POINTS: [(Cause, [u32; 2]); 5] = [
@@ -126,7 +128,7 @@ const CRASH_POINTS: [(Cause, [u32; 2]); 5] = [
 ];
 
 /// The effects that every supporting service gets in every round.
-const OF_SERVICES: [Effect; 5] = [Crash, PowerLoss, Isolation, LostResponses, Pause];
+const OF_SERVICES: [Effect; 6] = [Crash, PowerLoss, Isolation, LostResponses, HttpErrors, Pause];
 
 pub fn classes(space: &SearchSpace, menu: &Menu) -> Vec<Class> {
     let topology = space.plan.target.nodes.topology();
@@ -254,8 +256,8 @@ impl Catalog<'_> {
             self.add(pattern, role, weight);
         }
         let http = self.space.plan.target.speaks_plain_http().then_some(HTTP_ERRORS);
-        for (value, weight) in CLIENT_LINKS.into_iter().chain(http) {
-            let (name, effect, value) = ("link", LostResponses, value.into());
+        for (effect, weight, value) in CLIENT_LINKS.into_iter().chain(http) {
+            let (name, value) = ("link", value.into());
             let source = Source::Variant(Variant { name, effect, weight, value, service: None });
             let goal = Goal { pattern: In(Steady, effect), role: Cluster, source };
             self.push(Vec::from_iter(self.menu.allows(&goal).then_some(goal)), weight);

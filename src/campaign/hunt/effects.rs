@@ -38,6 +38,8 @@ pub enum Effect {
     Maintenance,
     /// A shortage of CPU time or memory, or failing name resolution.
     Pressure,
+    /// Requests get an HTTP error, whether they were executed or not.
+    HttpErrors,
 }
 
 /// The effects that have a property.
@@ -62,6 +64,7 @@ pub const DEGRADES: Property = &[
     WriteError,
     SyncError,
     Pressure,
+    HttpErrors,
 ];
 /// Replaces a leader that keeps running.
 pub const DEPOSES: Property = &[Isolation, Handover];
@@ -96,6 +99,7 @@ impl Effect {
             Handover => "leadership transfer",
             Maintenance => "maintenance",
             Pressure => "resource pressure",
+            HttpErrors => "HTTP errors",
         }
     }
 

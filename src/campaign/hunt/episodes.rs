@@ -195,11 +195,13 @@ impl Episodes<'_> {
                 scale.failovers(1.0, 1.3, random) + plus
             }
             // An application's test sends few requests, and few of their messages confirm a commit.
-            Effect::LostResponses if is_on_service && fault.is_link() => {
+            Effect::LostResponses | Effect::HttpErrors if is_on_service && fault.is_link() => {
                 millis(8000, 10_000, random)
             }
             // A pool that leaks a connection at some of the errors takes a while to run dry.
-            Effect::LostResponses if self.space.tests_client() => millis(4000, 5000, random),
+            Effect::LostResponses | Effect::HttpErrors if self.space.tests_client() => {
+                millis(4000, 5000, random)
+            }
             _ if effect.is(FAILS_WRITES) => millis(400, 700, random),
             Effect::Stall => scale.failovers(3.0, 3.5, random),
             _ => scale.steps(1.2, 1.6, random).max(SECOND),

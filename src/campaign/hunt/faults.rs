@@ -167,7 +167,14 @@ impl Family {
     pub fn variants(&self, space: &SearchSpace) -> Vec<Variant> {
         let mut operations = space.admin_operations();
         operations.retain(|operation| *operation != TRANSFER_LEADER);
-        self.variants_for(&space.plan.target.nodes.topology(), &operations, &space.truncatable)
+        let target = &space.plan.target;
+        let mut variants =
+            self.variants_for(&target.nodes.topology(), &operations, &space.truncatable);
+        variants.retain(|it| {
+            it.effect != HttpErrors
+                || it.service.is_some_and(|at| services::speaks_http(target, at))
+        });
+        variants
     }
 
     fn variants_for(

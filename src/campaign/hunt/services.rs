@@ -6,7 +6,7 @@ use splitbrain_checkers::history::Name;
 use super::effects::Effect::*;
 use super::faults::{Random, Row};
 use crate::plan::in_yaml;
-use crate::spec::Topology;
+use crate::spec::{ReadyProbe, Site, TargetSpec, Topology};
 
 /// A fault's name and one of its variants. Each is drawn for every supporting service.
 ///
@@ -31,6 +31,7 @@ pub const VARIANTS: &[(&str, Row)] = &[
     ("link", (Reset, 2, "{ node: $SERVICE, reset: $SHARE }")),
     ("link", (LostResponses, 6, "{ node: $EVERY, reset: 10% }")),
     ("link", (LostResponses, 4, "{ node: $SERVICE, lost-responses: 20% }")),
+    ("link", (HttpErrors, 1, "{ node: $SERVICE, http-errors: 20% }")),
     ("pause", (Pause, 2, "$REPLICA")),
     ("pause", (Pause, 1, "$SERVICE")),
     ("clock", (ClockSkew, 3, "{ node: $REPLICA, jump: -60s }")),
@@ -65,6 +66,20 @@ pub fn fill(
         value = value.replace("$OTHER", &list(others.choose(random)?));
     }
     Some(value)
+}
+
+/// Whether the supporting service at this position serves or sends plain HTTP, judging by its readiness probe,
+/// its health check and its environment.
+pub fn speaks_http(target: &TargetSpec, service: usize) -> bool {
+    let first = &target.nodes.topology().supporting_services()[service][0];
+    let Some(Site::Sandbox(server)) = target.nodes.get(first).map(|node| &node.site) else {
+        return false;
+    };
+    let probe = server.ready.iter().map(|ready| match &ready.probe {
+        ReadyProbe::Http(text) | ReadyProbe::Command(text) => text,
+    });
+    let health = server.container.iter().flat_map(|it| &it.health).flat_map(|it| &it.test);
+    probe.chain(health).chain(server.environment.values()).any(|text| text.contains("http://"))
 }
 
 /// The nodes of each supporting service, and then those of the database if there is one.

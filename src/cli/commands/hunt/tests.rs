@@ -370,8 +370,8 @@ fn files_are_truncated_only_if_the_recipe_allows_it_and_on_one_stopped_node_per_
 
 #[test]
 fn every_service_gets_faults_and_their_cases_load() {
-    let services = "services:\n  web: { start: sleep 9 }\n  worker: { start: sleep 9, replicas: 2 }\n  \
-                    all: { start: sleep 9 }\n  migrate: { start: 'true', job: true }\n";
+    let services = "services:\n  web: { start: sleep 9, ready: { http: 'http://{ip}/' } }\n  \
+                    worker: { start: sleep 9, replicas: 2 }\n  all: { start: sleep 9 }\n  migrate: { start: 'true', job: true }\n";
     let (target, command) = (file(services), UserCommand::new(&["true".into()], None));
     let request = RunRequest {
         workload: DEFAULT.into(),
@@ -405,6 +405,8 @@ fn every_service_gets_faults_and_their_cases_load() {
         assert!(seen.contains(fault), "{fault}: {seen:?}");
     }
     assert!(seen.iter().any(|it| it.starts_with("drop packets from web to worker-1 worker-2")));
+    let http_errors = Vec::from_iter(seen.iter().filter(|it| it.contains("http-errors")));
+    assert!(!http_errors.is_empty() && http_errors.iter().all(|it| it.contains("web")), "{seen:?}");
 }
 
 #[test]
