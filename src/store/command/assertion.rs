@@ -32,10 +32,14 @@ pub(crate) fn locate(output: &[OutputLine]) -> Option<Range<usize>> {
     find(&Vec::from_iter(lines.iter().map(String::as_str)))
 }
 
-/// Why a command failed, in one line: the message of its assertion, or else its last line.
+/// Why a command failed, in one line: the message of its assertion, after pytest's name of the test, or else its last line.
 pub(crate) fn quote(output: &[OutputLine]) -> Option<String> {
     let line = match locate(output) {
-        Some(found) => message(&Vec::from_iter(output[found].iter().map(uncoloured))),
+        Some(found) => {
+            let lines = Vec::from_iter(output[..found.end].iter().map(uncoloured));
+            let test = lines[..found.start].iter().rev().find_map(|line| pytest_heading(line));
+            test.map(|it| format!("{it}: ")).unwrap_or_default() + &message(&lines[found])
+        }
         None => output.iter().map(uncoloured).rfind(|line| !line.is_empty())?,
     };
     Some(text::fit(&Vec::from_iter(line.split_whitespace()).join(" "), QUOTE))
@@ -43,6 +47,12 @@ pub(crate) fn quote(output: &[OutputLine]) -> Option<String> {
 
 pub(crate) fn uncoloured(line: &OutputLine) -> String {
     anstream::adapter::strip_str(line.text.trim_end()).to_string()
+}
+
+/// The test in `____ test_name ____`. The separator of stack frames, `_ _ _`, names none.
+fn pytest_heading(line: &str) -> Option<&str> {
+    let name = line.strip_prefix("__")?.trim_matches('_').strip_prefix(' ')?.strip_suffix(' ')?;
+    line.ends_with("__").then_some(name)
 }
 
 /// An assertion without its source code and its stack.
@@ -142,6 +152,10 @@ mod tests {
             (
                 "java.lang.AssertionError: 1\n\tat A.b(A.java:1)\n\nBUILD",
                 "java.lang.AssertionError: 1",
+            ),
+            (
+                "___ test_a ___\n_ _ _ _\n>  assert a\nE   assert []\n___ test_b ___\nE   other",
+                "test_a: assert []",
             ),
             ("started\n3 orders are missing\n \n", "3 orders are missing"),
         ] {
