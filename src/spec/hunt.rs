@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{History, Time};
 
 use crate::spec::expect::Quantity::{Agreed, Lost, MadeUp};
-use crate::spec::{RunSpec, expect};
+use crate::spec::{Check, RunSpec, expect};
 
 /// The nemesis event that records that the cluster recovered only after the load was lowered.
 pub(crate) const LIGHT_LOAD_MARK: &str = "recovered-under-light-load";
@@ -29,6 +29,16 @@ pub(crate) fn comparison_limit(plan: &RunSpec) -> Option<Duration> {
             .all(|it| matches!(it.figure.quantity, Agreed | Lost | MadeUp))
         && plan.target.nodes.replicas().len() > 1;
     plan.settle_limit().filter(|_| compares)
+}
+
+/// Whether the final reads must poll the replicas. `linearizable` judges only the clients' reads, and a hunt
+/// reports nothing else about a run that passes.
+pub(crate) fn needs_replica_polls(plan: &RunSpec) -> bool {
+    let workload = &plan.workload;
+    !plan.for_hunt
+        || workload.checks != [Check::Linearizable]
+        || !workload.expect.is_empty()
+        || workload.weak_verdict().is_some()
 }
 
 /// When the cluster first recovered only under light load, if it did.

@@ -103,7 +103,7 @@ impl Nodes {
         }
         record(Entry::nemesis("settle", Value::Nil));
         let path = self.directory.path().join("history.jsonl");
-        final_reads(&self.clients, &self.shared, &path, limit).await.unwrap();
+        final_reads(&self.clients, &self.shared, &path, limit, true).await.unwrap();
         record(Entry::nemesis("end", Value::Nil));
         crate::analysis::check::read(&path).unwrap().history
     }

@@ -9,6 +9,7 @@ use super::{Timeline, WorkloadState};
 use crate::run::clients::{ClientGroup, NodeClients};
 use crate::run::final_reads::final_reads;
 use crate::run::{interrupt, stopped};
+use crate::spec::hunt;
 use crate::support::error::HarnessFault;
 use crate::workload::final_reads::SETTLED_MARK;
 use crate::workload::final_reads::comparison::Compared;
@@ -36,7 +37,8 @@ impl Timeline<'_> {
         }
         let reads = async {
             let began = Instant::now();
-            final_reads(clients, shared, &folder.history(), limit).await?;
+            let needs_polls = hunt::needs_replica_polls(plan);
+            final_reads(clients, shared, &folder.history(), limit, needs_polls).await?;
             if limit < owed && began.elapsed() >= limit {
                 // The replicas had less time than they are owed, so what they lack is no violation.
                 return Ok(());

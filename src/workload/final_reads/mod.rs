@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use super::{Objects, WorkloadType};
 use crate::support::error::HarnessFault;
 pub use expected::{Expected, Patience};
-use replicas::Replicas;
+use replicas::{Replicas, serve_expected};
 
 /// The nemesis event after which replica reads only show whether the clients' final reads repaired anything.
 pub const READ_REPAIR_MARK: &str = "read-repair";
@@ -50,6 +50,8 @@ pub struct Settle<'a> {
     /// The maximum length of the phase, not counting the time to read the history.
     pub limit: Duration,
     pub patience: Patience,
+    /// If false, the replicas are polled only to explain a read of the clients that is wrong or has failed.
+    pub needs_polls: bool,
     /// Records a nemesis event.
     pub mark: &'a dyn Fn(&str) -> Result<(), HarnessFault>,
     /// Reads the history so far when it is awaited.
@@ -61,12 +63,20 @@ impl Settle<'_> {
     pub async fn read_keys(self) -> Result<(), HarnessFault> {
         let Settle { data_type, nodes, objects, limit, history, .. } = self;
         if data_type.copies.is_some() {
+            let keys = objects.keys();
             let expected = match self.patience {
-                Patience::None => Expected::default(),
+                Patience::None if self.needs_polls => Expected::default(),
+                Patience::None => {
+                    let written = Expected::of(data_type, history.await?, Patience::AllWrites);
+                    if serve_expected(nodes, data_type, &keys, &written).await {
+                        return Ok(());
+                    }
+                    Expected::default()
+                }
                 patience => Expected::of(data_type, history.await?, patience),
             };
             let replicas = Replicas { nodes: self.replicas, data_type };
-            let differing = replicas.settle(nodes, &objects.keys(), &expected, limit).await;
+            let differing = replicas.settle(nodes, &keys, &expected, limit).await;
             if !differing.is_empty() {
                 (self.mark)(READ_REPAIR_MARK)?;
                 replicas.poll(&differing).await;

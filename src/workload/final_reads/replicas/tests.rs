@@ -26,9 +26,7 @@ impl SettleClient for Replica {
     async fn finish_background(&self, _: Instant) {}
 }
 
-/// The seconds that the phase takes if the states change after 5 s, and whether the replicas then differ.
-async fn settle(data_type: &str, writes: &str, states: [[&'static str; 2]; 2]) -> (u64, bool) {
-    let (data_type, began) = (crate::workload::find(data_type).unwrap(), Instant::now());
+fn expected(data_type: &'static dyn WorkloadType, writes: &str) -> Expected {
     let mut history = notation::history(writes);
     history.nemesis.push(Event {
         index: 99,
@@ -42,11 +40,15 @@ async fn settle(data_type: &str, writes: &str, states: [[&'static str; 2]; 2]) -
         intended: None,
         error: None,
     });
+    Expected::of(data_type, history, Patience::AllWrites)
+}
+
+/// The seconds that the phase takes if the states change after 5 s, and whether the replicas then differ.
+async fn settle(data_type: &str, writes: &str, states: [[&'static str; 2]; 2]) -> (u64, bool) {
+    let (data_type, began) = (crate::workload::find(data_type).unwrap(), Instant::now());
     let [one, other] = states.map(|it| Replica("n".into(), it, began + Duration::from_secs(5)));
-    let (replicas, expected) = (
-        Replicas { nodes: &[&one, &other], data_type },
-        Expected::of(data_type, history, Patience::AllWrites),
-    );
+    let (replicas, expected) =
+        (Replicas { nodes: &[&one, &other], data_type }, expected(data_type, writes));
     let differing =
         replicas.settle(replicas.nodes, &["k".into()], &expected, Duration::from_secs(LIMIT)).await;
     (began.elapsed().as_secs(), !differing.is_empty())
@@ -69,6 +71,22 @@ async fn missing_data_gets_the_whole_phase_to_appear() {
             "{writes}"
         );
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_last_write_at_every_node_spares_the_polls() {
+    let data_type = crate::workload::find("register").unwrap();
+    let written = expected(data_type, "0 write@k 1 0..1\n0 write@k 2 2..3");
+    for (states, is_served) in
+        [(["2", "2"], true), (["2", "1"], false), (["1", "1"], false), (["nil", "nil"], false)]
+    {
+        let [one, other] = states.map(|it| Replica("n".into(), [it; 2], Instant::now()));
+        let served = serve_expected(&[&one, &other], data_type, &["k".into()], &written).await;
+        assert_eq!(served, is_served, "{states:?}");
+    }
+    // Its clients return no result for the second key.
+    let node = Replica("n".into(), ["2"; 2], Instant::now());
+    assert!(!serve_expected(&[&node], data_type, &["k".into(), "l".into()], &written).await);
 }
 
 /// Returns its name for the key `a`. From the deadline on, the other key fails in every poll of both.
