@@ -12,6 +12,7 @@ use splitbrain_targets::members::Roles;
 use crate::analysis::RunData;
 use crate::config::Applied;
 use crate::faults::Spelling;
+use crate::plan::repeat_recorded;
 use crate::spec::format::encode_types;
 use crate::spec::phase_yaml::written_phase;
 use crate::spec::{NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, WorkloadSpec};
@@ -24,6 +25,8 @@ pub const PHASES: &str = "phases";
 
 /// The input that lists the fault windows.
 pub const CUTS: &str = "cuts";
+
+const VERSION: &str = "version";
 
 /// Where an input comes from. Names are unique only within one source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,6 +72,8 @@ pub fn differences(runs: [&RunData; 2]) -> Vec<Difference> {
         }
     }
     all.retain(|it| it.values[0] != it.values[1]);
+    let is_replay = || replays_phases(runs[0], runs[1]) || replays_phases(runs[1], runs[0]);
+    all.retain(|it| it.name != PHASES || !is_replay());
     let changes = runs[0].recorded_settings.changes(&runs[1].recorded_settings).into_iter();
     let is_chosen =
         |name: &str| all.iter().any(|it| it.source == Source::Target && it.name == name);
@@ -103,9 +108,9 @@ fn is_repeated(input: &Difference, all: &[Difference]) -> bool {
 pub fn is_derived(input: &Difference, all: &[Difference]) -> bool {
     match (input.source, input.name.as_str()) {
         (Source::Run, CUTS) => all.len() > 1,
-        (Source::Recipe, _) => {
-            all.iter().any(|it| matches!(it.source, Source::Target | Source::Recorded))
-        }
+        (Source::Recipe, _) => all
+            .iter()
+            .any(|it| matches!(it.source, Source::Target | Source::Recorded) || it.name == VERSION),
         _ => is_repeated(input, all),
     }
 }
@@ -117,6 +122,20 @@ pub fn stored_cuts(run: &RunData) -> String {
 
 fn names(windows: &[Partition]) -> Value {
     windows.iter().map(|window| window.name.as_str()).collect()
+}
+
+/// The value of [`PHASES`].
+fn phases(workload: &WorkloadSpec, cluster: &[Name]) -> String {
+    let line = |phase: &PhaseSpec| on_one_line(&written_phase(phase, Spelling::Display, cluster));
+    Vec::from_iter(workload.as_written().phases.iter().map(line)).join("\n")
+}
+
+/// A replay plans each partition for as long as it lasted, which is no change of the phases.
+fn replays_phases(original: &RunData, replay: &RunData) -> bool {
+    let mut plan = original.plan.clone();
+    repeat_recorded(&mut plan, &original.partition_records);
+    let text = |it: &RunSpec| phases(&it.workload, &it.target.nodes.all_names());
+    text(&plan) == text(&replay.plan)
 }
 
 /// An item of `phases` as `partition: { isolate: leader }, for: 5s`.
@@ -132,7 +151,7 @@ impl Inputs {
     fn of(run: &RunData) -> Inputs {
         let (scope, mut inputs) = (&run.scope, Inputs(Vec::new()));
         inputs.add(Source::Target, "target", &scope.target);
-        inputs.add(Source::Run, "version", &scope.version);
+        inputs.add(Source::Run, VERSION, &scope.version);
         inputs.add(Source::Target, "nodes", run.plan.target.nodes.database().len());
         inputs.add(Source::Run, "workload", &scope.workload);
         scope.settings.iter().for_each(|(name, value)| inputs.add(Source::Target, name, value));
@@ -206,8 +225,6 @@ impl Inputs {
             shell,
             tolerance,
         } = workload;
-        let line =
-            |phase: &PhaseSpec| on_one_line(&written_phase(phase, Spelling::Display, cluster));
         let fields = json!({
             "data-type": data_type.name,
             "operations": operations,
@@ -227,7 +244,7 @@ impl Inputs {
             "timeout": duration::format(*timeout),
             "long-timeout": load.long_timeout.map(duration::format),
             "retries": load.retries,
-            PHASES: Vec::from_iter(workload.as_written().phases.iter().map(line)).join("\n"),
+            PHASES: phases(workload, cluster),
             "checks": checks,
         });
         self.add_fields(Source::Workload, fields);
@@ -462,6 +479,23 @@ mod tests {
         assert_eq!(chosen(&first, &second), [OPTION]);
         second.recorded_settings.servers.clear();
         assert_eq!(chosen(&first, &second), ["min-replicas", "config min-slaves-to-write"]);
+    }
+
+    #[test]
+    fn a_replay_on_another_version_differs_only_in_that() {
+        let mut first = synthetic::consistent();
+        with_start(&mut first, "/one", "--old");
+        first.partition_records = first.partitions.clone();
+        let end = &mut first.partition_records[0].heal_commanded;
+        *end = *end + std::time::Duration::from_secs(60);
+        let mut second = first.clone();
+        repeat_recorded(&mut second.plan, &first.partition_records);
+        assert_ne!(first.plan.workload.phases, second.plan.workload.phases);
+        with_start(&mut second, "/one", "--new");
+        second.scope.version = Some("9.9".into());
+        let all = differences([&first, &second]);
+        let chosen = all.iter().filter(|it| !is_derived(it, &all)).map(|it| it.name.as_str());
+        assert_eq!(Vec::from_iter(chosen), [VERSION]);
     }
 
     #[test]
