@@ -33,23 +33,34 @@ pub fn compare(arguments: &CompareArguments) -> Exit {
 /// `results` is the directory in which `latest` is looked up, and which gets the page.
 pub(crate) fn compare_in(arguments: &CompareArguments, results: &Path) -> Exit {
     let runs = [&arguments.first, &arguments.second].map(|it| judged(it, results, arguments.json));
-    let compared = match runs {
+    let exit = match runs {
         [Ok(first), Ok(second)] => compare_workloads([&first, &second], results, arguments.json),
         [Err(exit), _] | [_, Err(exit)] => Err(exit),
     };
-    compared.unwrap_or_else(|exit| exit)
+    exit.unwrap_or_else(|exit| exit)
+}
+
+/// Prints the comparison and writes its page, without the exit code and its reasons. An error has been printed.
+pub(super) fn show(runs: [&Path; 2], results: &Path) -> Result<(), Exit> {
+    let [first, second] = runs.map(|it| judged(it, results, false));
+    let (first, second) = (first?, second?);
+    let all = Vec::from_iter(pairs([&first, &second]).map_err(refuse)?.into_iter().map(compared));
+    print(&all, write_page(&all, results));
+    Ok(())
+}
+
+fn compared(pair: Pair<'_>) -> page::Compared<'_> {
+    let runs = pair.map(|(data, _)| data);
+    let comparison = report::compare(pair.map(|(data, summary)| (data, summary)));
+    let digest = Digest::of(runs, &comparison);
+    page::Compared { runs, courses: pair.map(|(_, summary)| &summary.course), comparison, digest }
 }
 
 fn compare_workloads(runs: [&Workloads; 2], results: &Path, json: bool) -> Result<Exit, Exit> {
-    let (mut all, mut exits) = (Vec::new(), Vec::new());
-    for pair in pairs(runs).map_err(refuse)? {
-        let runs = pair.map(|(data, _)| data);
-        let comparison = report::compare(pair.map(|(data, summary)| (data, summary)));
-        let digest = Digest::of(runs, &comparison);
-        exits.push(explained_exit(pair, &digest.names));
-        let courses = pair.map(|(_, summary)| &summary.course);
-        all.push(page::Compared { runs, courses, comparison, digest });
-    }
+    let pairs = pairs(runs).map_err(refuse)?;
+    let all = Vec::from_iter(pairs.iter().copied().map(compared));
+    let exits = pairs.iter().zip(&all).map(|(pair, it)| explained_exit(*pair, &it.digest.names));
+    let exits = Vec::from_iter(exits);
     let stored = |it: &page::Compared| it.comparison.with_stored_names(it.runs);
     match &all[..] {
         [only] if json => print_json(&stored(only))?,

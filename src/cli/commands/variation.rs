@@ -9,7 +9,6 @@ use super::loading::{registry, report};
 use super::{compare, refuse};
 use crate::analysis::from_here;
 use crate::campaign::recorded::stored_plan;
-use crate::cli::CompareArguments;
 use crate::config::recorded::RecordedSettings;
 use crate::plan::{Planner, Unvaried};
 use crate::spec::request::command;
@@ -70,7 +69,7 @@ pub(super) fn compare_with(original: &RunFolder, replay: &Path, results: &Path, 
     }
     println!();
     // The exit code is that of the replay.
-    let _ = compare::compare_in(&CompareArguments { first, second, json: false }, results);
+    let _ = compare::show([first.as_path(), second.as_path()], results);
 }
 
 /// On an existing cluster, the user may have changed an option that the login cannot read.
