@@ -33,6 +33,15 @@ use crate::support::moves::{AddressBook, Moves};
 use following::Following;
 use leader_command::LeaderByCommand;
 
+/// The value that a driver uses if its section lacks this field of the login.
+pub(crate) fn default_login(driver: &str, field: &str) -> Option<&'static str> {
+    match (driver, field) {
+        ("postgres", "user" | "database") => Some("postgres"),
+        ("rabbitmq", "user") => Some("guest"),
+        _ => None,
+    }
+}
+
 /// The target's driver, made for its settings. A target without one gets a null driver.
 ///
 /// # Errors

@@ -25,11 +25,7 @@ fn connection(target: &TargetSpec) -> Option<String> {
     let node = target.nodes.database().first()?;
     let port = node.port.or_else(|| drivers::driver(target).ok()?.client_port());
     let field = |name: &str| {
-        let default = match (target.driver_name(), name) {
-            ("postgres", "user" | "database") => Some("postgres"),
-            ("rabbitmq", "user") => Some("guest"),
-            _ => None,
-        };
+        let default = drivers::default_login(target.driver_name(), name);
         let value = target.driver_config.get(name).map_or(default, |it| it.as_str())?;
         Some(format!("{name} {}", text::plain(value)))
     };

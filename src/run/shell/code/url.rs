@@ -4,6 +4,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value as Json;
 use splitbrain_targets::login::Login;
 
+use crate::drivers::default_login;
 use crate::spec::TargetSpec;
 
 /// All but the unreserved characters of RFC 3986.
@@ -28,8 +29,8 @@ fn of_driver(driver: &str, section: &Json, login: &Login, addresses: &[String]) 
     let verifies = section["tls"]["verify"] != false;
     let scheme = match driver {
         "postgres" => {
-            user = user.or(Some("postgres"));
-            database = database.or(Some("postgres".into()));
+            user = user.or(default_login(driver, "user"));
+            database = database.or(default_login(driver, "database").map(String::from));
             let mode = if verifies { "verify-full" } else { "require" };
             options.extend([("sslmode", has_tls.then(|| mode.into())), ("sslrootcert", ca)]);
             "postgresql"
