@@ -4,6 +4,7 @@ mod adapt;
 mod alternatives;
 mod changes;
 mod command;
+mod compat;
 mod extension;
 mod files;
 mod input;
