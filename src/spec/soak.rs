@@ -47,6 +47,9 @@ impl RunSpec {
         let data_type = self.workload.data_type;
         Some(if self.command.is_some() {
             "the command spans the whole run".into()
+        } else if self.workload.code().is_some() {
+            // A round would start a new process, and so hide a slow leak of connections.
+            "the client's process spans the whole run".into()
         } else if self.target.is_maelstrom() {
             "the messages of a Maelstrom program are counted over the whole run".into()
         } else if data_type.properties().spans_run {
