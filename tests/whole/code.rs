@@ -85,6 +85,19 @@ fn an_error_in_the_file_is_shown_before_any_fault() {
 }
 
 #[test]
+fn a_function_that_the_plan_did_not_find_stops_the_run() {
+    for (name, source) in [
+        ("a.py", "def read(): pass\ndef write(): pass\nif True:\n def cas(): pass"),
+        ("a.cjs", "exports.read = exports.write = exports['c' + 'as'] = () => {}"),
+    ] {
+        let scene = Scene::new();
+        scene.file(name, source);
+        let file = workload(&scene, &format!("type: register\ncode: {name}"));
+        expect(&scene, &[&file], 255, &["`cas` would never be called"]);
+    }
+}
+
+#[test]
 fn stored_code_runs_only_with_the_flag() {
     let scene = Scene::new();
     scene.file(

@@ -72,6 +72,31 @@ fn the_file_decides_the_optional_operations() {
 }
 
 #[test]
+fn the_host_verifies_that_a_function_is_absent_unless_operations_omits_it() {
+    let project = Project::new("def read(): pass\ndef write(): pass");
+    let absent = |fields: &str| {
+        let plan = project.plan(&format!("type: register\ncode: a.py\n{fields}"));
+        plan.workload.shell.unwrap().absent_functions
+    };
+    assert_eq!(absent(""), ["cas", "delete", "replica_read"]);
+    assert_eq!(absent("operations: { read: 1, write: 1 }"), ["replica_read"]);
+}
+
+#[test]
+fn a_built_in_client_does_not_shadow_a_file() {
+    let project = Project::new("");
+    let load = |file: &str| project.load(&format!("type: counter\ncode: {file}"), false);
+    let is_built_in =
+        |file: &str| load(file).unwrap().workload.code().unwrap().built_in().is_some();
+    assert!(is_built_in("findings/redis-py.py"));
+    fs::create_dir(project.0.path().join("findings")).unwrap();
+    fs::write(project.0.path().join("findings/redis-py.py"), "").unwrap();
+    let errors = load("findings/redis-py.py").unwrap_err().to_string();
+    assert!(errors.contains("both a built-in client and your own file"), "{errors}");
+    assert!(!is_built_in("./findings/redis-py.py"));
+}
+
+#[test]
 fn nothing_that_was_written_is_ignored() {
     for (fields, error) in [
         ("type: ids\ncode: missing.py", "cannot read"),

@@ -72,6 +72,9 @@ pub struct Shell {
     /// If present, the transactions and invariants of `script` are the names of its functions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<Code>,
+    /// The optional functions that are not called because the file did not seem to have them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub absent_functions: Vec<String>,
     /// The field `env`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,

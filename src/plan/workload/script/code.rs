@@ -15,7 +15,7 @@ use crate::plan::workload::Draft;
 use crate::plan::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::plan::yaml::shape::Shape;
 use crate::workload::script::{Invariant, Step, Text, Transaction};
-use crate::workload::shell::Code;
+use crate::workload::shell::{Code, Shell};
 
 pub const CODE: Field = ("code", "bank.py", Shape::Either(&[Shape::Text, Shape::Fields(&PROGRAM)]));
 pub const FUNCTIONS: Field = (
@@ -42,10 +42,14 @@ pub(super) fn read(reader: &Reader, entry: &Entry, directory: &Path) -> Option<(
         reader.refuse(&value.bytes, "`code` is not a Python or JavaScript file", accepted);
         return None;
     };
+    let path = directory.join(&file);
     if let Some(source) = code.built_in() {
+        if path.exists() && !reader.source.is_built_in() {
+            let message = format!("`{file}` is both a built-in client and your own file");
+            reader.refuse(&value.bytes, message, format!("write `./{file}` for your file"));
+        }
         return Some((code, source.into()));
     }
-    let path = directory.join(file);
     let source = fs::read(&path).unwrap_or_else(|error| {
         let message = format!("cannot read {}: {error}", path.display());
         reader.refuse(
@@ -58,12 +62,13 @@ pub(super) fn read(reader: &Reader, entry: &Entry, directory: &Path) -> Option<(
     Some((code, String::from_utf8_lossy(&source).replace('\u{feff}', "")))
 }
 
-/// The functions of a data type. Without `operations`, the file decides which optional ones are used.
-pub(super) fn operations(code: &Code, source: &str, draft: &mut Draft) -> Vec<Transaction> {
+/// Adds the functions of a data type to `shell`. Without `operations`, the file decides which optional ones are used.
+pub(super) fn operations(code: &Code, source: &str, draft: &mut Draft, shell: &mut Shell) {
     let (data_type, weights) = (draft.workload.data_type, &mut draft.workload.operations);
     let known = known_operations(data_type);
     let has = |name: &str| defines(code, source, &code.function(name));
-    if !draft.places.contains_key(&Subject::Operations) {
+    let has_weights = draft.places.contains_key(&Subject::Operations);
+    if !has_weights {
         let weighted = data_type.operation_names();
         for name in known.iter().filter(|it| weighted.contains(*it) && has(it)) {
             weights.entry(Function::from_name(name)).or_insert(1);
@@ -83,10 +88,13 @@ pub(super) fn operations(code: &Code, source: &str, draft: &mut Draft) -> Vec<Tr
         let function = Text { text: code.function(name), ..Text::default() };
         Transaction { name: name.into(), ..unweighted(function) }
     };
-    known.into_iter().filter(is_used).map(operation).collect()
+    let (used, mut unused): (Vec<&str>, Vec<&str>) = known.into_iter().partition(is_used);
+    unused.retain(|it| code.file().is_some() && !has(it) && (!has_weights || *it == REPLICA_READ));
+    shell.script.transactions = used.into_iter().map(operation).collect();
+    shell.absent_functions = unused.into_iter().map(|it| code.function(it)).collect();
 }
 
-/// Whether the source seems to define or import a function. The host verifies that it does.
+/// Whether the source seems to define or import a function. The host verifies either answer.
 fn defines(code: &Code, source: &str, name: &str) -> bool {
     let pattern = match code {
         Code::Python(_) => {

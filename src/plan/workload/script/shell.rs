@@ -91,13 +91,13 @@ pub(super) fn read(reader: &Reader, fields: &Fields, draft: &mut Draft) {
         ..Script::default()
     };
     let (directory, env) = (directory(reader, fields), env(reader, fields));
-    let mut shell = Shell { script, directory, code: None, env };
+    let mut shell = Shell { script, directory, code: None, absent_functions: Vec::new(), env };
     match of_code.map(|entry| code::read(reader, entry, &shell.directory)) {
         None => read_commands(reader, fields, entry, is_typed, draft, &mut shell.script),
         Some(None) => {}
         Some(Some((code, source))) => {
             if is_typed {
-                shell.script.transactions = code::operations(&code, &source, draft);
+                code::operations(&code, &source, draft, &mut shell);
             } else if fields.get(INVARIANTS.0).is_some() {
                 shell.script.transactions = code::functions(reader, fields);
                 shell.script.invariants = code::invariants(reader, fields);

@@ -59,6 +59,12 @@ if (missing.length > 0) {
   console.error(`the file exports no function \`${missing.join('`, `')}\`. ${config.advice}`);
   process.exit(1);
 }
+const unplanned = config.absent.filter(name => typeof code[name] === 'function');
+if (unplanned.length > 0) {
+  const advice = 'Export it by name from the file itself, or choose the functions with `operations`';
+  console.error(`\`${unplanned.join('`, `')}\` would never be called. ${advice}`);
+  process.exit(1);
+}
 
 // The log also has the exceptions that were handled, so the one that ends the process gets a file of its own.
 process.on('uncaughtExceptionMonitor', error => {

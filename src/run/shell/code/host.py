@@ -28,6 +28,7 @@ MOST_THREADS = 1000
 LONGEST_REQUEST = 1 << 28
 # The seconds for which the start waits for `connect`, so that the first calls do not time out.
 CONNECT_WAIT = 10
+UNPLANNED_ADVICE = "Define it with `def` at the top level of the file, or choose the functions with `operations`"
 
 
 def print_stack(error: BaseException) -> None:
@@ -186,6 +187,10 @@ def main() -> int:
         missing = [f"`{it}`" for it in config["functions"] if not callable(getattr(module, it, None))]
         if missing:
             print(f"the file has no function {', '.join(missing)}. {config['advice']}", file=sys.stderr)
+            return 1
+        unplanned = [f"`{it}`" for it in config["absent"] if callable(getattr(module, it, None))]
+        if unplanned:
+            print(f"{', '.join(unplanned)} would never be called. {UNPLANNED_ADVICE}", file=sys.stderr)
             return 1
         loop.run_until_complete(Host(module, config).serve())
     except BaseException as error:  # noqa: BLE001 - including SystemExit

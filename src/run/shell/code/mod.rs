@@ -80,6 +80,7 @@ impl Launcher {
         let config = json!({
             "file": file(code, shell, scratch)?.to_string_lossy(),
             "functions": Vec::from_iter(shell.operations().map(|(_, function)| &function.text)),
+            "absent": shell.absent_functions,
             "results": names(|it| it.answer != Answer::Nothing),
             "refusable": names(|it| it.refusal.is_some()),
             "advice": match workload.script() {
