@@ -70,7 +70,7 @@ pub struct RunOptions {
     pub latency: Option<String>,
     #[command(flatten)]
     pub(crate) overrides: OverrideOptions,
-    /// Repeat the schedule on one cluster for this long, in rounds that are judged while the run continues
+    /// Repeat the schedule on one cluster for this long, in rounds that are checked while the run continues
     #[arg(long, value_name = "DURATION", value_parser = timeout, conflicts_with = "for_hunt")]
     pub(crate) soak: Option<Duration>,
     /// Divide a longer schedule into rounds of about this time [default: 5m, or 250,000 operations]

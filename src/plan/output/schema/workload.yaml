@@ -277,7 +277,7 @@ disk:
   flip: Flips this many bits in the files that match a pattern, permanently.
 
 load:
-  processor: Percentage of the time for which the node's CPU is kept busy.
+  processor: Percentage of the time for which the node's CPU is kept busy. You can write `cpu` instead, as the manual does.
   memory: Percentage of the node's 1 GiB of memory that is taken.
 
 member:
