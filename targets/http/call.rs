@@ -111,11 +111,13 @@ impl Call {
     /// For example, `PUT /k [if-match: 1] 2`. Headers without the operation's data may be credentials.
     fn describe(&self, arguments: &Arguments) -> String {
         const SHOWN: [Slot; 5] = [Slot::Key, Slot::Value, Slot::Expected, Slot::New, Slot::Request];
-        let mut text = self.url.render(arguments);
-        if self.protocol == Protocol::Http {
-            let path = split(&text).map(|(_, path)| path.to_string()).unwrap_or_default();
-            text = format!("{} {path}", self.method);
-        }
+        let url = self.url.render(arguments);
+        let mut text = if self.protocol == Protocol::Http {
+            let path = split(&url).map(|(_, path)| path).unwrap_or_default();
+            [self.method.as_str(), &*path].join(" ")
+        } else {
+            url
+        };
         for (name, value) in &self.headers {
             let has_data = value.slots().any(|slot| SHOWN.contains(&slot));
             if has_data && !value.lacks(arguments) && name != AUTHORIZATION && name != COOKIE {
@@ -124,7 +126,7 @@ impl Call {
         }
         match &self.body {
             Body::Empty => text,
-            Body::Text(template) => format!("{text} {}", template.render(arguments)),
+            Body::Text(template) => [text, template.render(arguments)].join(" "),
             Body::Json(tree) => format!("{text} {}", tree.render(arguments)),
         }
     }
@@ -145,7 +147,7 @@ impl Call {
         headers: HeaderMap,
     ) -> Result<Answer, NoAnswer> {
         let url = self.url.render(arguments);
-        let answer = match pool {
+        let mut answer = match pool {
             #[cfg(feature = "grpc")]
             Pool { grpc: Some(grpc), .. } if self.protocol == Protocol::Grpc => {
                 let mut metadata = render_headers(&self.headers, arguments)?;
@@ -159,7 +161,8 @@ impl Call {
             }
             _ => pool.send(&url, self.request(arguments, headers)?).await?,
         };
-        Ok(Answer { request: Box::new(Sent::new(arguments)), ..answer })
+        *answer.request = Sent::new(arguments);
+        Ok(answer)
     }
 
     /// Sends it as a request to [switch protocols](Pool::upgrade), with these headers over its own.

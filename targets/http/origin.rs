@@ -1,5 +1,7 @@
 //! The two parts of a URL: the server, which is parsed once, and what is asked of it.
 
+use std::borrow::Cow;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hyper::Uri;
@@ -56,17 +58,17 @@ pub fn basic(user: &str, password: &str) -> HeaderValue {
 ///
 /// # Errors
 /// Why it is no URL.
-pub fn split(url: &str) -> Result<(&str, Uri), String> {
+pub fn split(url: &str) -> Result<(&str, Cow<'_, str>), String> {
     let from_host = url.split_once(':').map_or(url, |(_, rest)| rest.trim_start_matches('/'));
     let rest = from_host.trim_start_matches(|letter| !matches!(letter, '/' | '\\' | '?' | '#'));
     let asked = if is_as_sent(rest) {
-        Uri::try_from(rest)
+        Cow::Borrowed(rest)
     } else {
         let url = Url::parse(url).map_err(|error| error.to_string())?;
         let query = url.query().map(|query| format!("?{query}"));
-        Uri::try_from(format!("{}{}", url.path(), query.unwrap_or_default()))
+        Cow::Owned(format!("{}{}", url.path(), query.unwrap_or_default()))
     };
-    Ok((&url[..url.len() - rest.len()], asked.map_err(|error| error.to_string())?))
+    Ok((&url[..url.len() - rest.len()], asked))
 }
 
 /// Whether parsing would surely change nothing, as with most requests.
@@ -91,7 +93,7 @@ mod tests {
         ] {
             let url = format!("http://n1:81{rest}");
             let (origin, asked) = split(&url).unwrap();
-            assert_eq!((origin, &*asked.to_string()), ("http://n1:81", sent));
+            assert_eq!((origin, &*asked), ("http://n1:81", sent));
         }
     }
 

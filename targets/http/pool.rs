@@ -12,7 +12,7 @@ use hyper::body::Incoming;
 use hyper::client::conn::http1::{Builder, SendRequest};
 use hyper::header::{ACCEPT, AUTHORIZATION, HOST, HeaderMap, HeaderValue};
 use hyper::upgrade::Upgraded;
-use hyper::{Request, Response, StatusCode};
+use hyper::{Request, Response, StatusCode, Uri};
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -143,7 +143,7 @@ impl Pool {
             |why: String| NoAnswer { unsent: true, text: format!("invalid URL {url}: {why}") };
         let (written, asked) = split(url).map_err(invalid)?;
         let server = self.server(written).map_err(invalid)?;
-        *request.uri_mut() = asked;
+        *request.uri_mut() = Uri::try_from(&*asked).map_err(|error| invalid(error.to_string()))?;
         let headers = request.headers_mut();
         headers.entry(ACCEPT).or_insert(const { HeaderValue::from_static("*/*") });
         headers.entry(HOST).or_insert_with(|| server.origin.host.clone());
