@@ -135,6 +135,9 @@ impl Run<'_> {
             if self.continues() {
                 continue;
             }
+            if let Some(commands) = group.commands.as_ref().filter(|it| it.needs_primary()) {
+                commands.set_primary(session.primary().await?);
+            }
             tokio::select! {
                 biased;
                 () = stopped(&self.stop) => return Ok(Ending::Interrupted),

@@ -94,6 +94,23 @@ impl Commands {
         })
     }
 
+    /// Whether the workload has `code`, and the target has read-only replicas of a primary that never changes.
+    pub fn needs_primary(&self) -> bool {
+        let target = &self.plan.target;
+        self.launcher.is_some()
+            && target.traits.failover == Some(false)
+            && !target.no_primary
+            && target.nodes.database().len() > 1
+            && ["postgres", "mysql", "redis-replication"].iter().any(|it| target.has_driver(it))
+    }
+
+    /// Call before the trial. All processes of `code` then connect to this node, as an application would.
+    pub fn set_primary(&self, node: Name) {
+        if let Some(launcher) = &self.launcher {
+            launcher.primary.get_or_init(|| node);
+        }
+    }
+
     async fn connect(
         self: &Arc<Self>,
         cluster: &Cluster,

@@ -4,12 +4,12 @@ mod url;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::{env, fs, io};
 
 use async_trait::async_trait;
 use serde_json::{Value as Json, json};
-use splitbrain_checkers::history::{Function, Value};
+use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION, printed};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::exchange;
@@ -59,6 +59,8 @@ pub(super) struct Launcher {
     /// The part of a host's configuration that is the same at every node.
     config: Json,
     variables: Arc<Variables>,
+    /// The server of all clients, if only one node ever accepts writes.
+    pub primary: OnceLock<Name>,
 }
 
 impl Launcher {
@@ -99,6 +101,7 @@ impl Launcher {
             login: Login::alone(driver, &section, &mut Vec::new()),
             config,
             variables: Arc::clone(variables),
+            primary: OnceLock::new(),
         })
     }
 
@@ -114,8 +117,13 @@ impl Launcher {
         ))
     }
 
+    /// The node to which the clients at `own` connect.
+    fn server<'a>(&self, cluster: &'a Cluster, own: &'a Node) -> &'a Node {
+        cluster.nodes.iter().find(|it| self.primary.get() == Some(&it.name)).unwrap_or(own)
+    }
+
     pub fn url(&self, cluster: &Cluster, node: &Node) -> Option<String> {
-        let addresses = self.variables.reachable(cluster, node).addresses;
+        let addresses = self.variables.reachable(cluster, self.server(cluster, node)).addresses;
         url::of(&self.variables.plan.target, &self.login, &addresses)
     }
 
@@ -129,13 +137,14 @@ impl Launcher {
         if self.code.built_in().is_some() {
             all.extend(library_paths(&plan.target));
         }
+        let server = self.variables.reachable(cluster, self.server(cluster, node));
         let mut config = self.config.clone();
         config["server"] = json!({
             "url": url,
             "node": &*node.name,
-            "host": reachable.hosts[0],
-            "port": reachable.port,
-            "address": reachable.addresses[0],
+            "host": server.hosts[0],
+            "port": server.port,
+            "address": server.addresses[0],
             "hosts": reachable.hosts,
             "addresses": reachable.addresses,
             "user": self.login.user,
