@@ -35,6 +35,8 @@ pub struct HttpClient {
     pool: Link,
     cluster: Cluster,
     node: Node,
+    /// The node's `{address}`.
+    address: Name,
     /// Whether the request in flight, if it is given up now, surely changed nothing.
     changed_nothing: bool,
 }
@@ -112,6 +114,7 @@ impl HttpClient {
             kept: vec![Json::Null; of_type.kept],
             session: None,
             changed_nothing: false,
+            address: address_of(&node, described.port).into(),
             described,
             of_type,
             pool,
@@ -176,9 +179,13 @@ impl HttpClient {
     ) -> Came {
         let nil = Value::Nil;
         let (expected, new) = request.value.as_pair().unwrap_or((&nil, &nil));
+        let address = match *node == self.node {
+            true => self.address.clone(),
+            false => Name::from(address_of(node, self.described.port)),
+        };
         let arguments = Arguments {
             node,
-            address: &address_of(node, self.described.port),
+            address: address.as_str(),
             key: &request.key,
             value: &request.value,
             expected,
@@ -249,8 +256,7 @@ impl HttpClient {
             return Ok(());
         };
         self.changed_nothing = true;
-        let address = address_of(&self.node, self.described.port);
-        let opened = session.open(&self.pool, &self.node, &address).await?;
+        let opened = session.open(&self.pool, &self.node, &self.address).await?;
         self.kept[..opened.taken.len()].clone_from_slice(&opened.taken);
         self.session = Some(opened);
         Ok(())

@@ -219,9 +219,13 @@ impl Rules {
     /// An error response lacks the value too. So if it has a field that `ok` forbids, only a condition that
     /// examines that field, the body or the status can take it for a missing key.
     fn shows_missing(&self, answer: &Answer) -> bool {
-        let is_error = Condition::success().holds(answer)
-            && self.ok.iter().all(|rule| rule.forbids_part_of(answer));
-        self.missing.iter().any(|rule| rule.holds(answer) && !(is_error && rule.holds_by_default()))
+        let is_error = || {
+            self.ok.iter().all(|rule| rule.forbids_part_of(answer))
+                && Condition::success().holds(answer)
+        };
+        self.missing
+            .iter()
+            .any(|rule| rule.holds(answer) && !(rule.holds_by_default() && is_error()))
     }
 
     /// The error for a response that these conditions matched. It names a later condition that they hide.
