@@ -301,7 +301,8 @@ async fn the_servers_timers_decide_the_wait_for_a_failover() {
 async fn a_slow_closed_loop_extends_a_partition_only_if_availability_is_asked_for() {
     let workload = "type: register\nclients: 1\ntimeout: 5s\n\
         phases: [healthy: 5s, { partition: { isolate: n2 }, for: 8s }, healthy: 5s]\n";
-    let design = Design { service_time: Duration::from_millis(100), ..Design::default() };
+    let design =
+        Design { service_time: Duration::from_millis(100), hangs: true, ..Design::default() };
     for (more, length) in [("", 8..9), ("check: [linearizable, available]", 25..181)] {
         let plan = backend::load(&format!("{workload}{more}"), SANDBOX, true, 1);
         let data = run(&plan, design).await;
