@@ -53,6 +53,11 @@ impl WorkloadSpec {
             && (is_expected || self.checks.contains(&Check::Available))
     }
 
+    /// Whether it [wants](Self::wants_cap_verdict) one and has the sticky clients for it.
+    pub fn may_get_cap_verdict(&self) -> bool {
+        self.wants_cap_verdict() && !self.load.routing.moves()
+    }
+
     pub fn judges_availability(&self) -> bool {
         self.checks.contains(&Check::Available)
             || self.limits(Quantity::Available)

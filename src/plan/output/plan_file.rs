@@ -10,6 +10,7 @@ use crate::plan::format::{DecodeError, decode, encode, fault_path};
 use crate::plan::rules::{self, Cluster, Subject, Unclear};
 use crate::plan::workload::adapt::rotation;
 use crate::plan::workload::draw;
+use crate::spec::expect::Quantity;
 use crate::spec::{Adaptation, PhaseSpec, RunSpec};
 
 const UNEDITED: &str = "a `plan.yaml` written by this or an earlier version of splitbrain";
@@ -117,10 +118,22 @@ pub fn fit_to_roles(plan: &mut RunSpec) -> Result<(), String> {
 }
 
 /// Call after the survey. Shards without replicas have no follower, so faults with roles get fixed nodes.
+///
+/// Their verdict comes from the final reads, so partitions end on time unless the user asks for more. A Redis
+/// Cluster stops serving altogether once a partition outlasts its node timeout.
 pub fn fit_to_shards(plan: &mut RunSpec) {
+    if !plan.target.has_shards_without_replicas() {
+        return;
+    }
+    let needs_only_verdict = |view: &RunSpec| {
+        view.workload.may_get_cap_verdict() && !view.workload.limits(Quantity::Available)
+    };
+    if plan.request.overrides.max_partition.is_none() && plan.views().iter().all(needs_only_verdict)
+    {
+        plan.workload.phases.iter_mut().for_each(|it| it.set_lengths(it.length(), it.length()));
+    }
     let nodes = plan.target.nodes.database_names();
-    let has_roles = plan.workload.faults().any(|fault| fault.has_roles(&nodes));
-    if has_roles && plan.target.has_shards_without_replicas() {
+    if plan.workload.faults().any(|fault| fault.has_roles(&nodes)) {
         let turn = (plan.seed % nodes.len() as u64) as usize;
         plan.workload.phases.iter_mut().for_each(|it| rotation::assign_turn(it, turn, &nodes));
         draw::redraw(&mut plan.workload.phases, &plan.target.nodes.topology(), plan.seed);

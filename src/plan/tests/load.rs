@@ -7,6 +7,9 @@ use super::{TARGET, WORKLOAD, good, load_texts, registry, with};
 use crate::faults::{Choice, FaultTarget};
 use crate::spec::{Check, Overrides, RatePolicy, Routing, RunRequest, RunSpec};
 
+const EXISTING: &str = "driver: http\naccess: local\noperations: [read, write, cas]\n\
+    nodes: { n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }\nhttp: { read: { method: GET } }\n";
+
 /// `flags` are such as `--rate 60 --expect lost=0`.
 fn built_in(workload: &str, flags: &str) -> Result<RunSpec, Mistakes> {
     let words: Vec<&str> = flags.split(' ').collect();
@@ -165,12 +168,27 @@ fn the_maximum_of_a_partition_depends_on_the_flags_and_on_whose_cluster_it_is() 
         assert_eq!(longest(built_in("register", flags).unwrap()), expected, "{flags}");
     }
     assert_rejected(built_in("register", "--max-partition 90"), "--max-partition: ");
-    let existing = "driver: http\naccess: local\noperations: [read, write, cas]\n\
-        nodes: { n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }\nhttp: { read: { method: GET } }\n";
     assert_eq!(longest(file(WORKLOAD)), 180);
-    assert_eq!(longest(good(WORKLOAD, existing, &[], None)), 180);
-    assert_eq!(longest(good(WORKLOAD, &format!("failover: false\n{existing}"), &[], None)), 24);
-    assert_eq!(longest(good(&format!("adapt: true\n{WORKLOAD}"), existing, &[], None)), 180);
+    assert_eq!(longest(good(WORKLOAD, EXISTING, &[], None)), 180);
+    assert_eq!(longest(good(WORKLOAD, &format!("failover: false\n{EXISTING}"), &[], None)), 24);
+    assert_eq!(longest(good(&format!("adapt: true\n{WORKLOAD}"), EXISTING, &[], None)), 180);
+}
+
+#[test]
+fn shards_without_replicas_extend_a_partition_only_on_request() {
+    for (driver, fields, flag, longest) in [
+        ("memcached", "", None, 8),
+        ("memcached", "", Some("3m"), 180),
+        ("memcached", "expect: [\"available>=99%\"]", None, 180),
+        ("http", "", None, 180),
+    ] {
+        let mut plan = good(&format!("{WORKLOAD}{fields}"), EXISTING, &[], None);
+        plan.target.driver = Some(driver.into());
+        plan.request.overrides.max_partition = flag.map(String::from);
+        plan_file::fit_to_shards(&mut plan);
+        let actual = plan.workload.phases[1].longest().as_secs();
+        assert_eq!(actual, longest, "{driver} {fields} {flag:?}");
+    }
 }
 
 #[test]

@@ -343,8 +343,7 @@ impl<'a> WorkloadControl<'a> {
 
     fn missing_with(&self, outlook: Outlook, partition: &Partition) -> Option<Missing> {
         let (workload, standard) = (&self.plan.workload, self.standard.as_ref()?);
-        let may_get_verdict = workload.wants_cap_verdict() && !workload.load.routing.moves();
-        let failover = may_get_verdict.then_some(self.failover);
+        let failover = workload.may_get_cap_verdict().then_some(self.failover);
         [self.applied.1, self.applied.1 + HEAL_DELAY].into_iter().find_map(|heal_commanded| {
             let partition = Partition { heal_commanded, ..partition.clone() };
             outlook.missing(&self.log.operations, &partition, standard, failover)
