@@ -517,15 +517,17 @@ fn a_hunt_on_a_client_starts_with_its_connections_pauses_and_restarts() {
     std::fs::write(directory.path().join("client.py"), "").unwrap();
     let workload = directory.path().join("counter.yaml");
     std::fs::write(&workload, "type: counter\ncode: client.py").unwrap();
-    for (target, speaks_http) in [("redis", false), ("seaweedfs", true)] {
+    // The recipe of Redis excludes `kill`.
+    for (target, speaks_http, crash) in [("redis", false, "restart"), ("seaweedfs", true, "kill")] {
         let cases = cases(workload.to_str().unwrap(), target, "", 5);
         let has = |option: &str| {
             let mut faults = cases.iter().flat_map(|it| it.workload.faults());
             faults.any(|it| it.options.value(option).is_some())
         };
         assert_eq!((has("reset"), has("http-errors")), (true, speaks_http), "{target}");
-        let names = names(&cases);
-        assert!(names.contains("pause") && names.contains("kill"), "{names:?}");
-        assert!(!names.contains("disk") && !names.contains("power-cut"), "{names:?}");
+        let (first, all) = (names(&cases[..1]), names(&cases));
+        assert!(all.contains("pause") && all.contains(crash), "{all:?}");
+        let hurts_clients = |it: &String| ["admin", "link", "partition", "pause"].contains(&&**it);
+        assert!(first.iter().all(hurts_clients), "{first:?}");
     }
 }
