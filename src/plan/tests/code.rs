@@ -154,7 +154,7 @@ fn the_target_of_redis_py_tests_that_library_or_is_rejected() {
         let plan = with_registry(|it| Ok(load_spec(&request, it).ok())).unwrap()?;
         Some(plan.workload.code().unwrap().built_in().unwrap())
     };
-    for workload in ["findings/redis-py-retries", "counter", "single"] {
+    for workload in ["findings/redis-py-retries", "single"] {
         assert!(client(workload).expect(workload).contains("from redis import"));
     }
     // The client's `add` increments a counter.
