@@ -15,6 +15,7 @@ use super::values::{is_removal, shows};
 use crate::analysis::Role;
 use crate::analysis::describe::{is_read, is_routed};
 use crate::analysis::violations::end;
+use crate::sandbox::hosts::CLIENTS;
 
 pub(super) struct Suspects<'r> {
     /// The likeliest first.
@@ -43,7 +44,7 @@ impl<'r> Suspects<'r> {
 }
 
 /// A failure has no values. A process depends on the faults that are in effect, on the last one of its
-/// node, and on those that can have changed its files. The user's command depends on all.
+/// node, and on those that can have changed its files. The user's command or client depends on all.
 fn of_failure<'r>(record: &Record<'r>, subject: &Subject<'_>) -> Suspects<'r> {
     let hang = subject.result.and_then(|it| hang_before_faults(record, it));
     let (time, failed) = (hang.map_or(subject.time, end), subject.failed_nodes(record));
@@ -53,13 +54,14 @@ fn of_failure<'r>(record: &Record<'r>, subject: &Subject<'_>) -> Suspects<'r> {
     faults.retain(|it| it.commanded <= time);
     faults.reverse();
     let own = faults.iter().copied().find(|it| nodes.iter().any(|node| it.touches(node)));
-    let is_command = subject.result.is_some_and(|it| it.role() == Role::Command);
+    let is_users =
+        subject.result.is_some_and(|it| matches!(it.role(), Role::Command | Role::Client(_)));
     // An outage names its node only in its failed requests.
     let unserved = subject.witness.operations.iter().filter_map(|it| it.node.as_ref());
     let affected = Vec::from_iter(failed.iter().chain(unserved));
     faults.retain(|it| {
         let is_lasting = it.record().is_some_and(|it| it.may_lose_data());
-        is_command
+        is_users
             || is_lasting && affected.iter().any(|node| it.touches(node))
             || time <= record.recovered(it)
             || own.is_some_and(|own| it.overlaps(own.commanded, own.ended))
@@ -181,12 +183,13 @@ impl<'s, 'r> Route<'s, 'r> {
         faults
     }
 
-    /// Whether it touches one of these nodes, or the leader or a supporting node, on which they depend.
+    /// Whether it touches one of these nodes, or the leader, a supporting node or the clients, on which they depend.
     fn touches(&self, fault: &Fault<'_>, nodes: &[Name]) -> bool {
         let topology = self.record.run.plan.target.nodes.topology();
         let supporting = topology.all().iter().filter(|it| topology.is_supporting(it));
         nodes.iter().chain(supporting).any(|it| fault.touches(it))
             || self.record.touches_leader(fault)
+            || fault.record().is_some_and(|it| it.nodes.iter().any(|node| node.as_str() == CLIENTS))
     }
 
     fn interrupts(&self, fault: &Fault<'_>) -> bool {
