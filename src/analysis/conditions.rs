@@ -21,8 +21,10 @@ pub(super) fn conditions(data: &RunData) -> Vec<Note> {
     let lowered = data.plan.lowered_totals().map(|it| Note {
         long: data.plan.lowered_rate_warning().map(|it| it + "."),
         ..NoteKind::LoweredRate.with(format!(
-            "the store fell behind, so the rate was lowered from {} to {}/s",
-            it.planned, it.used
+            "{} fell behind, so the rate was lowered from {} to {}/s",
+            data.plan.bottleneck(),
+            it.planned,
+            it.used
         ))
     });
     let overload = overload(data).map(|long| Note {

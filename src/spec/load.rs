@@ -182,12 +182,18 @@ impl RunSpec {
         Some(LoweredRate { planned, used })
     }
 
+    /// What may have been too slow for the rate.
+    pub(crate) fn bottleneck(&self) -> &'static str {
+        if self.workload.code().is_some() { "the client or the store" } else { "the store" }
+    }
+
     /// Why the rate was lowered and how to keep it, if it was.
     pub(crate) fn lowered_rate_warning(&self) -> Option<String> {
         let (lowered, planned) = (self.lowered_rate()?, self.lowered_totals()?.planned);
         Some(format!(
-            "the store fell behind, so {lowered}. Bugs that need overload are missed; \
-             `--rate {planned}` keeps the planned rate"
+            "{} fell behind, so {lowered}. Bugs that need overload are missed; \
+             `--rate {planned}` keeps the planned rate",
+            self.bottleneck()
         ))
     }
 

@@ -3,6 +3,7 @@
 use splitbrain_checkers::history::{Operation, Outcome, Value};
 use splitbrain_checkers::invariants::TRANSACTION;
 use splitbrain_checkers::response::Response;
+use splitbrain_targets::types::REPLICA_READ;
 
 use super::cluster::abbreviated;
 use super::record::Record;
@@ -63,7 +64,12 @@ impl Record<'_> {
         description: &Description,
         is_pending: bool,
     ) -> Option<String> {
-        let function = self.run.plan.workload.code()?.function(operation.f.as_str());
+        let workload = &self.run.plan.workload;
+        let name = match operation.f.as_str() {
+            REPLICA_READ if workload.shell.as_ref()?.command(REPLICA_READ).is_none() => "read",
+            name => name,
+        };
+        let function = workload.code()?.function(name);
         let call = match is_routed(operation) {
             true => description.request.clone(),
             false => {

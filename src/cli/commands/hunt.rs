@@ -207,7 +207,9 @@ fn loaded(planner: &Planner, asked: &Asked, is_planned: bool) -> Result<HuntInpu
         && target.driver.is_some()
         && !target.is_attached()
         && !target.is_maelstrom();
-    if is_own_recipe && matches!(&input, HuntInput::Open(space) if !space.declares_stress) {
+    let lacks_stress =
+        matches!(&input, HuntInput::Open(it) if !it.declares_stress && !it.tests_client());
+    if is_own_recipe && lacks_stress {
         inform(
             "the target has no stress setting, so short runs may never take a \
              snapshot. Add one such as `hunt: { stress: { snapshot-count: [100] } }`",
