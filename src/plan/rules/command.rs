@@ -31,9 +31,13 @@ pub(crate) fn problems(
     let advice =
         |with_command: String| if cluster.is_shared { ADD_DRIVER.into() } else { with_command };
     if cluster.lacks_driver() && workload.shell.is_some() {
-        let message = format!("{target} does not say which service is the `$HOST` of the commands");
+        let has_code = workload.code().is_some();
+        let role = if has_code { "server of the code" } else { "`$HOST` of the commands" };
+        let message = format!("{target} does not say which service is the {role}");
         let accepted = match cluster.attached {
+            true if has_code => "name its database, as in `--target postgres`",
             true => "add `--target shell`, and select the service",
+            false if has_code => "use a target file with `compose: FILE` and `driver: NAME`",
             false => "use a target file with `compose: FILE` and `service: NAME`",
         };
         add(Subject::Type, &message, accepted);

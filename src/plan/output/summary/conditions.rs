@@ -28,6 +28,7 @@ pub(super) fn required(plan: &RunSpec) -> Vec<String> {
     let limits = expect::limits(&workload.expect);
     all.extend(limits.map(|it| format!("{} (`{it}`)", of_limit(it, &nodes, workload))));
     all.extend(plan.command.as_ref().map(|_| "your command succeeds".into()));
+    all.extend(workload.code().map(|_| "the client does not crash, and recovers".into()));
     all.push("no server crashes or logs a known error, and all recover".into());
     all
 }
