@@ -206,6 +206,7 @@ mod tests {
             ("_draft.yaml", WORKLOAD),
             ("compose.yaml", "name: a\nservices: { a: { image: a, ports: !reset [] } }"),
             ("etcd.yaml", "name: a\nsnapshot-count: 5\nheartbeat-interval: 9"),
+            ("helm.yaml", "env: { A: b }"),
             ("kept/plan.yaml", "request: {}"),
             ("kept/workload.yaml", WORKLOAD),
             ("old/hunt/20260101T100000/found.yaml", WORKLOAD),

@@ -13,9 +13,14 @@ use crate::plan::workload;
 use crate::spec::built_in::WORKLOADS;
 use crate::support::names::misspelt;
 
-/// A valid workload has the first of these fields and at least one other, so a single typo cannot hide it.
+/// A valid workload has the first of these fields and usually another, so a single typo cannot hide it.
 const MARKERS: [&str; 9] =
     ["phases", "type", "target", "workloads", "shell", "command", "check", "expect", "extends"];
+
+/// Whether a field suggests a workload. CI workflows and deployment files have `env` and `functions` too.
+fn is_workload_field(name: &str) -> bool {
+    !["env", "functions"].contains(&name) && workload::FIELDS.iter().any(|field| field.0 == name)
+}
 
 /// The kind of a file in a suite, or `None` for a map that resembles neither, such as a server's configuration.
 /// A file that cannot be parsed counts as a workload, so that its errors are reported.
@@ -26,7 +31,7 @@ pub fn kind_of_file(file: &Path, registry: &Registry) -> Option<Kind> {
     let is_target = Kind::of(&root, registry) == Some(Kind::Target)
         || compose::is_compose(&file.to_string_lossy(), &root);
     let markers = if is_target { &MARKERS[..1] } else { &MARKERS[..] };
-    let known = entries.iter().filter(|it| workload::FIELDS.iter().any(|field| field.0 == it.key));
+    let known = entries.iter().filter(|it| is_workload_field(&it.key));
     let is_workload = extends_workload(file, registry)
         || !is_target && 2 * known.count() > entries.len()
         || entries.iter().any(|entry| {
@@ -99,10 +104,7 @@ impl Kind {
     pub fn of(root: &Node, registry: &Registry) -> Option<Kind> {
         let Value::Map(entries) = &root.kind else { return None };
         // A Compose file has a `name` too.
-        let of_workload = |name: &str| {
-            !workload::LABELS.contains(&name)
-                && workload::FIELDS.iter().any(|(field, ..)| *field == name)
-        };
+        let of_workload = |name: &str| !workload::LABELS.contains(&name) && is_workload_field(name);
         let of_target = |name: &str| {
             recipe::names().chain(attached::names()).any(|field| field == name)
                 || registry.drivers.contains(&name)
