@@ -5,6 +5,7 @@ use crate::plan::workload::script::written;
 use crate::spec::expect::Expectation;
 use crate::spec::{Clients, Routing, RunSpec, WorkloadSpec};
 use crate::support::duration::format as time;
+use crate::support::secrets::Secrets;
 use crate::support::text;
 use crate::workload::shell::MOST_PROCESSES;
 use crate::workload::{HOLD, Transaction};
@@ -70,7 +71,12 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
         };
         page.line(shell.field(), &about);
         if !shell.env.is_empty() {
-            page.line("env", &Vec::from_iter(shell.env.keys().map(String::as_str)).join(", "));
+            let mut secrets = Secrets::default();
+            shell.env.iter().for_each(|(name, value)| secrets.add_variable(name, value));
+            let shown = |(name, value): (&String, &String)| {
+                text::plain(&format!("{name}={}", secrets.mask_text(value)))
+            };
+            page.line("env", &Vec::from_iter(shell.env.iter().map(shown)).join(", "));
         }
     }
     if page.with_commands {

@@ -29,6 +29,7 @@ workloads:
   - { <<: *register, type: ids, shell: { generate: uuidgen } }
   - { <<: *register, type: shell, shell: { sell: { run: ./sell } }, invariants: { empty: ./list } }
   - { <<: *register, command: { run: ./test } }
+  - { <<: *register, type: shell, code: { run: ./client }, functions: [sell], invariants: [empty] }
 phases:
   - { for: 1m }
   - {}
@@ -90,3 +91,4 @@ targets:
   - { extends: redis-replication, settings: { isolation: [a] }, options: { store: { syntax: redis, apply: a, read-back: { log: a } } } }
   - { extends: etcd, options: { store: { like: etcd, file: a } } }
   - { extends: etcd, options: { store: { like: etcd, read-back: { ignored: a } } } }
+  - { extends: redis, record: { redis: [ttl, failover-timeout, cluster-enabled] } }

@@ -12,7 +12,8 @@ use crate::plan::target::layer::LAYER;
 const CONTEXTS: &str = include_str!("contexts.yaml");
 
 /// Their examples stand for the user's own files, variables, checksums, versions and pods.
-const EXTERNAL: [&str; 14] = [
+const EXTERNAL: [&str; 15] = [
+    "code",
     "compose",
     "env-file",
     "profiles",
