@@ -68,7 +68,8 @@ impl Driver for MemcachedDriver {
     async fn version(&self, _cluster: &Cluster, node: &Node) -> Option<String> {
         let mut connection =
             Connection::new(format!("tcp://{}", node.endpoint(PORT))).await.ok()?;
-        connection.version().await.ok()
+        // The library leaves the line ending in.
+        Some(connection.version().await.ok()?.trim_end().to_string())
     }
 }
 
@@ -213,7 +214,31 @@ async fn cas(
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
     use super::*;
+
+    #[tokio::test]
+    async fn the_version_has_no_line_ending() {
+        let ip = std::net::Ipv4Addr::LOCALHOST;
+        let listener = tokio::net::TcpListener::bind((ip, 0)).await.unwrap();
+        let port = Some(listener.local_addr().unwrap().port());
+        let node = Node { name: "n1".into(), index: 1, ip, port };
+        let cluster = Cluster {
+            nodes: Vec::new(),
+            settings: BTreeMap::new(),
+            barrier: Default::default(),
+            surroundings: Default::default(),
+        };
+        let serve = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            stream.read_exact(&mut [0; b"version\r\n".len()]).await.unwrap();
+            stream.write_all(b"VERSION 1.6.18\r\n").await.unwrap();
+        };
+        let driver = MemcachedDriver;
+        let (version, ()) = tokio::join!(driver.version(&cluster, &node), serve);
+        assert_eq!(version.as_deref(), Some("1.6.18"));
+    }
 
     #[test]
     fn keys_are_spread_over_all_servers() {
