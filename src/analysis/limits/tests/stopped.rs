@@ -131,6 +131,15 @@ fn failover_measures_every_fault_of_the_leader() {
 }
 
 #[test]
+fn the_final_reads_of_a_workload_that_only_writes_are_no_part_of_the_failover() {
+    let (mut run, settle) = (failover("isolate", 6_800), at(END - 1_000));
+    run.history.operations.retain(|it| (it.f == Function::Read) == (it.invoke >= settle));
+    run.history.nemesis.push(synthetic::mark("settle", settle));
+    let cases = [("failover<2s", Valid), ("failover<1s", Invalid), ("failover(reads)<1s", Unknown)];
+    assert_results(&rated(run), &cases);
+}
+
+#[test]
 fn failover_includes_the_shutdown_and_follows_a_restart() {
     let mut slow = failover("stop", 9_000);
     slow.faults[0].began = at(8_500);
