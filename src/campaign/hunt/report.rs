@@ -280,13 +280,17 @@ fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
     runs.retain(|run| shown.run.as_ref().is_none_or(|its| run.ends_with(its)));
     let failures = if shown.run.is_some() { Failure::by_symptom } else { Failure::of_run };
     runs.sort_by(|a, b| b.file_name().cmp(&a.file_name()));
-    let (failure, folder) = runs.iter().find_map(|run| {
+    let (workload, folder) = runs.iter().find_map(|run| {
         let folder = RunFolder::open(run).ok()?;
+        // Classifying a run's violations takes several times as long as judging it.
+        if shown.run.is_some() && !folder.spec().ok()?.has_members() {
+            return Some((None, folder));
+        }
         let mut failures = failures(&folder).ok()?.into_iter();
-        Some((failures.find(|failure| failure.has_evidence(&shown.witness))?, folder))
+        Some((failures.find(|failure| failure.has_evidence(&shown.witness))?.workload, folder))
     })?;
     let plan = folder.spec().ok()?;
-    let view = plan.views().into_iter().find(|view| view.member == failure.workload);
+    let view = plan.views().into_iter().find(|view| view.member == workload);
     let (data, _) = judge_run(&folder, view.unwrap_or(plan)).ok()?;
     Some((without_unfinished_checks(data), folder.path().into()))
 }
