@@ -91,7 +91,9 @@ function describe(name, error) {
   if (!logged.has(kind)) console.error(error);
   logged.add(kind);
   // An AggregateError has only a code.
-  return `raised ${error instanceof Error ? `${error.name}: ${error.message || error.code}` : inspect(error)}`;
+  const show = it => (it instanceof Error ? `${it.name}: ${it.message || it.code}` : inspect(it));
+  // The cause comes first, because a wrapper's message may be a whole query.
+  return `raised ${error?.cause instanceof Error ? `${show(error.cause)}, in ` : ''}${show(error)}`;
 }
 
 /** The function's name, and its arguments after the client. */
