@@ -35,6 +35,9 @@ hunt:
     - faults: [kill, power-cut]
       setting: { appendonly: "no" }
       because: with appendonly=no, a crashed node loses all writes since its last snapshot
+    - faults: [disk]
+      setting: { appendonly: "no" }
+      because: with appendonly=no, a node that cannot write its snapshot loses writes at a restart
     - faults: [stop, restart]
       setting: { appendonly: "no", save: "off" }
       because: with appendonly=no and save=off, a restarted node is empty

@@ -527,7 +527,8 @@ fn a_hunt_on_a_client_starts_with_its_connections_pauses_and_restarts() {
         assert_eq!((has("reset"), has("http-errors")), (true, speaks_http), "{target}");
         let (first, all) = (names(&cases[..1]), names(&cases));
         assert!(all.contains("pause") && all.contains(crash), "{all:?}");
-        let hurts_clients = |it: &String| ["admin", "link", "partition", "pause"].contains(&&**it);
+        let hurts_clients =
+            |it: &String| ["admin", "link", "partition", "pause", crash].contains(&&**it);
         assert!(first.iter().all(hurts_clients), "{first:?}");
     }
 }
