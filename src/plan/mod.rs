@@ -79,5 +79,4 @@ pub(crate) use workload::maelstrom;
 pub(crate) use workload::maelstrom::set_node_count;
 pub(crate) use workload::own_target::name as setting_name;
 pub use workload::partition::CUTS;
-pub(crate) use workload::replay::repeat_recorded;
 pub(crate) use workload::rounds;

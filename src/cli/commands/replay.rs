@@ -11,8 +11,10 @@ use super::{refuse, variation};
 use crate::campaign::recorded::split_workload;
 use crate::faults::Spelling;
 use crate::faults::fault_names::record_name;
-use crate::plan::{load_target_spec, plan_file, repeat_recorded};
-use crate::spec::{FailoverFlags, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec, TargetRef};
+use crate::plan::{load_target_spec, plan_file};
+use crate::spec::{
+    FailoverFlags, NodeRole, NodeSpec, Overrides, RunRequest, RunSpec, TargetRef, repeat_recorded,
+};
 use crate::store::{PLAN, RunFolder};
 use crate::support::exit::Exit;
 

@@ -33,7 +33,7 @@ pub fn load_needs(target: &str, registry: &Registry) -> Result<Vec<Need>, Mistak
 /// on. Those phases stay as planned, with the same random choices and triggers.
 pub fn as_recorded(plan: &mut Plan, cuts: &[Partition]) {
     let mut spec = RunSpec::from(&*plan);
-    plan::repeat_recorded(&mut spec, cuts);
+    crate::spec::repeat_recorded(&mut spec, cuts);
     plan.workload.phases = to_phases(&spec.workload.phases);
 }
 

@@ -25,7 +25,6 @@ pub mod phases;
 mod random;
 pub mod regions;
 mod repeat;
-pub mod replay;
 pub mod rounds;
 pub mod script;
 mod selectors;
