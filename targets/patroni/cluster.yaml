@@ -193,7 +193,7 @@ ready:
     AND {synchronous-mode} = EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync') AND $promotable
     OR EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')"
   contains: streams
-  within: 90s
+  within: 180s
 admin:
   transfer-leader: >
     curl -sS --fail-with-body http://{ip}:8008/switchover -d '{{"leader": "{node}", "candidate": "{to}"}}'
