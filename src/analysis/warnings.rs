@@ -8,6 +8,7 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
 use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_checkers::partition::Partition;
+use splitbrain_targets::types::REPLICA_READ;
 
 use super::overlaps::{Overlaps, exhausted};
 use super::replicas::{Cause, Replicas};
@@ -212,9 +213,12 @@ fn of_replicas(data: &RunData) -> Vec<Note> {
         warnings.extend(unforwarded_requests(data).map(Note::warning));
     } else if !answers.inspected && (holds || has_diverged) {
         let caveat = if holds { "" } else { " A node may have returned another node's data." };
-        let owner = if data.plan.workload.shell.is_some() { "`shell`" } else { "the target" };
-        let message =
-            format!("replicas were not inspected: {owner} has no `replica-read`.{caveat}");
+        let lack = match (data.plan.workload.code(), &data.plan.workload.shell) {
+            (Some(code), _) => format!("`code` has no `{}`", code.function(REPLICA_READ)),
+            (None, Some(_)) => "`shell` has no `replica-read`".into(),
+            (None, None) => "the target has no `replica-read`".into(),
+        };
+        let message = format!("replicas were not inspected: {lack}.{caveat}");
         warnings.push(Note::warning(message));
     }
     // Load-balanced reads of diverged replicas also agree by chance.
