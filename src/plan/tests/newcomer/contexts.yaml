@@ -30,6 +30,7 @@ workloads:
   - { <<: *register, type: shell, shell: { sell: { run: ./sell } }, invariants: { empty: ./list } }
   - { <<: *register, command: { run: ./test } }
   - { <<: *register, type: shell, code: { run: ./client }, functions: [sell], invariants: [empty] }
+  - { <<: *register, shell: { read: a, write: b }, control: { env: { A: b } } }
 phases:
   - { for: 1m }
   - {}
