@@ -36,6 +36,23 @@ fn sentinel_with(values: [&str; 2]) -> RunData {
     data
 }
 
+fn replicas(data: &RunData, agree: bool, losses: Vec<Loss>) -> Replicas {
+    let answers = serde_json::json!({
+        "inspected": true, "agree": agree, "invented": 0, "discarded": losses.len(), "differences": [],
+        "heals": [], "conflicts": [], "repaired_by_reads": 0,
+    });
+    Replicas {
+        answers: serde_json::from_value(answers).unwrap(),
+        eventual: data.findings[0].finding.clone(),
+        invention: None,
+        blind_spot: None,
+        undecidable: None,
+        precedes_excuse: false,
+        losses,
+        unwritten_reads: None,
+    }
+}
+
 fn at(seconds: u64) -> Time {
     Time(seconds * 1_000_000_000)
 }
@@ -127,24 +144,11 @@ fn another_failure_or_a_pass_has_no_remedy() {
 
 #[test]
 fn a_loss_that_no_failover_explains_is_not_called_documented() {
-    let answers = serde_json::json!({
-        "inspected": true, "agree": true, "invented": 0, "discarded": 2, "differences": [], "heals": [],
-        "conflicts": [], "repaired_by_reads": 0,
-    });
     for (other, expected) in [(Cause::Conflict, Some(OPTION)), (Cause::Unexplained, None)] {
         let mut data = sentinel_with(["0", "0"]);
         data.diagnosis.story.patterns.clear();
         let loss = |cause| Loss { key: "k1".into(), write: Some(1), cause };
-        data.replicas = Some(Replicas {
-            answers: serde_json::from_value(answers.clone()).unwrap(),
-            eventual: data.findings[0].finding.clone(),
-            invention: None,
-            blind_spot: None,
-            undecidable: None,
-            precedes_excuse: false,
-            losses: vec![loss(Cause::Rollback), loss(other)],
-            unwritten_reads: None,
-        });
+        data.replicas = Some(replicas(&data, true, vec![loss(Cause::Rollback), loss(other)]));
         assert_eq!(proposed(&data).as_deref(), expected);
     }
 }
@@ -175,7 +179,8 @@ fn a_known_bug_of_the_version_is_named_if_the_old_leader_returned() {
         let mut data = failed_on("patroni", Pattern::Divergence);
         data.plan.target.config.remedies.truncate(1);
         (data.plan.request.target, data.scope.version) = ("patroni".into(), Some(version.into()));
-        data.findings[0].anomaly = Some(Anomaly::Divergence);
+        // The stale reads fail the run, and no check compares the replicas.
+        data.replicas = Some(replicas(&data, false, Vec::new()));
         data.measurements.leaders = vec![sample(0, "n1"), sample(8, "n2"), sample(14, last_leader)];
         Advice::of(&diagnosed(&data)).map(|it| it.command)
     };
