@@ -179,6 +179,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+    use crate::analysis::checks::Anomaly;
     use crate::analysis::synthetic;
     use crate::campaign::matrix::sample;
     use crate::config::recorded::ServerSetting;
@@ -293,6 +294,18 @@ mod tests {
             html.contains("min-replicas-to-write=1") && html.contains("no node served"),
             "{html}"
         );
+    }
+
+    #[test]
+    fn the_replicas_have_a_row_only_if_a_run_diverged() {
+        let row = |first: &RunData, second: &RunData| {
+            let digest = Digest::of([first, second], &compared(first, second));
+            digest.rows.into_iter().find(|it| it.name == "replicas").map(|it| it.values)
+        };
+        let (mut diverged, other) = (synthetic::lost_writes(), synthetic::consistent());
+        diverged.findings[0].anomaly = Some(Anomaly::Divergence);
+        assert_eq!(row(&diverged, &other).unwrap(), ["diverged", NOT_KNOWN]);
+        assert_eq!(row(&other, &other), None);
     }
 
     #[test]

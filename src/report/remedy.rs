@@ -51,7 +51,10 @@ impl Advice {
 pub(super) fn tried_in(first: &RunData, second: &RunData) -> Option<String> {
     let Match { remedy, current } = first.diagnosis.remedy.as_ref()?;
     let changes = first.recorded_settings.changes(&second.recorded_settings);
-    let was_tried = changes.iter().any(|(name, _)| name == remedy.name());
+    let was_tried = match remedy.is_upgrade() {
+        true => first.scope.version != second.scope.version,
+        false => changes.iter().any(|(name, _)| name == remedy.name()),
+    };
     was_tried.then(|| format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref())))
 }
 

@@ -168,6 +168,7 @@ fn check_pair(target: &str, recipe: &Value, index: usize) {
     if symptom == "divergence" {
         assert_eq!(summary["scope"]["version"], remedy["to"]);
         assert_eq!(summary["replicas"]["agree"], true);
+        assert!(comparison.contains("diverged") && comparison.contains("converged"));
     } else {
         assert_eq!(summary["recorded_settings"][name], remedy["to"]);
         let f = if symptom == "lost-writes" { "add" } else { "read" };

@@ -5,6 +5,7 @@ use splitbrain_checkers::verdict::Kind;
 
 use super::inputs::{self, CUTS, Difference, PHASES, Source};
 use super::{Comparison, FAILED_WRITES, Group, NOT_KNOWN, Row, input_row};
+use crate::analysis::remedy::has_diverged;
 use crate::analysis::{Role, RunData};
 use crate::report::service::ServiceDowntime;
 use crate::spec::expect::{Amount, Unit};
@@ -104,6 +105,7 @@ fn results(runs: [&RunData; 2], comparison: &Comparison) -> Vec<Row> {
     let has_verdict = comparison.verdicts.iter().any(|it| *it != Kind::Inconclusive);
     let downtimes = runs.map(ServiceDowntime::of);
     let main = [
+        divergence(runs),
         lost,
         renamed("loss-window", "loss window").filter(|_| has_loss),
         downtime(&downtimes, Class::Write, "write downtime"),
@@ -117,6 +119,19 @@ fn results(runs: [&RunData; 2], comparison: &Comparison) -> Vec<Row> {
     let verdicts =
         [find(Group::Verdict, "verdict").filter(|_| has_verdict), find(Group::Verdict, "outcome")];
     main.into_iter().flatten().chain(others).chain(verdicts.into_iter().flatten()).collect()
+}
+
+/// Only if a run diverged. Its loss is then unknown, so no other row shows what the other run gained.
+fn divergence(runs: [&RunData; 2]) -> Option<Row> {
+    let state = |run: &RunData| match run.replicas.as_ref().and_then(|it| it.answers.agree) {
+        _ if has_diverged(run) => "diverged",
+        Some(true) => "converged",
+        _ => NOT_KNOWN,
+    };
+    let values = runs.map(|it| state(it).to_string());
+    let differs = values[0] != values[1];
+    let row = Row { group: Group::Figure, name: "replicas".into(), values, differs };
+    runs.into_iter().any(has_diverged).then_some(row)
 }
 
 fn downtime(runs: &[ServiceDowntime; 2], class: Class, name: &str) -> Option<Row> {

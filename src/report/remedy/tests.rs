@@ -188,3 +188,15 @@ fn a_known_bug_of_the_version_is_named_if_the_old_leader_returned() {
     assert_eq!(command("3.0.2", "n1").as_deref(), Some(upgrade));
     assert_eq!([command("3.0.2", "n2"), command("4.1.5", "n1")], [None, None]);
 }
+
+#[test]
+#[cfg_attr(not(feature = "postgres"), ignore = "requires the postgres driver")]
+fn an_upgrade_was_tried_if_the_version_changed() {
+    let mut first = failed_on("patroni", Pattern::Divergence);
+    let remedy = first.plan.target.config.remedies[0].clone();
+    first.diagnosis.remedy = Some(Match { remedy, current: Some("3.0.2".into()) });
+    let mut second = first.clone();
+    assert_eq!(tried_in(&first, &second), None);
+    second.scope.version = Some("4.1.5".into());
+    assert!(tried_in(&first, &second).unwrap().contains("4.1.5 prevents this divergence"));
+}
