@@ -9,8 +9,7 @@ control: { env: { RETRIES: none } }
 code: findings/obstore-counter.py
 type: counter
 adapt: true
-clients: 2
-rate: 8/s
+clients: 1                            # so no conflict is real
 timeout: 10s                          # leaves time for the retries
 phases:
   - healthy: 2s
