@@ -162,7 +162,8 @@ fn longer_failover(data: &RunData, downtime: Duration) -> Option<String> {
     let figure = FIGURES.iter().find(|it| it.quantity == Quantity::Failover)?;
     let writes = Part { classes: vec![Class::Write], ..Part::default() };
     let failover = measure(figure, data, &writes).ok().filter(|it| it.open.is_none())?;
-    (failover.amount > Amount::from(downtime + RESOLUTION))
+    let has_peers = data.plan.target.nodes.database().len() > 1;
+    (has_peers && failover.amount > Amount::from(downtime + RESOLUTION))
         .then(|| format!("the failover took {}", failover.show(figure)))
 }
 
