@@ -8,7 +8,7 @@ use splitbrain_checkers::availability::Class;
 use super::frame::field;
 use crate::analysis::RunData;
 use crate::analysis::downtime::{Downtime, Downtimes, Estimate, ServiceOutage};
-use crate::analysis::limits::{Loss, measure};
+use crate::analysis::limits::{Loss, Measured, measure};
 use crate::spec::expect::{Amount, FIGURES, Part, Quantity};
 use crate::support::screen::Screen;
 use crate::support::text;
@@ -157,14 +157,21 @@ fn outages_in_words(down: &[&Worst<'_>]) -> String {
     format!("no node {words}")
 }
 
-/// The majority is down for longer than the service if an isolated leader keeps accepting writes.
-fn longer_failover(data: &RunData, downtime: Duration) -> Option<String> {
+/// `failover(writes)`, with a text that marks a lower bound.
+pub(super) fn write_failover(data: &RunData) -> Option<(Measured, String)> {
     let figure = FIGURES.iter().find(|it| it.quantity == Quantity::Failover)?;
     let writes = Part { classes: vec![Class::Write], ..Part::default() };
-    let failover = measure(figure, data, &writes).ok().filter(|it| it.open.is_none())?;
+    let failover = measure(figure, data, &writes).ok()?;
+    let text = failover.show(figure);
+    Some((failover, text))
+}
+
+/// The majority is down for longer than the service if an isolated leader keeps accepting writes.
+fn longer_failover(data: &RunData, downtime: Duration) -> Option<String> {
+    let (failover, text) = write_failover(data).filter(|it| it.0.open.is_none())?;
     let has_peers = data.plan.target.nodes.database().len() > 1;
     (has_peers && failover.amount > Amount::from(downtime + RESOLUTION))
-        .then(|| format!("the failover took {}", failover.show(figure)))
+        .then(|| format!("the failover took {text}"))
 }
 
 /// `outage` is the longest one of writes.

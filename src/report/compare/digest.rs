@@ -7,7 +7,7 @@ use super::inputs::{self, CUTS, Difference, PHASES, Source};
 use super::{Comparison, FAILED_WRITES, Group, NOT_KNOWN, Row, input_row};
 use crate::analysis::remedy::has_diverged;
 use crate::analysis::{Role, RunData};
-use crate::report::service::ServiceDowntime;
+use crate::report::service::{ServiceDowntime, write_failover};
 use crate::spec::expect::{Amount, Unit};
 use crate::support::screen::{Screen, wrap};
 use crate::support::text;
@@ -104,6 +104,7 @@ fn results(runs: [&RunData; 2], comparison: &Comparison) -> Vec<Row> {
     let has_loss = lost.iter().flat_map(|it| &it.values).any(|it| it != "0" && it != NOT_KNOWN);
     let has_verdict = comparison.verdicts.iter().any(|it| *it != Kind::Inconclusive);
     let downtimes = runs.map(ServiceDowntime::of);
+    let failover = |run| write_failover(run).map(|(measured, text)| (measured.amount, text));
     let main = [
         divergence(runs),
         lost,
@@ -111,7 +112,7 @@ fn results(runs: [&RunData; 2], comparison: &Comparison) -> Vec<Row> {
         downtime(&downtimes, Class::Write, "write downtime"),
         downtime(&downtimes, Class::Read, "read downtime"),
         renamed(FAILED_WRITES, "failed writes"),
-        metric("failover"),
+        duration_row("write failover", runs.map(failover)),
         latency(runs, Class::Write, "write latency"),
         latency(runs, Class::Read, "read latency"),
     ];

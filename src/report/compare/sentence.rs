@@ -13,20 +13,22 @@ const INPUTS_TOLD: usize = 3;
 const LONGEST_TOLD: usize = 24;
 
 /// The sentence names the first metric of each line that differs.
-const TOLD: [&[&str]; 7] = [
+const TOLD: [&[&str]; 8] = [
     &["lost", "loss-window"],
-    &["downtime", FAILED_WRITES],
+    &["downtime"],
+    &[FAILED_WRITES],
     &["failover"],
-    &["stale", "stale-by", "versions-behind", "event-delay", "propagation-p50", "propagation-max"],
+    &["stale", "stale-by", "versions-behind", "event-delay", "propagation-max"],
     &["made-up", "agreed"],
     &["p50", "p95", "p99"],
     &["conflicts", "messages-per-op", "memory"],
 ];
 
 /// The other metrics, which it names only if none of those differs. They can improve while the service gets worse.
-const OF_NODES: [&[&str]; 2] = [
+const OF_NODES: [&[&str]; 3] = [
     &["available(majority)", "available(minority)", "uptime", "errors"],
     &["writes-back", "reads-back", "outage", "mttr", "outages", "elections", "leader"],
+    &["propagation-p50"],
 ];
 
 /// `Outcome: pass → fail. CAP: CP → mixed. Changed inputs: read linearizable → serializable.
