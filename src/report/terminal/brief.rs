@@ -87,7 +87,14 @@ pub(in crate::report) fn story(
 /// The title and the violation of the story. That suffices if a remedy names the behaviour.
 pub(in crate::report) fn digest(data: &RunData, screen: Screen) -> Option<Vec<String>> {
     let violation = |it: &Event| (it.kind == EventKind::Violation).then(|| (it.text.clone(), 2));
-    data.diagnosis.remedy.is_some().then(|| steps(&data.diagnosis.story, screen, violation))
+    data.diagnosis.remedy.as_ref()?;
+    let mut lines = steps(&data.diagnosis.story, screen, violation);
+    let hint = " (`report -v` has all steps)";
+    let title = lines.first_mut()?;
+    if textwrap::core::display_width(title) + hint.len() <= screen.columns {
+        title.push_str(hint);
+    }
+    Some(lines)
 }
 
 /// The output of a failed command, and the stack of a crashed client.
