@@ -126,7 +126,7 @@ remedies:
     from: ["0", unset]
     to: "1"
     effect: prevents
-    caveat: Other failovers may still lose writes
+    caveat: It is still not linearizable, and other failovers may lose writes
     price: each write is followed by WAIT, which times out without a replica
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 # The first node starts as the primary. Sentinels start monitoring after the replicas have
