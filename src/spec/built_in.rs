@@ -231,7 +231,10 @@ pub const OWN_TARGETS: &[(&str, &str)] = &[
     ),
     ("findings/pysyncobj", include_str!("../../workloads/findings/targets/pysyncobj.yaml")),
     ("findings/node-postgres", include_str!("../../workloads/findings/targets/node-postgres.yaml")),
-    ("findings/obstore", include_str!("../../workloads/findings/targets/obstore.yaml")),
+    (
+        "findings/seaweedfs-obstore",
+        include_str!("../../workloads/findings/targets/seaweedfs-obstore.yaml"),
+    ),
     ("findings/redis-py", include_str!("../../workloads/findings/targets/redis-py.yaml")),
     ("findings/postgres-12.3", include_str!("../../workloads/findings/targets/postgres-12.3.yaml")),
     (

@@ -2,7 +2,7 @@
 # After a 503, obstore 0.12.1 repeats a conditional write. If the first attempt
 # took effect, the second fails its precondition, and the caller is told of a
 # conflict. The usual read-modify-write loop then counts twice.
-target: findings/obstore
+target: findings/seaweedfs-obstore
 env: { RETRIES: default }
 control: { env: { RETRIES: none } }
 

@@ -11,4 +11,3 @@ needs:
   - program: "{tools}/lib/typing-extensions-4.16.0"
     pypi: { package: typing-extensions, version: 4.16.0, checksum: "sha256:481caa481374e813c1b176ada14e97f1f67a4539ce9cfeb3f350d78d6370c2e8" }
 prepare: "{inherited}; echo s3.bucket.create -name counters | weed shell -master {first-ip}:9333"
-version: echo 0.12.1
