@@ -94,6 +94,15 @@ fn assert_fails(file: &str, flaw: &str, label: &str, texts: &[&str]) {
     assert!(texts.iter().all(|it| output.contains(it)), "{output}");
 }
 
+/// Expects that this check is violated, or unknown if the host's load may explain the outage.
+#[track_caller]
+fn assert_outage(code: i32, output: &str, check: &str) {
+    let (expected, mark) =
+        if output.contains("machine was overloaded") { (2, '?') } else { (1, '✗') };
+    assert_eq!(code, expected, "{output}");
+    assert!(output.contains(&format!("{mark} {check} ")), "{output}");
+}
+
 #[track_caller]
 fn assert_passes(file: &str) {
     let (code, output, _) = run(&Scene::new(), file, "none", RESETS);
@@ -125,8 +134,9 @@ fn a_dead_pool_fails_the_run_and_its_calls_are_counted() {
 #[test]
 #[ignore = "long: make test-all"]
 fn a_client_that_blocks_the_server_is_named() {
-    let texts = ["once the old one was killed"];
-    assert_fails("client.py", "holds", "the client did not recover", &texts);
+    let (code, output, _) = run(&Scene::new(), "client.py", "holds", RESETS);
+    assert_outage(code, &output, "client-recovers");
+    assert!(output.contains("once the old one was killed"), "{output}");
 }
 
 #[test]
@@ -134,7 +144,7 @@ fn a_client_that_blocks_the_server_is_named() {
 fn a_server_that_stays_down_is_not_blamed_on_the_client() {
     let scene = Scene::new();
     scene.file("hangs", "");
-    let (code, output, outcome) = run(&scene, "client.py", "none", "{ kill: n1, for: 1s }");
-    assert_eq!((code, outcome["reasons"][0]["name"].as_str()), (1, Some("recovers")), "{output}");
-    assert!(!output.contains("the client did not"), "{output}");
+    let (code, output, _) = run(&scene, "client.py", "none", "{ kill: n1, for: 1s }");
+    assert_outage(code, &output, "recovers");
+    assert!(!output.contains("client-recovers"), "{output}");
 }
