@@ -169,8 +169,9 @@ pub(super) fn write_failover(data: &RunData) -> Option<(Measured, String)> {
 /// The majority is down for longer than the service if an isolated leader keeps accepting writes.
 fn longer_failover(data: &RunData, downtime: Duration) -> Option<String> {
     let (failover, text) = write_failover(data).filter(|it| it.0.open.is_none())?;
-    let has_peers = data.plan.target.nodes.database().len() > 1;
-    (has_peers && failover.amount > Amount::from(downtime + RESOLUTION))
+    let target = &data.plan.target;
+    let can_fail_over = target.nodes.database().len() > 1 && target.traits.failover != Some(false);
+    (can_fail_over && failover.amount > Amount::from(downtime + RESOLUTION))
         .then(|| format!("the failover took {text}"))
 }
 
