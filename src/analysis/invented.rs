@@ -30,7 +30,7 @@ impl Invented {
     pub fn summary(&self) -> String {
         let reads = text::count(self.reads, "read", "reads");
         match self.is_of_counters {
-            true => format!("{reads} of sums that the increments cannot add up to"),
+            true => format!("{reads} beyond the sum of all attempted increments"),
             false => format!("{reads} of unwritten values"),
         }
     }
