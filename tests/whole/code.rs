@@ -76,6 +76,8 @@ fn an_error_in_the_file_is_shown_before_any_fault() {
         ("a.mjs", "\nexport const generate = ;", &["a.mjs:2", "SyntaxError"]),
         ("a.mjs", "\nimport 'no-such-package'", &["a.mjs:2", "no-such-package"]),
         ("a.mjs", "function generate() {}", &["exports no function `generate`"]),
+        ("a.py", "def genrate(): pass", &["no function `generate`, only `genrate`"]),
+        ("a.py", "def generate(db, key): db.get()", &["no `connect`"]),
         ("a.py", "def generate(_, key): 1 / 0", &["a.py: `generate` at n1", "ZeroDivisionError"]),
     ] {
         let scene = Scene::new();

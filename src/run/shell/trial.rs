@@ -355,7 +355,8 @@ impl<'a> Trial<'a> {
     /// Quotes the latest command, which was that of `request`.
     fn without_effect(&self, node: &'a NodeClients, request: &Request, why: &str) -> Failure<'a> {
         let output = self.commands.trial_output().clone().unwrap_or_default();
-        Failure { may_lag: true, ..self.failure(node, request, format!("{why}\n{output}")) }
+        let error = format!("{why}\n{}{output}", self.wording("", "the call "));
+        Failure { may_lag: true, ..self.failure(node, request, error) }
     }
 
     fn node(&self, at: &NodeClients) -> &'a Node {

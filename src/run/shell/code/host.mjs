@@ -17,6 +17,7 @@ import { inspect } from 'node:util';
 const [REQUESTS, RESPONSES] = [3, 4];
 // The milliseconds for which the start waits for `connect`, so that the first calls do not time out.
 const CONNECT_WAIT = 10_000;
+const NO_CONNECT = '. The file exports no `connect`, so the first argument is the server';
 
 const config = JSON.parse(process.env.SPLITBRAIN_CODE);
 delete process.env.SPLITBRAIN_CODE;
@@ -56,7 +57,9 @@ function plain(value) {
 const code = await load(config.file);
 const missing = config.functions.filter(name => typeof code[name] !== 'function');
 if (missing.length > 0) {
-  console.error(`the file exports no function \`${missing.join('`, `')}\`. ${config.advice}`);
+  const own = Object.keys(code).filter(name => typeof code[name] === 'function');
+  const others = own.length > 0 ? `, only \`${own.join('`, `')}\`` : '';
+  console.error(`the file exports no function \`${missing.join('`, `')}\`${others}. ${config.advice}`);
   process.exit(1);
 }
 const unplanned = config.absent.filter(name => typeof code[name] === 'function');
@@ -93,7 +96,8 @@ function describe(name, error) {
   // An AggregateError has only a code.
   const show = it => (it instanceof Error ? `${it.name}: ${it.message || it.code}` : inspect(it));
   // The cause comes first, because a wrapper's message may be a whole query.
-  return `raised ${error?.cause instanceof Error ? `${show(error.cause)}, in ` : ''}${show(error)}`;
+  const text = `raised ${error?.cause instanceof Error ? `${show(error.cause)}, in ` : ''}${show(error)}`;
+  return !code.connect && text.endsWith('is not a function') ? text + NO_CONNECT : text;
 }
 
 /** The function's name, and its arguments after the client. */

@@ -28,6 +28,7 @@ MOST_THREADS = 1000
 LONGEST_REQUEST = 1 << 28
 # The seconds for which the start waits for `connect`, so that the first calls do not time out.
 CONNECT_WAIT = 10
+NO_CONNECT = ". The file has no `connect`, so the first argument is the server"
 UNPLANNED_ADVICE = "Define it with `def` at the top level of the file, or choose the functions with `operations`"
 
 
@@ -105,7 +106,8 @@ class Host:
         if (name, type(error)) not in self.logged:
             self.logged.add((name, type(error)))
             print_stack(error)
-        return f"raised {type(error).__name__}: {error}".removesuffix(": ")
+        text = f"raised {type(error).__name__}: {error}".removesuffix(": ")
+        return text + NO_CONNECT if isinstance(error, AttributeError) and not hasattr(self.module, "connect") else text
 
     async def execute(self, request: Json) -> Json:
         f, key, value = request["f"], request["key"], request["value"]
@@ -186,7 +188,9 @@ def main() -> int:
         module = load(Path(config["file"]))
         missing = [f"`{it}`" for it in config["functions"] if not callable(getattr(module, it, None))]
         if missing:
-            print(f"the file has no function {', '.join(missing)}. {config['advice']}", file=sys.stderr)
+            own = [name for name, it in vars(module).items() if getattr(it, "__module__", None) == module.__name__]
+            others = f", only `{'`, `'.join(own)}`" if own else ""
+            print(f"the file has no function {', '.join(missing)}{others}. {config['advice']}", file=sys.stderr)
             return 1
         unplanned = [f"`{it}`" for it in config["absent"] if callable(getattr(module, it, None))]
         if unplanned:

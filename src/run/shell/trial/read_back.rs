@@ -24,8 +24,11 @@ impl Trial<'_> {
         let dequeue = || workload.data_type.last.as_ref().map(|last| (last.request)(&key));
         let Some(read) = workload.data_type.read(&key).or_else(dequeue) else { return };
         let succeeds = self.wording("exits with 0", "succeeds");
-        let never_read =
-            format!("it {succeeds}, but `{}` returns nothing afterwards, at any node", read.f);
+        let hint = self.wording("", ". Does it return its result?");
+        let never_read = format!(
+            "it {succeeds}, but `{}` returns nothing afterwards, at any node{hint}",
+            read.f
+        );
         let mut draw = || Request { key: key.clone(), ..objects.request_for(&key, &f, random) };
         let mut candidates = Vec::new();
         self.repeat(async |trial, node| {
