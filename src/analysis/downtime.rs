@@ -1,8 +1,8 @@
 //! The downtime of the whole service: the time in which no node served reads, or none accepted writes.
 //!
 //! The candidates are the periods in which every node had an [outage](Outages) or was stopped. The service was down in
-//! those parts of them in which no request succeeded, although every running node got one. If nodes served other
-//! keys meanwhile, a shard was down for as long as one key failed at every running node and succeeded at none. The
+//! those parts of them in which no request succeeded, although every running node got one. While any node served only
+//! some keys, a shard was down for as long as one key failed at every running node and succeeded at none. The
 //! history does not name the shards, so the longest such period stands for the worst shard.
 //!
 //! A time without requests is no downtime, but it counts in the [longest estimate](Estimate::Longest).
@@ -235,31 +235,27 @@ impl<'a> Requests<'a> {
         let (candidates, partial) = (candidates.unwrap_or_default(), Periods::from_iter(partial));
         let (needs_evidence, stop) = (estimate != Estimate::Longest, self.service.load().end);
         let busy = needs_evidence.then(|| self.busy());
+        let mut whole = Vec::from_iter(candidates.iter().flat_map(|it| self.without_success(&it)));
+        whole.retain(|it| length(it) >= SHORTEST && (!needs_evidence || self.is_down(it)));
+        let whole = Periods::from_iter(whole);
+        let of_shards = |periods: &Periods, needs_evidence: bool| {
+            let periods = periods.iter().filter(|it| partial.overlap(it.start, it.end));
+            Vec::from_iter(periods.filter_map(|it| self.worst_shard(&it, needs_evidence)))
+        };
+        // A node that gets few requests for a shard has no outage, so a partial one at any node suffices.
+        let proven = of_shards(&Periods::from_iter(candidates.iter().chain(partial.iter())), true);
+        let possible = if needs_evidence { Vec::new() } else { of_shards(&candidates, false) };
+        let down = Periods::from_iter(whole.iter().chain(proven).chain(possible));
         let mut outages = Vec::new();
-        for candidate in candidates.iter() {
-            let mut whole = self.without_success(&candidate);
-            whole.retain(|it| length(it) >= SHORTEST && (!needs_evidence || self.is_down(it)));
-            let of_shard = partial
-                .overlap(candidate.start, candidate.end)
-                .then(|| self.worst_shard(&candidate, needs_evidence))
-                .flatten();
-            let whole = Periods::from_iter(whole);
-            for period in Periods::from_iter(whole.iter().chain(of_shard)).iter() {
-                let of_all_keys: Duration =
-                    whole.within(period.clone()).map(|it| length(&it)).sum();
-                let (is_of_shard, is_ongoing) =
-                    (2 * of_all_keys < length(&period), period.end >= stop);
-                let parts = match &busy {
-                    Some(busy) => Vec::from_iter(busy.within(period)),
-                    None => vec![period],
-                };
-                let parts = parts.into_iter().filter(|it| length(it) >= SHORTEST);
-                outages.extend(parts.map(|during| ServiceOutage {
-                    during,
-                    is_of_shard,
-                    is_ongoing,
-                }));
-            }
+        for period in down.iter() {
+            let of_all_keys: Duration = whole.within(period.clone()).map(|it| length(&it)).sum();
+            let (is_of_shard, is_ongoing) = (2 * of_all_keys < length(&period), period.end >= stop);
+            let parts = match &busy {
+                Some(busy) => Vec::from_iter(busy.within(period)),
+                None => vec![period],
+            };
+            let parts = parts.into_iter().filter(|it| length(it) >= SHORTEST);
+            outages.extend(parts.map(|during| ServiceOutage { during, is_of_shard, is_ongoing }));
         }
         outages
     }

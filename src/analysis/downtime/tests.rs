@@ -223,6 +223,18 @@ fn the_worst_shard_counts() {
 }
 
 #[test]
+fn a_shard_is_down_although_most_nodes_rarely_get_a_request_for_it() {
+    let run = run(30, |node, key, time| match key {
+        0 | 1 if !FAULTS[0].contains(&time) => OK,
+        0 | 1 if node == "n1" || (11_000..11_210).contains(&time) => Reply::Refused,
+        0 | 1 => Reply::NotSent,
+        _ => OK,
+    });
+    assert_down(&run, 7_000);
+    assert_eq!(held("downtime<5s", &run), Held::Invalid);
+}
+
+#[test]
 fn a_shard_that_one_side_serves_is_not_down() {
     let run = run(30, |node, key, time| {
         refused_if(FAULTS[0].contains(&time) && (node == "n1") == (key < 3))
