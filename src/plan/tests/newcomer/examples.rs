@@ -40,9 +40,10 @@ pub struct Field<'a> {
 fn collect<'a>(schema: &'a Value, path: &[&'a str], fields: &mut Vec<Field<'a>>) {
     for (name, property) in schema["properties"].as_object().into_iter().flatten() {
         let path = [path, &[name.as_str()]].concat();
-        // A target's `when` and `services` repeat the fields of its top level.
+        // A target's `when` and `services` repeat the fields of its top level, and a control those of the client.
         let is_repeated = path.iter().any(|it| ["when", "services"].contains(it))
-            && LAYER.iter().any(|it| it.0 == name);
+            && LAYER.iter().any(|it| it.0 == name)
+            || matches!(path[..], ["control", "command" | "shell", _, ..]);
         if let Some(example) = property["examples"].get(0)
             && !is_repeated
             && !EXTERNAL.contains(&&**name)
