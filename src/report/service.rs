@@ -136,7 +136,7 @@ impl Worst<'_> {
 fn outages_in_words(down: &[&Worst<'_>]) -> String {
     let is_most_of = |part: Duration, whole: Duration| 10 * part >= 9 * whole;
     let requests = |names: String, worst: &Worst<'_>| {
-        let shard = if worst.is_of_shard() { " of one shard" } else { "" };
+        let shard = if worst.is_of_shard() { " of some keys" } else { "" };
         let longest = worst.downtime.longest().map_or(Duration::ZERO, ServiceOutage::length);
         let parts = match worst.total() < longest + RESOLUTION {
             true => String::new(),
