@@ -335,6 +335,7 @@ impl<'a> Requests<'a> {
                     }
                 };
                 let during = start..success.map_or(period.end, |it| it.during.end.min(period.end));
+                let during = if needs_evidence { while_in_use(during, series) } else { during };
                 let nodes = BTreeSet::from_iter(failures.map(|it| it.node));
                 if !nodes.is_empty() && (!needs_evidence || self.are_all_running(&nodes, &during)) {
                     outages.push(during);
@@ -344,6 +345,17 @@ impl<'a> Requests<'a> {
         }
         outages.into_iter().filter(|it| !it.is_empty()).max_by_key(length)
     }
+}
+
+/// Drops the time before or after a key's requests if it is longer than they took. A key that is not yet in use, or
+/// has been retired, says nothing about its shard.
+fn while_in_use(period: Range<Time>, requests: &[&Request<'_>]) -> Range<Time> {
+    let first = requests.first().map_or(period.start, |it| it.during.start);
+    let last = requests.iter().map(|it| it.during.end).max().unwrap_or(period.end);
+    let in_use = last.since(first);
+    let start = if first.since(period.start) > in_use { first } else { period.start };
+    let end = if period.end.since(last) > in_use { last } else { period.end };
+    start..end
 }
 
 fn length(period: &Range<Time>) -> Duration {

@@ -235,6 +235,18 @@ fn a_shard_is_down_although_most_nodes_rarely_get_a_request_for_it() {
 }
 
 #[test]
+fn a_key_is_not_down_before_its_first_request_or_after_its_last() {
+    let run = run(30, |node, key, time| match (key, time) {
+        (0, 6_000..) | (1, 0..10_000) => Reply::NotSent,
+        (0, 5_000..6_000) | (1, 10_000..10_500) => Reply::Refused,
+        (2 | 3, _) => refused_if(node == "n1" && FAULTS[0].contains(&time)),
+        _ => OK,
+    });
+    let measured = worst(&run, Estimate::Measured);
+    assert!((800..1_200).contains(&measured), "{measured}");
+}
+
+#[test]
 fn a_shard_that_one_side_serves_is_not_down() {
     let run = run(30, |node, key, time| {
         refused_if(FAULTS[0].contains(&time) && (node == "n1") == (key < 3))
