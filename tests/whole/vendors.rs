@@ -211,10 +211,7 @@ fn storage_nodes_are_recognised_or_declared() {
     ] {
         let (accepted, printed) =
             plan(services, &format!("driver: mysql, user: root, service: db, {field}"), &[]);
-        assert!(
-            accepted && printed.contains(expected.unwrap_or("operations compose")),
-            "{printed}"
-        );
+        assert!(accepted && printed.contains(expected.unwrap_or("user root compose")), "{printed}");
         assert_eq!(printed.contains("behind a front end"), expected.is_some(), "{printed}");
     }
     let (accepted, printed) =
