@@ -39,6 +39,9 @@ fn planned_like_its_copy(workload: &str, case: Case) -> Option<RunSpec> {
     let unnamed = |mut plan: RunSpec| {
         plan.request.workload.clear();
         plan.workload.name.clear();
+        if let Some(shell) = &mut plan.workload.shell {
+            shell.script.file.clear();
+        }
         // Only a file has changed fields, and can be edited to lengthen a partition.
         let members = plan.workload.members.iter_mut().map(|it| &mut it.decisions);
         for it in members.chain([&mut plan.decisions]) {
