@@ -41,6 +41,7 @@ phases:
   - { clock: { strobe: 1s }, for: 1m }
   - { disk: { truncate: 1B of "a" }, for: 1m }
   - { link: { delay: 50ms, node: n1 }, for: 1m }
+  - { link: { http-errors: 10% }, for: 1m }
   - { link: { regions: [office, shop] }, for: 1m }
   - { partition: {}, for: 1m }
   - { partition: { isolate: one }, for: 1m }
