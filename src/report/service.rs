@@ -86,7 +86,8 @@ impl ServiceDowntime {
         }
         let open = all.iter().filter(|it| it.downtime.outages.is_empty());
         if let Some((most, class)) = open.filter_map(|it| Some((it.at_most?, it.class))).max() {
-            clauses.push(format!("too few {class} to rule out up to {}", text::duration(most)));
+            let (scope, most) = (self.sparse_scope(class), text::duration(most));
+            clauses.push(format!("too few {class}{scope} to rule out up to {most}"));
         }
         if clauses.is_empty() {
             clauses.push(if all.is_empty() { "not measured" } else { "none" }.into());
@@ -97,6 +98,14 @@ impl ServiceDowntime {
         let writes = all.iter().find(|it| it.class == Class::Write);
         clauses.extend(writes.and_then(|it| longer_failover(data, it.total())));
         Some(clauses.join("; "))
+    }
+
+    /// ` per key` if only a shard may have been down, which happens at any rate.
+    fn sparse_scope(&self, class: Class) -> &'static str {
+        let own = self.longest.iter().filter(|(key, _)| key.1 == class);
+        let worst = own.map(|(_, it)| it).max_by_key(|it| it.total());
+        let is_of_shard = worst.and_then(Downtime::longest).is_some_and(|it| it.is_of_shard);
+        if is_of_shard { " per key" } else { "" }
     }
 
     /// ` in partition 2`, unless the run has only one fault.
