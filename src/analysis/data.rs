@@ -109,6 +109,11 @@ impl RunData {
         self.faults.is_empty() || !window::classified(&self.partitions, &self.faults).is_empty()
     }
 
+    /// Whether the final reads found different values at the replicas, whether or not a check compares them.
+    pub(crate) fn replicas_differ(&self) -> bool {
+        self.replicas.as_ref().is_some_and(|it| it.answers.agree == Some(false))
+    }
+
     /// Whether the final reads found each key on one node only.
     pub(crate) fn is_sharded(&self) -> bool {
         self.convergence.as_ref().is_some_and(super::replicas::is_spread)

@@ -76,6 +76,11 @@ impl Downtime {
         self.outages.iter().max_by_key(|it| it.length())
     }
 
+    /// Whether other keys were served during the longest outage.
+    pub fn is_of_shard(&self) -> bool {
+        self.longest().is_some_and(|it| it.is_of_shard)
+    }
+
     pub fn is_ongoing(&self) -> bool {
         self.outages.iter().any(|it| it.is_ongoing)
     }

@@ -96,8 +96,7 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
 
 /// The final reads show a divergence even if no check looks for one.
 pub(crate) fn has_diverged(run: &RunData) -> bool {
-    run.replicas.as_ref().is_some_and(|it| it.answers.agree == Some(false))
-        || run.findings.iter().any(CheckResult::shows_divergence)
+    run.replicas_differ() || run.findings.iter().any(CheckResult::shows_divergence)
 }
 
 /// Whether a partition led to a failover, and the side without the new leader acknowledged writes meanwhile.

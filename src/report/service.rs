@@ -104,8 +104,7 @@ impl ServiceDowntime {
     fn sparse_scope(&self, class: Class) -> &'static str {
         let own = self.longest.iter().filter(|(key, _)| key.1 == class);
         let worst = own.map(|(_, it)| it).max_by_key(|it| it.total());
-        let is_of_shard = worst.and_then(Downtime::longest).is_some_and(|it| it.is_of_shard);
-        if is_of_shard { " per key" } else { "" }
+        if worst.is_some_and(Downtime::is_of_shard) { " per key" } else { "" }
     }
 
     /// ` in partition 2`, unless the run has only one fault.
@@ -135,17 +134,13 @@ impl Worst<'_> {
             None => measured,
         }
     }
-
-    fn is_of_shard(&self) -> bool {
-        self.downtime.longest().is_some_and(|it| it.is_of_shard)
-    }
 }
 
 /// `down` is not empty, and has the longer downtime first.
 fn outages_in_words(down: &[&Worst<'_>]) -> String {
     let is_most_of = |part: Duration, whole: Duration| 10 * part >= 9 * whole;
     let requests = |names: String, worst: &Worst<'_>| {
-        let shard = if worst.is_of_shard() { " of some keys" } else { "" };
+        let shard = if worst.downtime.is_of_shard() { " of some keys" } else { "" };
         let longest = worst.downtime.longest().map_or(Duration::ZERO, ServiceOutage::length);
         let parts = match worst.total() < longest + RESOLUTION {
             true => String::new(),

@@ -205,6 +205,11 @@ impl Role {
         matches!(self, Role::Model(_) | Role::Convergence | Role::Durability)
     }
 
+    /// Whether it checks a server, the client under test or the user's command, and not the operations.
+    pub fn is_of_process(self) -> bool {
+        matches!(self, Role::Server(_) | Role::Client(_) | Role::Command)
+    }
+
     /// Whether a violation is an outage that outlasted the recovery deadline.
     pub fn is_of_recovery(self) -> bool {
         matches!(self, Role::Server(ServerFailure::NoRecovery) | Role::Client(ClientFailure::Stuck))

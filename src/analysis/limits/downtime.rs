@@ -31,7 +31,7 @@ pub(super) fn downtime(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
 /// `writes from 12.874 s, in partition 2`.
 fn place(run: &RunData, fault: Option<usize>, class: Class, downtime: &Downtime) -> String {
     let Some(first) = downtime.outages.first() else { return "no outage of the service".into() };
-    let shard = downtime.longest().filter(|it| it.is_of_shard).map_or("", |_| " of some keys");
+    let shard = if downtime.is_of_shard() { " of some keys" } else { "" };
     let fault = fault.map(|it| format!(", in {} {}", run.stretch(), it + 1)).unwrap_or_default();
     format!("{class}{shard} from {}{fault}", first.during.start)
 }

@@ -114,7 +114,7 @@ impl<'d> Excuses<'d> {
     }
 
     fn has_diverged(&self) -> bool {
-        self.data.replicas.as_ref().is_some_and(|it| it.answers.agree == Some(false))
+        self.data.replicas_differ()
     }
 
     /// Each of the three questions needs an excuse of its own.

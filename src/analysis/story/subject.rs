@@ -143,7 +143,7 @@ pub(super) fn symptom<'a>(
         _ => None,
     });
     let specific = match result.map(|it| (it.role(), it.anomaly)) {
-        Some((Role::Server(_) | Role::Client(_) | Role::Command, _)) => Some(Symptom::Failure),
+        Some((role, _)) if role.is_of_process() => Some(Symptom::Failure),
         Some((_, Some(Anomaly::Invention { .. }))) => None,
         Some((_, Some(_))) if witness.operations.iter().any(is_read) => Some(Symptom::Diverged),
         Some((Role::Durability | Role::Convergence, _)) => lost,

@@ -382,8 +382,7 @@ impl ScheduleResult {
 
 /// Whether it is about a check of the clients' operations, which a verdict may excuse.
 pub fn is_of_clients(reason: &Reason) -> bool {
-    reason.source == Source::Check
-        && !matches!(reason.role(), Some(Role::Server(_) | Role::Client(_) | Role::Command))
+    reason.source == Source::Check && !reason.role().is_some_and(Role::is_of_process)
 }
 
 fn unexcused(data: &RunData) -> BTreeMap<Assumed, Vec<Reason>> {

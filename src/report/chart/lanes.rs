@@ -40,8 +40,7 @@ pub(super) fn open(run: &RunData) -> BTreeSet<Lane> {
             Quantity::Agreed => vec![Lane::Replicas],
             _ => Vec::new(),
         });
-    let has_diverged = run.replicas.as_ref().is_some_and(|it| it.answers.agree == Some(false));
-    limited.chain(has_diverged.then_some(Lane::Replicas)).collect()
+    limited.chain(run.replicas_differ().then_some(Lane::Replicas)).collect()
 }
 
 pub(super) fn stops(records: &[FaultRecord], node: &Name) -> Vec<Stop> {

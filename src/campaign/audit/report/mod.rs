@@ -168,9 +168,7 @@ fn details(card: &Scorecard, result: &ScheduleResult) -> Vec<String> {
     if let Some(run) = result.run.as_ref().filter(|_| !result.anomalies().is_empty()) {
         details.push(run.counterexample.as_ref().unwrap_or(&run.outcome.headline).clone());
         // The counterexample is about the first failure only.
-        let is_separate = |it: &&Reason| {
-            matches!(it.role(), Some(Role::Server(_) | Role::Client(_) | Role::Command))
-        };
+        let is_separate = |it: &&Reason| it.role().is_some_and(Role::is_of_process);
         let failures = run.outcome.reasons.iter().filter(|reason| reason.status == Status::Fail);
         details.extend(failures.skip(1).filter(is_separate).map(|it| it.message.clone()));
     }
