@@ -2,7 +2,7 @@
 //!
 //! The candidates are the periods in which every node had an [outage](Outages) or was stopped. The service was down in
 //! those parts of them in which no request succeeded, although every running node got one. While any node served only
-//! some keys, a shard was down for as long as one key failed at every running node and succeeded at none. The
+//! some keys, the evidence must come from one key: it failed at every running node and succeeded at none. The
 //! history does not name the shards, so the longest such period stands for the worst shard.
 //!
 //! A time without requests is no downtime, but it counts in the [longest estimate](Estimate::Longest).
@@ -119,9 +119,12 @@ impl PartialEq for DowntimeCache {
 
 impl RunData {
     pub(crate) fn downtimes(&self, estimate: Estimate) -> &Downtimes {
+        self.downtime_cache.0[estimate as usize].get_or_init(|| self.service().downtimes(estimate))
+    }
+
+    pub(super) fn service(&self) -> Service<'_> {
         let RunData { history, partitions, faults, availability, .. } = self;
-        let service = Service { history, windows: partitions, faults, availability };
-        self.downtime_cache.0[estimate as usize].get_or_init(|| service.downtimes(estimate))
+        Service { history, windows: partitions, faults, availability }
     }
 }
 
@@ -130,8 +133,8 @@ impl<'a> Service<'a> {
         let of_nodes = estimate.apply(Outages::new(self.history, self.windows, self.availability));
         let rule = ServiceRule::new(&self.history.operations, self.windows);
         let mut all = Downtimes::new();
-        for &class in &self.availability.classes {
-            let Some(requests) = Requests::new(self, &rule, class) else { continue };
+        for class in self.classes() {
+            let requests = Requests::new(self, &rule, class);
             let outages = self.by_fault(requests.outages(&of_nodes, estimate));
             let silences = self.by_fault(match estimate {
                 Estimate::Longest => requests.silences(),
@@ -149,6 +152,14 @@ impl<'a> Service<'a> {
             }
         }
         all
+    }
+
+    /// The classes of the load. A workload that only writes has reads too, but they are its final reads.
+    pub fn classes(self) -> Vec<Class> {
+        let stop = self.load().end;
+        let load = || self.history.operations.iter().filter(|it| it.due() < stop);
+        let all = self.availability.classes.iter().copied();
+        all.filter(|class| load().any(|it| it.class() == Some(*class))).collect()
     }
 
     fn was_served(self, fault: Option<usize>, class: Class) -> bool {
@@ -200,8 +211,7 @@ struct Requests<'a> {
 }
 
 impl<'a> Requests<'a> {
-    /// `None` if there were none before the clients stopped, as with the reads of a workload that only writes.
-    fn new(service: Service<'a>, rule: &ServiceRule, class: Class) -> Option<Requests<'a>> {
+    fn new(service: Service<'a>, rule: &ServiceRule, class: Class) -> Requests<'a> {
         let request = |it: &'a Operation| {
             Some(Request {
                 node: it.node.as_ref().filter(|node| service.availability.nodes.contains(node))?,
@@ -223,8 +233,7 @@ impl<'a> Requests<'a> {
         };
         let nodes = BTreeSet::from_iter(all.iter().map(|it| it.node));
         let nodes = BTreeMap::from_iter(nodes.into_iter().map(stops));
-        let is_in_load = all.first()?.during.start < service.load().end;
-        is_in_load.then_some(Requests { service, class, all, successes, nodes })
+        Requests { service, class, all, successes, nodes }
     }
 
     fn outages(&self, of_nodes: &Outages<'_>, estimate: Estimate) -> Vec<ServiceOutage> {
@@ -241,7 +250,12 @@ impl<'a> Requests<'a> {
         let (needs_evidence, stop) = (estimate != Estimate::Longest, self.service.load().end);
         let busy = needs_evidence.then(|| self.busy());
         let mut whole = Vec::from_iter(candidates.iter().flat_map(|it| self.without_success(&it)));
-        whole.retain(|it| length(it) >= SHORTEST && (!needs_evidence || self.is_down(it)));
+        // While each node serves only its own shards, all nodes fail requests in the gaps between successes.
+        let is_proven = |gap: &Range<Time>| {
+            self.is_down(gap)
+                && (!partial.overlap(gap.start, gap.end) || self.worst_shard(gap, true).is_some())
+        };
+        whole.retain(|it| length(it) >= SHORTEST && (!needs_evidence || is_proven(it)));
         let whole = Periods::from_iter(whole);
         let of_shards = |periods: &Periods, needs_evidence: bool| {
             let periods = periods.iter().filter(|it| partial.overlap(it.start, it.end));

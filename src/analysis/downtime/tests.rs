@@ -253,3 +253,27 @@ fn a_shard_that_one_side_serves_is_not_down() {
     });
     assert_down(&run, 0);
 }
+
+/// Each key belongs to one node, which alone serves it during the first fault.
+fn own_shards(interval: u64, outage: Range<u64>) -> RunData {
+    run(interval, |node, key, time| {
+        let is_own = node == NODES[key as usize % NODES.len()];
+        refused_if(outage.contains(&time) || FAULTS[0].contains(&time) && !is_own)
+    })
+}
+
+#[test]
+fn the_gaps_between_the_successes_of_separated_shards_are_no_downtime() {
+    for interval in [30, 90, 150, 300] {
+        let run = own_shards(interval, 0..0);
+        assert_down(&run, 0);
+        assert_ne!(held("downtime<1s", &run), Held::Invalid);
+    }
+}
+
+#[test]
+fn an_outage_of_all_separated_shards_is_downtime() {
+    let run = own_shards(30, 7_000..10_000);
+    assert_down(&run, 3_000);
+    assert!(!run.downtimes(Estimate::Measured)[&(Some(0), Class::Write)].is_of_shard());
+}

@@ -20,7 +20,6 @@ use crate::analysis::periods::Periods;
 use crate::analysis::succession::Succession;
 use crate::analysis::unknown::{Cause, Doubt};
 use crate::analysis::window::{faults_of, is_silenced};
-use crate::workload::final_reads::settle_start;
 
 /// An outage is separate from what preceded it if the node had served for this long, or for ten times its length.
 const STEADY: Duration = Duration::from_secs(5);
@@ -148,11 +147,7 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
     if !counts.contains(&true) {
         return Err(Cause::SparedLeader.doubt(SPARED));
     }
-    // A workload that only writes has reads too, but they are its final reads.
-    let settle = settle_start(&run.history);
-    let load = || run.history.operations.iter().filter(|it| it.invoke < settle);
-    let mut classes = run.availability.classes.clone();
-    classes.retain(|class| load().any(|it| it.class() == Some(*class)));
+    let classes = run.service().classes();
     let covered = run.availability.recoveries.iter().filter(|it| {
         counts[it.partition]
             && classes.contains(&it.class)
