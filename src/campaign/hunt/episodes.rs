@@ -20,7 +20,7 @@ use crate::spec::{Partition, PhaseSpec, Topology};
 
 const SECOND: Duration = Duration::from_secs(1);
 /// The least time between two episodes. The run extends it until the cluster has recovered.
-const REST: PhaseSpec = PhaseSpec::healthy(Duration::from_millis(300));
+const REST: PhaseSpec = PhaseSpec::healthy(Duration::from_millis(100));
 /// The length of a phase whose fault has no duration.
 const MOMENT: Duration = Duration::from_millis(200);
 /// The most services that one backlog episode pauses in turn.

@@ -95,6 +95,10 @@ impl<'a> Controller<'a> {
         self.workloads.iter_mut().try_for_each(WorkloadControl::update)
     }
 
+    pub fn has_found_rate(&self) -> bool {
+        self.workloads.iter().all(WorkloadControl::has_found_rate)
+    }
+
     pub fn is_well(&self) -> bool {
         self.workloads.iter().all(WorkloadControl::is_well)
     }

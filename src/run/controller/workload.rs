@@ -219,11 +219,13 @@ impl<'a> WorkloadControl<'a> {
         self.plan.total_rate(self.plan.workload.rate.unwrap_or_default())
     }
 
-    /// Whether the first fault can begin: the rate is found, and every node serves.
-    pub fn is_well(&self) -> bool {
+    pub fn has_found_rate(&self) -> bool {
         self.control.as_ref().is_none_or(RateControl::is_found)
-            && self.are_nodes_serving()
-            && self.rejected_writes().is_none()
+    }
+
+    /// Whether every node serves, so that the first fault can begin.
+    pub fn is_well(&self) -> bool {
+        self.are_nodes_serving() && self.rejected_writes().is_none()
     }
 
     fn are_nodes_serving(&self) -> bool {

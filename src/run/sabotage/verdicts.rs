@@ -170,6 +170,21 @@ async fn slow_injections_and_heals_change_the_verdict_of_none_of_a_hundred_clust
     assert_no_wrong_verdict(10..110, slow).await;
 }
 
+/// The store serves slightly less than the planned rate, so its queue shows only after the warm-up.
+#[tokio::test(start_paused = true)]
+async fn only_a_hunt_begins_its_faults_before_the_rate_is_found() {
+    let design = Design { service_time: Duration::from_millis(10), ..Design::default() };
+    let workload = "type: register\ncheck: [linearizable]\nawait-recovery: true\n\
+        phases: [{ healthy: 2s }, { partition: { isolate: n2 }, for: 1s }, { healthy: 1s }]";
+    for for_hunt in [true, false] {
+        let mut plan = backend::load(workload, &format!("{SANDBOX}\nrate: 120/s"), true, 1);
+        plan.for_hunt = for_hunt;
+        let data = run(&plan, design).await;
+        let baseline = data.partitions[0].commanded.since(data.history.nemesis[0].time);
+        assert_eq!(baseline < Duration::from_millis(2500), for_hunt, "{baseline:?}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_existing_cluster_recovers_before_the_next_partition() {
     let (failover, catch_up) = (Some(Duration::from_secs(2)), Duration::from_secs(20));

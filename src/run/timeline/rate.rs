@@ -30,9 +30,12 @@ impl Timeline<'_> {
     ) -> Result<(), HarnessFault> {
         // A hunt's first phase is shorter than the latency bound.
         let awaits_service = !self.recovery.is_zero() && self.session.shared.workload.clients > 0;
+        // A hunt's episodes are too short for a CAP verdict, so its rate may go on adapting during the faults.
+        let awaits_rate = !(self.for_hunt && awaits_service);
         let session = self.session;
         let awaited = |it: &mut Controller| {
             let is_well = it.is_well()
+                && (!awaits_rate || it.has_found_rate())
                 && (!awaits_service || it.has_served())
                 && !session.write_once().any(|it| it.awaits_first_key());
             (!is_well).then_some("waiting for all nodes to serve")
