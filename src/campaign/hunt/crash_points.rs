@@ -36,6 +36,8 @@ const ATTEMPTS: u32 = 8;
 const AT_ONCE: usize = 12;
 /// Points in an episode that relies on the load, and the least number of admin operations.
 const TURNS: u32 = 3;
+/// About this many crashes and restarts fit into a turn.
+const CRASHES_PER_TURN: u32 = 3;
 /// How long a node is down after a crash.
 const DOWN: Duration = Duration::from_millis(100);
 /// A turn must hold several restarts, however fast the failover is.
@@ -157,6 +159,14 @@ impl CrashPoints {
         };
         points.into_iter().take(count).map(arm).collect()
     }
+
+    /// The turns in which a node recovers from a crash at each of these points that is frequent and has had none.
+    /// The frequent points fire first, so a shorter episode would end before the others.
+    fn turns_to_visit(&self, points: &[Point]) -> u32 {
+        let visits = points.iter().map(|point| &self.points[point]);
+        let due = visits.filter(|it| it.is_frequent && it.crashes == 0).count() as u32;
+        due.div_ceil(CRASHES_PER_TURN).clamp(TURNS, 3 * TURNS)
+    }
 }
 
 impl Episodes<'_> {
@@ -168,7 +178,7 @@ impl Episodes<'_> {
         let (node, turn) =
             (victim.word(), self.scale.steps(1.0, 1.3, self.random).max(SHORTEST_TURN));
         let points = self.crash_points.take(cause, self.stress, self.random);
-        let (mut faults, length) = self.provoke(cause, (crash, &victim), turn)?;
+        let (mut faults, length) = self.provoke(cause, (crash, &victim), turn, &points)?;
         for (number, (file, call, at)) in (0..).zip(points) {
             let (nodes, nth, from) = match cause {
                 Cause::Load => {
@@ -192,12 +202,15 @@ impl Episodes<'_> {
         cause: Cause,
         (crash, victim): (&str, &Victim),
         turn: Duration,
+        points: &[Point],
     ) -> Option<(Vec<FaultSpec>, Duration)> {
         let node = victim.word();
         let down_for = |length| fault_during(&format!("{crash}: {node}"), Duration::ZERO..length);
         Some(match cause {
             Cause::Load => (Vec::new(), turn * TURNS),
-            Cause::Recovery => (vec![down_for(2 * ARMING)?], turn * TURNS),
+            Cause::Recovery => {
+                (vec![down_for(2 * ARMING)?], turn * self.crash_points.turns_to_visit(points))
+            }
             Cause::Restart => (vec![fault_at(&format!("restart: {node}"), ARMING)?], turn * TURNS),
             Cause::CatchUp => {
                 let away = self.scale.absence(self.random);
@@ -260,6 +273,20 @@ mod tests {
         assert_eq!(BTreeSet::from_iter(points.take(Cause::Restart, &[], random)), missed);
         points.observe(&[], &Vec::from_iter(missed.into_iter().map(crash_at)), &[]);
         assert_eq!(points.take(Cause::Restart, &[], random).len(), AT_ONCE);
+    }
+
+    #[test]
+    fn a_recovery_lasts_longer_only_for_frequent_points_without_a_crash() {
+        let (mut points, random) = (seen(30), &mut Random::seed_from_u64(0));
+        let rare = points.take(Cause::Recovery, &[], random);
+        assert_eq!(points.turns_to_visit(&rare), TURNS);
+        let point =
+            |n| CrashPoint { file: format!("{n}.wal"), call: Call::Rename, count: FREQUENT };
+        points.observe(&Vec::from_iter((0..9).map(point)), &[], &[]);
+        let all = points.take(Cause::Recovery, &[], random);
+        assert_eq!(points.turns_to_visit(&all), 6);
+        points.observe(&[], &Vec::from_iter(all.iter().cloned().map(crash_at)), &[]);
+        assert_eq!(points.turns_to_visit(&all), TURNS);
     }
 
     #[test]
