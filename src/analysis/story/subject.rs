@@ -2,6 +2,7 @@
 
 use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::invariants::INVARIANT;
 
 use super::record::Record;
 use super::trail::Trail;
@@ -116,7 +117,9 @@ pub(super) fn symptom<'a>(
     witness: &'a Witness,
 ) -> Symptom<'a> {
     let (all, violations) = (&record.run.answered().operations, &record.run.diagnosis.violations);
-    let Some(last) = witness.operations.iter().max_by_key(|it| end(it)) else {
+    // A transaction that may have violated an invariant can outlast the check that shows it.
+    let order = |it: &&Operation| (it.f.as_str() == INVARIANT, end(it));
+    let Some(last) = witness.operations.iter().max_by_key(order) else {
         return Symptom::Failure;
     };
     let is_shown =

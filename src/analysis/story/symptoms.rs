@@ -48,12 +48,13 @@ impl Record<'_> {
             self.fit(&description.in_one_line(), OPERATION),
         );
         let node = self.labelled(&describe::place(operation));
+        let article = if describe::is_routed(operation) { "a " } else { "" };
         let key = self.on_key(key);
         // A read can return a write before that gets its response.
         let is_pending = subject.time < end(operation);
         let text = match operation.outcome {
-            Outcome::Ok if is_pending => format!("{node} began {request}{key}"),
-            _ if describe::is_routed(operation) => format!("a {node} ran {line}"),
+            Outcome::Ok if is_pending => format!("{article}{node} began {request}{key}"),
+            _ if describe::is_routed(operation) => format!("{article}{node} ran {line}"),
             Outcome::Info => format!("{node} gave no definite response to {request}{key}"),
             Outcome::Fail if operation.response() == Response::Timeout => {
                 format!("{node} did not respond to {request}{key}")

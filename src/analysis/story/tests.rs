@@ -343,6 +343,17 @@ fn overlapping_transactions_are_concurrent_and_blame_no_node() {
 }
 
 #[test]
+fn a_violated_invariant_ends_the_story_although_a_transaction_outlasts_its_check() {
+    let operations =
+        "1 transaction@pay [] -> [1 []] 10..90; 2 invariant@funded -> [1 [[[id 7]]]] 40..50";
+    let scene = Scene::of(operations).violates("convergent", &[0, 1]);
+    let texts = scene.explains("Invariant funded returned 1 row (id=7).", None).texts();
+    let [.., transaction, check] = &texts[..] else { panic!("{texts:#?}") };
+    assert_eq!(transaction, "a client of n1 began pay()");
+    assert!(check.contains("a client of n2") && check.contains("1 row (id=7)"), "{check}");
+}
+
+#[test]
 fn a_crash_follows_its_fault_and_shows_on_its_node() {
     let mut scene = Scene::of("1 write 1 10..11").fault("kill", &["n2"], 100..110);
     let exit = json!({ "node": "n2", "time": 120, "status": "exit code 1", "cause": "crash" });
