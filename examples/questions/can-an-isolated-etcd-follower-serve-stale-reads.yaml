@@ -2,7 +2,7 @@
 #
 # A failure means yes, and shows such a read. `--control` uses linearizable reads.
 target: etcd
-set: { read: replica }
+set: { read: serializable }
 control: { set: { read: linearizable } }
 type: register
 operations: { read: 80%, write: 20% }
