@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::history::{Function, Operation, Outcome as Response, Time};
+use splitbrain_checkers::availability::Period;
+use splitbrain_checkers::history::{Function, Outcome as Response, Time};
 
 use super::fault_stats::FaultStats;
 use super::unknown::Cause;
@@ -27,7 +28,7 @@ pub(crate) struct RoundResult {
     /// Unverified random faults are left to the whole run.
     pub outcome: Outcome,
     pub operations: usize,
-    /// The median and the p99 of the successful operations in healthy phases.
+    /// The median and the p99 of the successful operations between the recovery from a fault and the next fault.
     pub latency: Option<[Duration; 2]>,
     /// The metric `errors` of the worst workload, from 0 to 1.
     pub errors: Option<f64>,
@@ -118,16 +119,25 @@ fn error_share(data: &RunData) -> Option<f64> {
     Some(super::limits::measure(errors, data, &Part::default()).ok()?.amount.as_f64())
 }
 
+/// Leaves out the recovery from each fault, which would make a trend depend on the faults of each round.
 fn healthy_latencies(data: &RunData) -> impl Iterator<Item = Duration> {
+    let healthy = data.availability.windows.iter().filter_map(|window| {
+        let recovery = match window.period {
+            Period::Healthy => None,
+            Period::Cut { .. } => return None,
+            Period::After { partition } => data.fault_stats.get(partition)?.recovery,
+        };
+        Some(window.from + recovery.map_or(Duration::ZERO, |it| it.time)..window.to)
+    });
     let operations = &data.history.operations;
-    let from = |time| operations.partition_point(|it| it.invoke < time);
-    let healthy = data
-        .phases
-        .iter()
-        .filter(|it| it.is_healthy())
-        .flat_map(move |it| &operations[from(it.from)..from(it.to)]);
-    let is_served = |it: &&Operation| it.outcome == Response::Ok && it.class().is_some();
-    healthy.filter(is_served).filter_map(|it| Some(it.complete?.since(it.invoke)))
+    healthy.flat_map(move |period| {
+        let later = &operations[operations.partition_point(|it| it.invoke < period.start)..];
+        let invoked = &later[..later.partition_point(|it| it.invoke < period.end)];
+        let served = invoked.iter().filter(|it| it.outcome == Response::Ok && it.class().is_some());
+        served.filter_map(move |it| {
+            Some(it.complete.filter(|end| *end <= period.end)?.since(it.invoke))
+        })
+    })
 }
 
 fn checks(data: &RunData) -> Vec<RoundCheck> {
@@ -273,7 +283,10 @@ impl Rounds {
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_checkers::availability;
+
     use super::*;
+    use crate::analysis::fault_stats::Elapsed;
     use crate::analysis::synthetic;
 
     fn round(status: Status, is_verified: bool) -> RoundResult {
@@ -309,6 +322,25 @@ mod tests {
                 .headline
                 .starts_with("no violations in 1:00:00")
         );
+    }
+
+    #[test]
+    fn the_latency_of_a_round_leaves_out_the_recovery_from_a_fault() {
+        let (mut data, second) = (synthetic::consistent(), Duration::from_secs(1));
+        let healed = data.partitions[0].heal_commanded;
+        for operation in &mut data.history.operations {
+            let is_slow = (healed..healed + second).contains(&operation.invoke);
+            let latency = Duration::from_millis(if is_slow { 500 } else { 1 });
+            operation.complete = Some(operation.invoke + latency);
+        }
+        let (nodes, settings) = (&data.availability.nodes, &availability::Settings::default());
+        data.availability = availability::check(&data.history, &data.partitions, nodes, settings).0;
+        for (time, slowest) in [(Duration::ZERO, 500), (second, 1)] {
+            let recovery = Some(Elapsed { time, is_lower_bound: false });
+            data.fault_stats =
+                vec![FaultStats { recovery, ..FaultStats::default() }; data.partitions.len()];
+            assert_eq!(healthy_latencies(&data).max(), Some(Duration::from_millis(slowest)));
+        }
     }
 
     #[test]
