@@ -19,6 +19,7 @@ const RESOLUTION: Duration = Duration::from_secs(1);
 const UNCERTAINTY: Duration = Duration::from_secs(2);
 /// The most rows of the line in a terminal.
 const ROWS: usize = 4;
+const UNKNOWN_LOSS: &str = "the loss is unknown, because the replicas diverged";
 
 /// The downtime of a run as it was measured, and the longest that its requests allow.
 pub(super) struct ServiceDowntime {
@@ -94,7 +95,10 @@ impl ServiceDowntime {
         }
         let of_writes = down.iter().find(|it| it.class == Class::Write);
         let outage = of_writes.and_then(|it| it.downtime.longest());
-        clauses.extend(Loss::of(data).map(|it| loss_in_words(&it, outage)));
+        clauses.extend(match Loss::of(data) {
+            Some(loss) => Some(loss_in_words(&loss, outage)),
+            None => Loss::hidden_by_divergence(data).map(|_| UNKNOWN_LOSS.into()),
+        });
         let writes = all.iter().find(|it| it.class == Class::Write);
         clauses.extend(writes.and_then(|it| longer_failover(data, it.total())));
         Some(clauses.join("; "))
@@ -200,10 +204,12 @@ fn loss_in_words(loss: &Loss, outage: Option<&ServiceOutage>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_checkers::finding::{Finding, Validity};
     use splitbrain_checkers::history::{Outcome, Time};
 
     use super::*;
     use crate::analysis::synthetic;
+    use crate::analysis::unknown::Cause;
     use crate::report::downtime::tests::{all_stopped, rated};
 
     #[test]
@@ -231,6 +237,20 @@ mod tests {
         }
         let line = sentence(&rated(data)).unwrap();
         assert!(line.starts_with("none; the failover took 1."), "{line}");
+    }
+
+    #[test]
+    fn a_divergence_is_named_if_it_leaves_the_loss_unknown() {
+        for (cause, is_named) in [(Cause::Anomaly, true), (Cause::FailedFinalReads, false)] {
+            let mut data = rated(synthetic::stale_reads());
+            let mut finding = Finding::clone(&data.findings[0]);
+            finding.check = "durable".into();
+            finding.validity = Validity::Unknown { reason: "the nodes disagree".into() };
+            let mut durable = synthetic::result(finding);
+            (durable.cause, durable.lost_writes) = (Some(cause), 0);
+            data.findings = vec![durable];
+            assert_eq!(sentence(&data).unwrap().contains(UNKNOWN_LOSS), is_named);
+        }
     }
 
     #[test]

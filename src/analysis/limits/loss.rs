@@ -48,6 +48,13 @@ impl Loss {
             is_in_one_window: window == ends,
         })
     }
+
+    /// Why `durable` is undecided, if that is because the replicas differ in the end.
+    pub fn hidden_by_divergence(run: &RunData) -> Option<&str> {
+        let durable = run.result(Role::Durability).filter(|it| it.cause() == Cause::Anomaly)?;
+        let Validity::Unknown { reason } = &durable.validity else { return None };
+        Some(reason)
+    }
 }
 
 fn acknowledgements(run: &RunData, indices: &[u64]) -> Vec<Time> {
@@ -64,8 +71,7 @@ fn fault_periods(run: &RunData) -> Vec<Range<Time>> {
 /// `durable` says so.
 fn open(run: &RunData) -> Option<Doubt> {
     run.durability.open.clone().or_else(|| {
-        let durable = run.result(Role::Durability).filter(|it| it.cause() == Cause::Anomaly)?;
-        let Validity::Unknown { reason } = &durable.validity else { return None };
+        let reason = Loss::hidden_by_divergence(run)?;
         let may_diverge = run.plan.may_diverge(run.plan.workload.weak_verdict().is_some());
         (!may_diverge).then(|| Cause::Anomaly.doubt(reason))
     })
