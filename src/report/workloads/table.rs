@@ -14,6 +14,8 @@ use crate::support::text;
 
 const OUTCOME: &str = "outcome";
 const NOT_MEASURED: &str = "-";
+/// The values of a metric are alike if the largest is at most this multiple of the smallest.
+const ALIKE: f64 = 1.1;
 
 const METRICS: [(Quantity, &str); 5] = [
     (Quantity::Outage, "longest outage"),
@@ -57,7 +59,7 @@ pub(super) fn sections(workloads: &Workloads) -> Vec<Section> {
     let all = first
         .into_iter()
         .chain(faults(workloads))
-        .chain([section("whole run", metrics(workloads))]);
+        .chain([section("whole run", metrics(workloads, |_| true))]);
     all.filter(|it| it.fault.is_some() || !it.rows.is_empty()).collect()
 }
 
@@ -87,8 +89,9 @@ pub(super) fn differences(workloads: &Workloads) -> Vec<Section> {
         BTreeSet::from_iter(values).len() > 1
     };
     let untitled = |rows| Section { title: String::new(), fault: None, rows };
-    let (mut verdicts, mut metrics) = (verdicts(workloads), metrics(workloads));
+    let mut verdicts = verdicts(workloads);
     verdicts.retain(|it| it.label == OUTCOME || differs(it));
+    let mut metrics = metrics(workloads, differ_clearly);
     metrics.retain(differs);
     let faults = faults(workloads).map(|mut section| {
         section
@@ -150,10 +153,29 @@ fn service(workloads: &Workloads, period: Period, place: &str, nodes: &[Name]) -
     [Class::Read, Class::Write].into_iter().filter_map(of_class).collect()
 }
 
-fn metrics(workloads: &Workloads) -> Vec<Row> {
+/// `is_shown` gets the values of the workloads that have the metric.
+fn metrics(workloads: &Workloads, is_shown: fn(&[f64]) -> bool) -> Vec<Row> {
     let of_metric = |(quantity, label)| {
         let figure = FIGURES.iter().find(|it| it.quantity == quantity)?;
-        row(workloads, label, |it| Some(measure(figure, it, &Part::default()).ok()?.show(figure)))
+        let measured = |data: &RunData| measure(figure, data, &Part::default()).ok();
+        let values = workloads.data().filter_map(measured).map(|it| it.amount.as_f64());
+        is_shown(&Vec::from_iter(values))
+            .then(|| row(workloads, label, |it| Some(measured(it)?.show(figure))))?
     };
     METRICS.into_iter().filter_map(of_metric).collect()
+}
+
+fn differ_clearly(values: &[f64]) -> bool {
+    values.iter().any(|large| values.iter().any(|small| *large > ALIKE * small))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_difference_is_no_difference() {
+        let cases: [&[f64]; 4] = [&[1.32, 1.29], &[0.0, 0.0], &[0.0, 0.1], &[1.0, 1.05, 2.0]];
+        assert_eq!(cases.map(differ_clearly), [false, false, true, true]);
+    }
 }

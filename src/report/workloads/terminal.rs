@@ -69,7 +69,10 @@ fn comparison(
     }
     let differences = differences(workloads);
     move |density| {
-        let shown = differences.iter().filter(|it| density != Density::Dense || it.fault.is_none());
+        // The service during a fault is the price of a stricter setting, so one fault is always shown.
+        let first_fault = differences.iter().find_map(|it| it.fault);
+        let is_essential = |it: &Section| it.fault.is_none() || it.fault == first_fault;
+        let shown = differences.iter().filter(|it| density != Density::Dense || is_essential(it));
         let above = vec![
             brief::story(worst, density, screen)
                 .unwrap_or_else(|| brief::fault_names(&overviews[0], screen)),
