@@ -275,8 +275,8 @@ impl Beside {
         }
     }
 
-    /// The most final reads in flight, if they are commands, or if this run or the one that it replays has
-    /// lowered the rate.
+    /// The most final reads in flight: no more than the workload has shown the node to serve, because a store may
+    /// reject the rest. `None` for a closed loop.
     pub fn final_reads_limit(&self) -> Option<usize> {
         if self.shared.workload.shell.is_some() {
             return Some(self.shared.workload.clients);
@@ -284,7 +284,8 @@ impl Beside {
         let (workload, rate) = (&self.shared.workload, self.rate.borrow().usual?);
         let is_lowered = workload.load.lowered_from().is_some()
             || workload.phase_rates().is_empty() && workload.rate.is_some_and(|it| rate < it);
-        is_lowered.then(|| served_concurrency(rate * workload.clients as f64, workload.timeout))
+        let served = served_concurrency(rate * workload.clients as f64, workload.timeout);
+        Some(if is_lowered { served } else { served.max(workload.clients) })
     }
 
     fn instant(&self, time: Time) -> Instant {
