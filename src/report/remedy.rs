@@ -28,9 +28,7 @@ pub(crate) struct Advice {
 impl Advice {
     pub fn of(data: &RunData) -> Option<Advice> {
         let Match { remedy, current } = data.diagnosis.remedy.as_ref()?;
-        let is_partial = has_diverged(data) && remedy.symptom != Symptom::Divergence;
-        let rest = if is_partial { ", which does not explain the divergence" } else { "" };
-        let mut text = format!("{}{rest}. {}", remedy.behaviour, trade(remedy, current.as_deref()));
+        let mut text = explanation(data, remedy, current.as_deref());
         if remedy.is_manual {
             let usual = || format!("Set {} to {} on every server", remedy.name(), remedy.to);
             text += &format!(" {}.", remedy.apply.clone().unwrap_or_else(usual));
@@ -56,6 +54,13 @@ pub(super) fn tried_in(first: &RunData, second: &RunData) -> Option<String> {
         false => changes.iter().any(|(name, _)| name == remedy.name()),
     };
     was_tried.then(|| format!("{}. {}", remedy.behaviour, trade(remedy, current.as_deref())))
+}
+
+/// The vendor's documented behaviour, and the setting that changes it.
+fn explanation(data: &RunData, remedy: &Remedy, current: Option<&str>) -> String {
+    let is_partial = has_diverged(data) && remedy.symptom != Symptom::Divergence;
+    let rest = if is_partial { ", which does not explain the divergence" } else { "" };
+    format!("{}{rest}. {}", remedy.behaviour, trade(remedy, current))
 }
 
 /// `wait is 0; 1 prevents such a loss. The price: ...`
@@ -101,6 +106,13 @@ pub(super) fn terminal_lines(data: &RunData, detail: Detail, screen: Screen) -> 
     }
     lines.extend(command_lines("next", &advice.command, screen));
     lines
+}
+
+/// The lines `fix` and `source`, for a reader who cannot replay the run.
+pub(super) fn lines_without_replay(data: &RunData, screen: Screen) -> Vec<String> {
+    let Some(Match { remedy, current }) = &data.diagnosis.remedy else { return Vec::new() };
+    let text = explanation(data, remedy, current.as_deref());
+    [field("fix", &text, usize::MAX, screen), vec![verbatim("source", &remedy.source)]].concat()
 }
 
 #[cfg(test)]

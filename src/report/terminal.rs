@@ -46,8 +46,12 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
     with_end(data, end(data, &data.outcome, Detail::Full, screen), screen)
 }
 
-/// The same with other lines in place of the paths and the command.
-pub(crate) fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> String {
+/// The same without the paths and commands, which work only on this host.
+pub(crate) fn for_bundle(data: &RunData, screen: Screen) -> String {
+    with_end(data, remedy::lines_without_replay(data, screen), screen)
+}
+
+fn with_end(data: &RunData, end: Vec<String>, screen: Screen) -> String {
     let frame = Frame { result: &TestResult::of_run(data), detail: Detail::Full, screen };
     printout(data, frame, end).to_string()
 }

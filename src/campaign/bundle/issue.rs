@@ -67,7 +67,7 @@ pub(super) fn is_report(path: &Path) -> bool {
 fn markdown(bundle: &Bundle, data: &RunData, verification: Option<Verification>) -> String {
     let redacted = |text: &str| evidence::text(&bundle.redactor, text);
     // Wrapping must not split a path or a secret before it is removed.
-    let summary = terminal::with_end(data, Vec::new(), Screen { columns: 1000, ..Screen::PLAIN });
+    let summary = terminal::for_bundle(data, Screen { columns: 1000, ..Screen::PLAIN });
     let directory = data.own_directory();
     let history = format!("every operation with its result (`{directory}history.jsonl`)");
     let evidence = match bundle.files.by_path.keys().any(|path| path.starts_with("nodes")) {

@@ -91,6 +91,14 @@ fn it_names_the_setting_its_value_its_price_and_the_command() {
 }
 
 #[test]
+fn a_bundle_has_the_remedy_and_its_source_but_no_replay() {
+    let screen = Screen { columns: 1000, ..Screen::PLAIN };
+    let text = terminal::for_bundle(&diagnosed(&sentinel_with(["0", "0"])), screen);
+    assert!(text.contains("\nfix        Redis documents that a failover can lose"), "{text}");
+    assert!(text.contains("\nsource     ") && !text.contains("splitbrain run"), "{text}");
+}
+
+#[test]
 fn a_summary_with_a_long_remedy_fits_one_screen() {
     let mut data = diagnosed(&sentinel_with(["0", "0"]));
     data.diagnosis.violations = violations::of_run(&data);
