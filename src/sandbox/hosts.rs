@@ -1,5 +1,5 @@
-//! The hosts of the sandbox's network: the nodes and, if a plan names `clients`, one client host per node.
-//! The user's command has a client host of its own, which belongs to no node. Pure.
+//! The hosts of the sandbox's network: the nodes and, if a plan names `clients` or has `code`, one client host
+//! per node. The user's command has a client host of its own, which belongs to no node. Pure.
 //!
 //! A client host is on its node's side of every fault between nodes. Without client hosts, clients run in
 //! their node's network namespace, where their packets cannot be distinguished from the server's.
@@ -63,6 +63,8 @@ pub(crate) struct Hosts {
     /// The IPv4 addresses by base address, where they differ from it.
     assigned: BTreeMap<Ipv4Addr, Vec<Ipv4Addr>>,
     pub is_ipv4_only: bool,
+    /// Whether the nodes' client hosts run a workload's `code`.
+    pub has_code: bool,
 }
 
 impl Hosts {
@@ -78,6 +80,7 @@ impl Hosts {
             declared: Vec::new(),
             assigned: BTreeMap::new(),
             is_ipv4_only: false,
+            has_code: false,
         }
     }
 
@@ -171,6 +174,11 @@ impl Hosts {
     /// Whether one end of a fault's link is `clients`.
     pub fn is_client_link(&self, link: &Link) -> bool {
         !(self.has(&link.from) && self.has(&link.to))
+    }
+
+    /// Whether the host runs a client under test. A recipe's short TCP timeouts would hide its hangs.
+    pub(super) fn keeps_kernel_defaults(&self, host: &str) -> bool {
+        host == COMMAND_HOST || self.has_code && node_of_client_host(host).is_some()
     }
 
     pub(super) fn has(&self, name: &Name) -> bool {

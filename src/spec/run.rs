@@ -38,6 +38,11 @@ impl RunSpec {
         self.workload.faults().any(|fault| fault.names_clients(&nodes))
     }
 
+    /// Whether the clients run apart from their nodes. `code` does, so that it has its own kernel settings.
+    pub fn has_client_hosts(&self) -> bool {
+        self.names_clients() || self.workload.has_code() && !self.target.is_attached()
+    }
+
     /// Whether a fault selects the leader or a follower, so that the run must find the leader.
     pub fn needs_leader(&self) -> bool {
         let nodes = self.target.nodes.all_names();
@@ -61,7 +66,9 @@ impl RunSpec {
 
     /// The hosts of its sandbox.
     pub fn hosts(&self) -> Hosts {
-        self.target.hosts(self.names_clients(), self.command.is_some())
+        let mut hosts = self.target.hosts(self.has_client_hosts(), self.command.is_some());
+        hosts.has_code = self.workload.has_code();
+        hosts
     }
 
     /// The requested target, valid in any directory. `resolve` makes the path of a target file absolute.

@@ -92,6 +92,11 @@ impl WorkloadSpec {
         self.shell.as_ref()?.code.as_ref()
     }
 
+    /// Whether any of its workloads has `code`.
+    pub fn has_code(&self) -> bool {
+        self.code().is_some() || self.members.iter().any(|it| it.workload.has_code())
+    }
+
     /// Whether any of its workloads has `shell` or `code`.
     pub fn has_shell(&self) -> bool {
         self.shell.is_some() || self.members.iter().any(|it| it.workload.has_shell())

@@ -100,6 +100,21 @@ fn a_function_that_the_plan_did_not_find_stops_the_run() {
 }
 
 #[test]
+fn the_short_tcp_timeouts_of_a_recipe_do_not_apply_to_the_client() {
+    let scene = Scene::new();
+    scene.file(
+        "a.py",
+        "import shutil\nshutil.copyfile('/proc/sys/net/ipv4/tcp_retries2', 'retries')\n\
+         def generate(_, key, request_id): return request_id",
+    );
+    let file = workload(&scene, "type: ids\ncode: a.py");
+    let target = text(&scene.path().join("store.yaml"));
+    scene.file("store.yaml", &format!("{target}\nsysctl: {{ net.ipv4.tcp_retries2: 4 }}"));
+    expect(&scene, &[&file], 0, &[]);
+    assert_ne!(text(&scene.path().join("retries")).trim(), "4");
+}
+
+#[test]
 fn stored_code_runs_only_with_the_flag() {
     let scene = Scene::new();
     scene.file(

@@ -37,7 +37,7 @@ impl Network {
     }
 
     /// As [`Network::create`]. `all` has the nodes and then their client hosts, which get the same
-    /// `sysctl`. The command's host keeps the defaults: short TCP timeouts would hide its hangs.
+    /// `sysctl` unless they [keep the defaults](Hosts::keeps_kernel_defaults).
     pub(crate) fn create_with(
         inside: &Inside,
         sysctl: &BTreeMap<String, String>,
@@ -70,7 +70,8 @@ impl Network {
         }
         let defaults = BTreeMap::new();
         let set_up = |name: &Name| {
-            set_up_node(name, &all, ipv6, if &**name == COMMAND_HOST { &defaults } else { sysctl })
+            let sysctl = if all.keeps_kernel_defaults(name) { &defaults } else { sysctl };
+            set_up_node(name, &all, ipv6, sysctl)
         };
         for result in network.in_each_host(set_up) {
             result?;

@@ -16,9 +16,7 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
     let all = workload.clients * nodes;
     let number = workload.clients;
     let placement = match target.clients {
-        Clients::Beside
-            if workload.faults().any(|it| it.names_clients(&target.nodes.all_names())) =>
-        {
+        Clients::Beside if plan.has_client_hosts() => {
             format!("{number} per node, {all} in total, on a separate host for each node")
         }
         Clients::Beside => {
