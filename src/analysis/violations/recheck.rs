@@ -3,17 +3,20 @@
 //! A part says less than the history and nothing else, so its violations are also the history's:
 //!
 //! - one key, if the checker treats keys independently
+//! - one counter before the first fault, because its checker reports the worst read and not the first
 //! - one subscription of a watch, with all writes to its prefix
 //! - the transactions of one period, with all others made indeterminate
 
 use splitbrain_checkers::checker::{Options, Scope};
+use splitbrain_checkers::counter::COUNTER;
 use splitbrain_checkers::finding::{Validity, Witness};
 use splitbrain_checkers::history::{History, Operation, Outcome, Time, Value};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Workload;
 
-use super::Model;
+use super::{Model, end};
+use crate::analysis::describe::is_read;
 
 /// The most parts of one history, and the most operations in them together.
 const PARTS: usize = 200;
@@ -44,8 +47,11 @@ pub(super) fn counterexamples(
     };
     match checker.scope {
         Scope::Key(check_key) => {
-            let keys = affordable(keys, Vec::len);
-            keys.filter_map(|key| witness(check_key(&key, options).validity)).collect()
+            let first_fault = windows.first().filter(|_| checker.name == COUNTER.name);
+            let parts = affordable(keys, Vec::len).flat_map(|key| {
+                first_fault.map(|fault| before(&key, fault.commanded)).into_iter().chain([key])
+            });
+            parts.filter_map(|part| witness(check_key(&part, options).validity)).collect()
         }
         Scope::Whole(_) if checker.functions.contains(&"receive") => {
             let prefixes: Vec<Prefix<'_>> = keys.into_iter().map(Prefix::of).collect();
@@ -81,6 +87,12 @@ fn affordable<T>(parts: Vec<T>, size: impl Fn(&T) -> usize) -> impl Iterator<Ite
     let operations: usize = parts.iter().map(size).sum();
     let step = parts.len().div_ceil(PARTS).max(operations.div_ceil(OPERATIONS)).max(1);
     parts.into_iter().step_by(step)
+}
+
+/// The reads that had completed at this time, and the updates that they could have seen.
+fn before<'h>(key: &[&'h Operation], time: Time) -> Vec<&'h Operation> {
+    let is_before = |it: &&Operation| if is_read(it) { end(it) < time } else { it.invoke < time };
+    key.iter().copied().filter(is_before).collect()
 }
 
 /// The operations on one prefix of a watch history.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use splitbrain_checkers::counter::COUNTER;
 use splitbrain_checkers::history::{Function, Outcome, Value};
 use splitbrain_checkers::invariants::INVARIANTS;
 use splitbrain_checkers::notation;
@@ -30,6 +31,19 @@ fn located(checker: &Checker, history: &History, windows: &[Partition]) -> Vec<V
     match finding.validity.is_invalid() {
         true => of_history(history, windows, &[Violated { finding, model }]),
         false => Vec::new(),
+    }
+}
+
+#[test]
+fn a_wrong_sum_before_the_first_fault_is_located_beside_a_worse_one() {
+    // The second add is still open when the fault begins.
+    for (early_sum, expected) in [(0, &[50, 310][..]), (1, &[310]), (2, &[310])] {
+        let history = history(&format!(
+            "0 add@k 1 10..20 \n 0 add@k 1 30..120 \n 1 read@k -> {early_sum} 40..50 \n\
+             2 read@k -> 3 90..150 \n 0 add@k 1 130..140 \n 1 read@k -> 9 300..310"
+        ));
+        let found = located(&COUNTER, &history, &[window(100, 200)]);
+        assert_eq!(Vec::from_iter(found.iter().map(|it| it.time.0)), expected, "{early_sum}");
     }
 }
 
