@@ -21,7 +21,7 @@ const MOST_ATTEMPTS: i64 = 20;
 
 pub struct Invented {
     reads: usize,
-    is_of_counters: bool,
+    pub is_of_counters: bool,
     /// The first of them.
     pub witness: Witness,
 }

@@ -43,7 +43,10 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let may_be_invented = finding.validity.is_invalid() && !reading.has_gaps();
     let invented = may_be_invented.then(|| invented::find(data_type, &reading.history)).flatten();
     let anomaly = invented.map(|invented| {
-        finding.summary = format!("{}; {}", invented.summary(), finding.summary);
+        // A counter's summary already counts these reads.
+        if !invented.is_of_counters {
+            finding.summary = format!("{}; {}", invented.summary(), finding.summary);
+        }
         finding.validity = Validity::Invalid { witness: Box::new(invented.witness) };
         Anomaly::Invention { with_divergence: false }
     });
