@@ -25,7 +25,7 @@ socketserver.TCPServer((ip, 7000), Handler).serve_forever()
 "#;
 
 const TARGET: &str = "nodes: 1\nstart: exec python3 {target-dir}/server.py {ip} {data}\n\
-    warm-up: 200ms\nfailover-allowance: 1s\nready: { command: 'true', within: 30s }";
+    listens: 7000\nwarm-up: 200ms\nfailover-allowance: 1s\nready: { command: 'true', within: 30s }";
 
 /// A pool of two. Each flaw shows after an error.
 const PYTHON: &str = r#"
