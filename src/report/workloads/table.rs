@@ -109,7 +109,11 @@ fn row<T: Into<Cell>>(
     label: &str,
     value: impl Fn(&RunData) -> Option<T>,
 ) -> Option<Row> {
-    let values = Vec::from_iter(workloads.data().map(value));
+    row_of(label, workloads.data().map(value).collect())
+}
+
+/// As [`row`], from the value of each workload.
+fn row_of<T: Into<Cell>>(label: &str, values: Vec<Option<T>>) -> Option<Row> {
     let cell = |value: Option<T>| value.map_or_else(|| NOT_MEASURED.to_string().into(), T::into);
     let has_value = values.iter().any(Option::is_some);
     has_value.then(|| Row { label: label.into(), cells: values.into_iter().map(cell).collect() })
@@ -157,10 +161,11 @@ fn service(workloads: &Workloads, period: Period, place: &str, nodes: &[Name]) -
 fn metrics(workloads: &Workloads, is_shown: fn(&[f64]) -> bool) -> Vec<Row> {
     let of_metric = |(quantity, label)| {
         let figure = FIGURES.iter().find(|it| it.quantity == quantity)?;
-        let measured = |data: &RunData| measure(figure, data, &Part::default()).ok();
-        let values = workloads.data().filter_map(measured).map(|it| it.amount.as_f64());
-        is_shown(&Vec::from_iter(values))
-            .then(|| row(workloads, label, |it| Some(measured(it)?.show(figure))))?
+        let measured =
+            Vec::from_iter(workloads.data().map(|it| measure(figure, it, &Part::default()).ok()));
+        let values = Vec::from_iter(measured.iter().flatten().map(|it| it.amount.as_f64()));
+        let texts = measured.iter().map(|it| Some(it.as_ref()?.show(figure))).collect();
+        row_of(label, texts).filter(|_| is_shown(&values))
     };
     METRICS.into_iter().filter_map(of_metric).collect()
 }
