@@ -30,18 +30,22 @@ pub(super) fn unexercised(reason: &str) -> (Convergence, Finding) {
     (convergence, finding)
 }
 
-/// The worst of all. The counterexample is the first of: an undone delete, a loss, a phantom, any other
-/// breach, disagreement.
+/// The worst of all. The counterexample is the first of: an undone delete, a loss, an undone remove, a phantom,
+/// any other breach, disagreement.
 pub(super) fn finding(convergence: &Convergence, keys: &Keys, data: DataType) -> Finding {
-    let is_undone_delete = data == DataType::Register
-        && matches!(convergence.breaches.first(), Some(Breach::Resurrected { .. }));
-    let witness = (is_undone_delete.then(|| breach_witness(convergence, keys, data)).flatten())
+    let resurrection_in = |data_type: DataType| {
+        let mut breaches = convergence.breaches.iter().filter(|_| data == data_type);
+        let breach = breaches.find(|breach| matches!(breach, Breach::Resurrected { .. }))?;
+        breach_witness(breach, convergence, keys, data)
+    };
+    let witness = resurrection_in(DataType::Register)
         .or_else(|| loss_witness(convergence, keys, data))
+        .or_else(|| resurrection_in(DataType::Set))
         .or_else(|| {
             let phantom = convergence.phantoms.first()?;
             witness::phantom(phantom, keys.get(&phantom.key)?)
         })
-        .or_else(|| breach_witness(convergence, keys, data))
+        .or_else(|| breach_witness(convergence.breaches.first()?, convergence, keys, data))
         .or_else(|| witness::disagreement(convergence, keys));
     let validity = match (witness, &convergence.agreement) {
         (Some(witness), _) => Validity::Invalid { witness: Box::new(witness) },
@@ -140,9 +144,12 @@ fn loss_witness(convergence: &Convergence, keys: &Keys, data: DataType) -> Optio
     }
 }
 
-/// The first breach.
-fn breach_witness(convergence: &Convergence, keys: &Keys, data: DataType) -> Option<Witness> {
-    let breach = convergence.breaches.first()?;
+fn breach_witness(
+    breach: &Breach,
+    convergence: &Convergence,
+    keys: &Keys,
+    data: DataType,
+) -> Option<Witness> {
     let key = keys.get(breach.key())?;
     let state = convergence.keys.iter().find(|state| state.key == *breach.key())?;
     match breach {

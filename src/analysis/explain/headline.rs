@@ -227,8 +227,8 @@ fn observed(verdict: Kind) -> &'static str {
 }
 
 fn counts_loss(result: &CheckResult) -> bool {
-    result.shows_loss()
-        || result.def.request == Some(Check::Convergent) && result.validity.is_invalid()
+    let counts_removes = matches!(result.def.request, Some(Check::Convergent | Check::Durable));
+    result.shows_loss() || counts_removes && result.validity.is_invalid()
 }
 
 /// This many lost updates in words, and the undone removes of sets, which do not count among them. `None` if

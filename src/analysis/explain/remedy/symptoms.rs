@@ -3,7 +3,6 @@
 use std::collections::{HashMap, HashSet};
 
 use splitbrain_checkers::bank::BANK;
-use splitbrain_checkers::convergence::Breach;
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
 use splitbrain_checkers::ladder;
 use splitbrain_checkers::partition::Partition;
@@ -57,12 +56,8 @@ fn losses(run: &RunData) -> impl Iterator<Item = &Loss> {
 
 /// With the removes that were undone.
 fn lost_writes(run: &RunData) -> impl Iterator<Item = &Operation> {
-    let breaches = run.convergence.iter().flat_map(|it| &it.breaches);
-    let undone = breaches.filter_map(|it| match it {
-        Breach::Resurrected { removed_by, .. } => Some(*removed_by),
-        _ => None,
-    });
-    let lost: HashSet<u64> = run.durability.lost_writes.iter().copied().chain(undone).collect();
+    let found = &run.durability;
+    let lost: HashSet<&u64> = found.lost_writes.iter().chain(&found.undone_removes).collect();
     run.history.operations.iter().filter(move |it| lost.contains(&it.index))
 }
 

@@ -59,6 +59,16 @@ fn a_loss_fits_only_after_the_entrys_fault_on_the_leader() {
 }
 
 #[test]
+fn an_undone_remove_fits_only_if_it_preceded_the_crash() {
+    let mut run = crashed("kill", &["n1"], after_kills());
+    run.durability.undone_removes = std::mem::take(&mut run.durability.lost_writes);
+    run.durability.lost = 0;
+    assert!(find(&run).is_some());
+    run.faults[0].began = Time(0);
+    assert_eq!(find(&run), None);
+}
+
+#[test]
 fn a_divergence_fits_if_the_crashed_leader_differs() {
     let explains = |node: &str| {
         let mut run = crashed("kill", &["n1"], after_kills());

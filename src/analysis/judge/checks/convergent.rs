@@ -117,12 +117,15 @@ pub fn discarded(plan: &RunSpec, finals: &Convergence, answers: &Answers) -> Opt
         (finals.lost.len(), answers.discarded.saturating_sub(finals.lost.len() + back));
     let parts = [
         (lost > 0).then(|| durable::loss_in_words(plan, lost, finals.acknowledged)),
-        (back > 0).then(|| {
-            format!("{} reappeared", text::count(back, "removed value", "removed values"))
-        }),
+        (back > 0).then(|| reappeared(back)),
         (sums > 0).then(|| format!("{} out of bounds", text::count(sums, "counter", "counters"))),
     ];
     parts.into_iter().flatten().reduce(|all, part| format!("{all}, {part}"))
+}
+
+/// `3 removed values reappeared`.
+pub(super) fn reappeared(values: usize) -> String {
+    format!("{} reappeared", text::count(values, "removed value", "removed values"))
 }
 
 /// The key and the index of each lost write and of each undone delete.
@@ -138,9 +141,20 @@ pub(crate) fn undone_deletes<'c>(
     plan: &RunSpec,
     finals: &'c Convergence,
 ) -> impl Iterator<Item = (&'c Name, u64)> + use<'c> {
-    let has_registers = plan.workload.data_type.copies == Some(DataType::Register);
+    undone(finals, plan.workload.data_type.copies == Some(DataType::Register))
+}
+
+/// The key and the index of each remove from a set that was undone.
+pub(crate) fn undone_removes<'c>(
+    plan: &RunSpec,
+    finals: &'c Convergence,
+) -> impl Iterator<Item = (&'c Name, u64)> + use<'c> {
+    undone(finals, plan.workload.data_type.copies == Some(DataType::Set))
+}
+
+fn undone(finals: &Convergence, applies: bool) -> impl Iterator<Item = (&Name, u64)> {
     finals.breaches.iter().filter_map(move |breach| match breach {
-        Breach::Resurrected { key, removed_by, .. } if has_registers => Some((key, *removed_by)),
+        Breach::Resurrected { key, removed_by, .. } if applies => Some((key, *removed_by)),
         _ => None,
     })
 }

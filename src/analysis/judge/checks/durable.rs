@@ -1,7 +1,8 @@
 //! The check `durable` and the metric `lost`: acknowledged writes that the final reads do not find.
 //!
 //! Registers and sets take their losses from [`replicas::compare`], so both checks report the same number.
-//! The other types take them from their [`audit`].
+//! The other types take them from their [`audit`]. An undone remove from a set violates `durable` too, but `lost` does
+//! not count it, because a store that merges siblings keeps every add at that price.
 //!
 //! Finding no loss is not enough to pass: the final reads must be complete, and the faults must have found
 //! [write-once keys](splitbrain_workload::write_once) to lose. [`stored`] judges older runs, which have none.
@@ -26,7 +27,7 @@ use splitbrain_workload::audit::{self, Audit, Trail};
 use splitbrain_workload::final_reads::{Expected, Patience, settle_start};
 use splitbrain_workload::is_read_only_transaction;
 
-use super::convergent::lost_updates;
+use super::convergent::{lost_updates, reappeared, undone_removes};
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
 use crate::measure::replicas;
 use crate::unknown::{Cause, Doubt};
@@ -86,6 +87,8 @@ pub struct Durability {
     pub lost: usize,
     /// The indices of the lost writes that can be identified.
     pub lost_writes: Vec<u64>,
+    /// The indices of the acknowledged removes from a set that were undone. They are not among `lost`.
+    pub undone_removes: Vec<u64>,
     /// Of `lost`, the writes that were replaced by an earlier write which their client had not seen.
     reordered: usize,
     /// Why more may be lost than was counted.
@@ -94,6 +97,15 @@ pub struct Durability {
     /// registers and sets.
     keys: Vec<Name>,
     counterexample: Option<Witness>,
+}
+
+impl Durability {
+    /// Appends the undone removes to the words for the lost writes. `None` if there is neither.
+    fn with_undone_removes(&self, lost: Option<String>) -> Option<String> {
+        let removes = self.undone_removes.len();
+        let parts = lost.into_iter().chain((removes > 0).then(|| reappeared(removes)));
+        parts.reduce(|all, part| format!("{all}, {part}"))
+    }
 }
 
 /// Counts the lost writes. `replicas` is the result of [`replicas::compare`], if a check has computed it.
@@ -119,12 +131,14 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
             acknowledged: replicas.acknowledged,
             lost: lost_updates(run.plan, replicas).count(),
             lost_writes: lost_updates(run.plan, replicas).map(|(_, write)| write).collect(),
+            undone_removes: undone_removes(run.plan, replicas).map(|(_, it)| it).collect(),
             ..Durability::default()
         },
         _ => Durability {
             acknowledged: audits.iter().map(|(_, audit)| audit.acknowledged).sum(),
             lost: lossy().map(|(_, audit)| audit.lost).sum(),
             lost_writes: lossy().flat_map(|(_, audit)| &audit.lost_writes).copied().collect(),
+            undone_removes: Vec::new(),
             reordered: lossy().map(|(_, audit)| audit.reordered).sum(),
             open: None,
             keys: lossy().map(|(key, _)| (*key).clone()).collect(),
@@ -164,7 +178,8 @@ fn durable(
     replicas: Option<(&Convergence, &Finding)>,
 ) -> CheckResult {
     if let Some((replicas, convergent)) = replicas {
-        let lossy: BTreeSet<&Name> = lost_updates(run.plan, replicas).map(|(key, _)| key).collect();
+        let discarded = lost_updates(run.plan, replicas).chain(undone_removes(run.plan, replicas));
+        let lossy: BTreeSet<&Name> = discarded.map(|(key, _)| key).collect();
         if !lossy.is_empty() {
             // `convergent` shows a loss before any other violation.
             found.counterexample = convergent.validity.witness().cloned();
@@ -181,12 +196,11 @@ fn durable(
         writes += &format!("; {reordered} reordered, as the checked model allows");
         found = Durability { open: found.open, ..Durability::default() };
     }
+    let lost = (found.lost > 0).then(|| loss_in_words(run.plan, found.lost, found.acknowledged));
+    let discarded = found.with_undone_removes(lost).unwrap_or_default();
     let (cause, open) = found.open.map(|it| (it.cause, it.message)).unzip();
     let (validity, summary) = match (found.counterexample, open) {
-        (Some(witness), _) => (
-            Validity::Invalid { witness: Box::new(witness) },
-            loss_in_words(run.plan, found.lost, found.acknowledged),
-        ),
+        (Some(witness), _) => (Validity::Invalid { witness: Box::new(witness) }, discarded),
         (None, Some(reason)) => (Validity::Unknown { reason: reason.clone() }, reason),
         (None, None) => (Validity::Valid, format!("no loss in the final reads after {writes}")),
     };
@@ -195,7 +209,7 @@ fn durable(
         validity,
         summary,
         operations: run.history.operations.len(),
-        violations: found.lost,
+        violations: found.lost + found.undone_removes.len(),
         keys: found.keys,
     };
     CheckResult { lost_writes: found.lost, cause, ..CheckResult::new(&DURABLE, finding) }
@@ -223,9 +237,9 @@ pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> 
     }
     let found = context.durability();
     let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
-    (found.lost > 0).then(|| {
-        format!("{}{} of {writes} lost", at_least(plan), text::thousands(found.lost as u64))
-    })
+    let lost = text::thousands(found.lost as u64);
+    let lost = (found.lost > 0).then(|| format!("{}{lost} of {writes} lost", at_least(plan)));
+    found.with_undone_removes(lost)
 }
 
 /// Whether a correct store may order two writes against real time, as last-write-wins replication does.

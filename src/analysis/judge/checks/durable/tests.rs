@@ -13,13 +13,22 @@ fn judged(lines: &str, finals: &[(&str, Value)], writes_per_key: Option<u32>) ->
 
 /// The same with a fault that hits this many of the three nodes.
 fn after(
-    (fault, nodes): (&str, usize),
+    fault: (&str, usize),
     lines: &str,
     finals: &[(&str, Value)],
     writes_per_key: Option<u32>,
 ) -> CheckResult {
     let mut plan = synthetic::consistent().plan;
     plan.workload.writes_per_key = writes_per_key;
+    of_plan(plan, fault, lines, finals)
+}
+
+fn of_plan(
+    plan: RunSpec,
+    (fault, nodes): (&str, usize),
+    lines: &str,
+    finals: &[(&str, Value)],
+) -> CheckResult {
     let mut history = notation::history(lines);
     let template = notation::history("9 replica-read 0..1").operations.remove(0);
     let mut time = 100;
@@ -82,6 +91,26 @@ fn data_that_is_never_overwritten_decides() {
     assert_eq!((lost.violations, &*lost.summary), (3, "at least 3 of 3 writes lost"));
     assert_eq!(lost.keys, ["a", "b"]);
     assert_eq!(judged(BEFORE, &[], None).validity.rank(), 1, "never read");
+}
+
+#[test]
+fn an_undone_remove_violates_it_and_is_no_lost_write() {
+    let ending_with = |elements: &[i64]| {
+        let mut plan = synthetic::consistent().plan;
+        plan.workload.data_type = splitbrain_workload::find("set").unwrap();
+        let lines = "0 add@a 1 0..1 \n 0 add@a 2 2..3 \n 0 remove@a 2 4..5";
+        let set = Value::list(elements.iter().copied().map(Value::Int));
+        of_plan(plan, ("kill", 3), lines, &[("a", set)])
+    };
+    assert!(ending_with(&[1]).validity.is_valid());
+    // Nothing added 9, which is another check's violation.
+    for elements in [&[1, 2][..], &[1, 2, 9]] {
+        let undone = ending_with(elements);
+        assert_eq!((undone.lost_writes, &*undone.summary), (0, "1 removed value reappeared"));
+        assert!(undone.validity.witness().unwrap().sentence.contains("remove(2)"));
+    }
+    let both = ending_with(&[2]);
+    assert_eq!(both.summary, "1 of 3 writes lost, 1 removed value reappeared");
 }
 
 #[test]
