@@ -108,6 +108,17 @@ fn a_lease_on_the_wall_clock_is_found_by_the_clock_class() {
 
 #[test]
 #[ignore = "long: make test-all"]
+fn the_cause_is_that_of_the_violation_which_the_expected_verdict_does_not_excuse() {
+    let results = tempfile::tempdir().unwrap();
+    let options = "--only network --expect AP --set mode=gossip-lww --set bug=drop-hint";
+    let (code, text, card) = audited(results.path(), options);
+    assert_eq!(code, Some(1), "{text}");
+    let cause = card["outcome"]["cause"]["text"].as_str().unwrap_or_default();
+    assert!(cause.contains("did not repair its replicas"), "{text}");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
 fn an_interrupt_keeps_the_finished_schedules() {
     let results = tempfile::tempdir().unwrap();
     let mut command = audit(results.path(), "--only process --at-once 1");

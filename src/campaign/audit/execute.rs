@@ -8,7 +8,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use splitbrain_analysis::judge_run;
 use splitbrain_plan::{Planner, maelstrom};
 use splitbrain_report::conclude::conclude;
-use splitbrain_spec::RunSpec;
+use splitbrain_spec::{Assumed, RunSpec};
 use splitbrain_store::RunFolder;
 use splitbrain_support::screen::say;
 use splitbrain_support::text;
@@ -383,7 +383,15 @@ impl<'a> Execution<'a> {
         if data.scope.version.is_some() {
             self.state().subject.version.clone_from(&data.scope.version);
         }
-        let result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
+        let mut result = ScheduleResult::of(job.schedule, &data, report.strip_prefix(directory)?);
+        let assumed = Assumed::weakest(&self.audit.subject.expected);
+        if let Some((judged, assumed)) = result.run.as_mut().zip(assumed)
+            && judged.fails_despite(assumed)
+        {
+            let mut plan = data.plan;
+            plan.workload.tolerance.assume = Some(assumed);
+            judged.unexcused_cause = judge_run(&run, plan)?.0.outcome.cause;
+        }
         Ok(result.requiring_failover(&self.state().schedules()))
     }
 }

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use splitbrain_analysis::explain::cause::unexpected_verdict;
 use splitbrain_analysis::unknown::Cause::UntestedSchedule;
 use splitbrain_analysis::{
     Excused, FailureCause, Outcome, Reason, Role, Source, Status, of_verdict,
@@ -119,9 +120,18 @@ pub fn decide(results: &[ScheduleResult], subject: &Subject) -> Outcome {
     };
     let mut headline = headline(results, cap, expected, &reasons, first);
     subject.stopped.iter().for_each(|why| headline += &format!("; {why}"));
-    let cause = reasons.first().and_then(|first| results.iter().find_map(|it| it.cause_of(first)));
-    let cause = cause.map(|it| FailureCause { text: with_schedule(&it.text, &reasons), ..it });
+    let cause = cause(results, &reasons);
     Outcome { status, label, headline, cap, reasons, excused, cause }
+}
+
+/// That of the first failure.
+fn cause(results: &[ScheduleResult], reasons: &[Reason]) -> Option<FailureCause> {
+    let first = reasons.first().filter(|it| it.status == Status::Fail)?;
+    if first.source == Source::Verdict {
+        return Some(unexpected_verdict("the system under test"));
+    }
+    let cause = results.iter().find_map(|it| it.cause_of(first))?;
+    Some(FailureCause { text: with_schedule(&cause.text, reasons), ..cause })
 }
 
 /// Says which schedule the cause is about, if others have failed too.

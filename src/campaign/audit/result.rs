@@ -147,6 +147,9 @@ pub struct Run {
     /// By weak verdict, the reasons of the clients' checks that it does not excuse.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) unexcused: BTreeMap<Assumed, Vec<Reason>>,
+    /// The cause of its failure under the weak verdict that the audit expects.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unexcused_cause: Option<FailureCause>,
     /// The proof of the worst violation, in words.
     pub counterexample: Option<String>,
     /// The run's page, relative to the audit's directory.
@@ -157,6 +160,15 @@ pub struct Run {
     pub seconds: f64,
     #[serde(default)]
     pub(crate) notes: Vec<Note>,
+}
+
+impl Run {
+    /// Whether it has a violation that this verdict does not excuse.
+    pub(super) fn fails_despite(&self, assumed: Assumed) -> bool {
+        let of_servers = self.outcome.reasons.iter().filter(|it| !is_of_clients(it));
+        let of_clients = self.unexcused.get(&assumed).into_iter().flatten();
+        of_servers.chain(of_clients).any(|it| it.status == Status::Fail)
+    }
 }
 
 fn is_zero(count: &usize) -> bool {
@@ -296,6 +308,7 @@ impl ScheduleResult {
             nodes_stayed_up: !data.plan.workload.ends_nodes(),
             failed_before_faults: data.diagnosis.story.patterns.contains(&Pattern::NoFaultNeeded),
             unexcused: unexcused(data),
+            unexcused_cause: None,
             counterexample: counterexample(data),
             report: report.to_string_lossy().into_owned(),
             command: data.scope.command.clone(),
@@ -312,13 +325,13 @@ impl ScheduleResult {
         }
     }
 
-    /// The cause of this failure of the audit. That of the run is about its first reason, which an expected
-    /// verdict may excuse.
+    /// The cause of the audit's first failure in this schedule. The run's own cause is about its first reason,
+    /// which an expected verdict may excuse.
     pub(super) fn cause_of(&self, reason: &Reason) -> Option<FailureCause> {
-        let outcome = &self.run.as_ref()?.outcome;
-        let is_its = (reason.status, &reason.name) == (Status::Fail, &self.name)
-            && reason.message == describe(outcome.reasons.first()?);
-        outcome.cause.clone().filter(|_| is_its)
+        let is_its = (reason.status, &reason.name) == (Status::Fail, &self.name);
+        let run = self.run.as_ref().filter(|_| is_its)?;
+        let is_first = reason.message == describe(run.outcome.reasons.first()?);
+        run.unexcused_cause.clone().or(run.outcome.cause.clone().filter(|_| is_first))
     }
 
     /// Makes the failure of the command an unknown result, for a reason other than the faults.

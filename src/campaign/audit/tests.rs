@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use quick_junit::Report;
-use splitbrain_analysis::{Held, LimitView, RunData, synthetic};
+use splitbrain_analysis::{Held, LimitView, Party, RunData, synthetic};
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_report::result::junit;
@@ -358,6 +358,16 @@ fn an_expected_verdict_excuses_neither_crashes_nor_limits_nor_unverified_faults(
     assert_eq!(exit(slow), Exit::Invalid);
     assert_eq!(exit(changed(|data| data.unverified.push("no effect".into()))), Exit::Unknown);
     assert_eq!(card(&[], &[Kind::AP]).exit(), Exit::Invalid);
+}
+
+#[test]
+fn an_unexpected_verdict_has_a_cause() {
+    let card = card(&[], &[Kind::AP]);
+    let cause = card.outcome.cause.as_ref().unwrap();
+    assert_eq!((cause.party, cause.certain), (Party::Store, false));
+    let printed = terminal(&card, Path::new("r"), Detail::Brief, Screen::PLAIN);
+    assert!(printed.contains("\ncause      Probably the system under test"), "{printed}");
+    assert!(junit::document(&report::result(&card)).unwrap().contains(&cause.text));
 }
 
 #[test]

@@ -151,7 +151,11 @@ fn outcome(record: &Record) -> Outcome {
 
 /// The text of `hunt.json`.
 pub fn json(record: &Record, directory: &Path) -> serde_json::Result<String> {
-    let (result, mut file) = (result(record, directory), serde_json::to_value(record)?);
+    let (mut result, mut file) = (result(record, directory), serde_json::to_value(record)?);
+    if let Some(first) = record.findings().first() {
+        let finding = Finding::new(&record.asked, first, found(directory, 0));
+        result.outcome.cause = finding.cause().cloned();
+    }
     file["outcome"] = serde_json::to_value(&result.outcome)?;
     serde_json::to_string_pretty(&result.json(file))
 }

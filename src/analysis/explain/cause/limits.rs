@@ -143,8 +143,12 @@ pub(super) fn of_verdict(run: &RunData) -> FailureCause {
     if let Some(client @ (UserClient::Code(_) | UserClient::Commands)) = UserClient::of(&run.plan) {
         return client.or_servers(run, "The verdict describes both together", None);
     }
-    let evidence =
-        "in this configuration, it handles partitions differently than the workload expects";
+    unexpected_verdict(system(&run.plan))
+}
+
+/// The cause of a CAP verdict that differs from the expected one. `system` names the servers, as in `the store`.
+pub fn unexpected_verdict(system: &str) -> FailureCause {
+    let evidence = "in this configuration, it handles partitions differently than expected";
     let fix = "Check its settings for quorums and failover. If it is designed to behave so, correct `expect`.";
-    FailureCause::probable(Party::Store, system(&run.plan), evidence, fix)
+    FailureCause::probable(Party::Store, system, evidence, fix)
 }

@@ -15,6 +15,7 @@ mod store;
 mod tests;
 
 use client::UserClient;
+pub use limits::unexpected_verdict;
 pub use minority::writers_without_majority;
 pub use setting::{Advice, price};
 use splitbrain_checkers::history::Name;
