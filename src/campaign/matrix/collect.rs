@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use serde::Deserialize;
 use splitbrain_analysis::{Cost, Summary, judge_run};
 use splitbrain_report::demo::Observed;
 use splitbrain_spec::{RatePolicy, RunSpec, Site, Survey, TargetSpec, WorkloadSpec};
@@ -17,6 +18,25 @@ struct Finished {
     /// What consistency costs, if it tells.
     cost: Option<Cost>,
     observed: Observed,
+}
+
+/// The parts of `summary.json` that a row needs.
+#[derive(Deserialize)]
+struct StoredSummary {
+    #[serde(flatten)]
+    summary: Summary,
+    metrics: Option<StoredMetrics>,
+}
+
+#[derive(Deserialize)]
+struct StoredMetrics {
+    /// `None` unless a write was lost.
+    loss: Option<StoredLoss>,
+}
+
+#[derive(Deserialize)]
+struct StoredLoss {
+    writes: usize,
 }
 
 /// Gives every row the finished runs that lie somewhere below these folders, in place of those
@@ -192,7 +212,7 @@ fn without_comments(text: &str) -> String {
 
 fn read(path: &Path) -> io::Result<Finished> {
     let folder = RunFolder::open(path)?;
-    let mut summary: Summary = folder.read_json(SUMMARY)?;
+    let StoredSummary { mut summary, metrics } = folder.read_json(SUMMARY)?;
     if summary.unexcused.is_none() && folder.has_history() {
         summary = judge_run(&folder, folder.spec()?).map_err(io::Error::other)?.1;
     }
@@ -209,14 +229,9 @@ fn read(path: &Path) -> io::Result<Finished> {
         Err(_) => Observed::default(),
     };
     // Logs and queues have no comparison of replicas.
-    observed.lost_writes = observed.lost_writes.or_else(|| recorded_loss(&folder));
+    let loss = metrics.and_then(|it| it.loss);
+    observed.lost_writes = observed.lost_writes.or(loss.map(|it| it.writes));
     Ok(Finished { plan: folder.spec()?, summary, cost, observed })
-}
-
-/// The lost writes in the `metrics` of the summary, which has them only if there were any.
-fn recorded_loss(folder: &RunFolder) -> Option<usize> {
-    let summary: serde_json::Value = folder.read_json(SUMMARY).ok()?;
-    summary.pointer("/metrics/loss/writes")?.as_u64()?.try_into().ok()
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use serde_json::json;
 use splitbrain_analysis::{Choice, Summary};
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_plan::{Able, Registry};
@@ -140,6 +141,21 @@ fn a_run_belongs_to_its_row_after_it_lowered_its_rate() {
     let left_out = collect(&mut systems, &[folder.path().into()], 1).unwrap();
     assert_eq!(systems[0].rows[0].verdict_in_words(), "CP");
     assert_eq!(left_out.len(), 1, "another planned rate is another measurement");
+}
+
+#[test]
+fn a_run_without_replicas_has_the_loss_of_its_metrics() {
+    for (metrics, lost) in [(json!({ "loss": { "writes": 27 } }), Some(27)), (json!({}), None)] {
+        let results = tempfile::tempdir().unwrap();
+        let mut systems = measured(TARGET, &[]);
+        let folder = RunFolder::for_run(results.path(), &systems[0].rows[0].plan).unwrap();
+        let mut summary = json!(run(Kind::CP));
+        summary["metrics"] = metrics;
+        folder.write_json(SUMMARY, &summary).unwrap();
+        collect(&mut systems, &[results.path().into()], 1).unwrap();
+        let observed = systems[0].rows[0].observed.values();
+        assert_eq!(Vec::from_iter(observed.map(|it| it.lost_writes)), [lost]);
+    }
 }
 
 #[test]
