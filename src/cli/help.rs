@@ -3,7 +3,7 @@
 pub(super) mod brief;
 
 use clap::builder::Styles;
-use clap::{Arg, Command, Subcommand};
+use clap::{Arg, ArgAction, Command, Subcommand};
 use splitbrain_support::screen::wrap_beside;
 
 use super::CommandArgs;
@@ -97,6 +97,11 @@ pub(super) fn hiding(names: &'static [&'static str]) -> impl Fn(Arg) -> Arg {
     }
 }
 
+/// Takes the place of the global `--quiet` in a command on which it has no effect.
+pub(super) fn hidden_quiet() -> Arg {
+    Arg::new("quiet").short('q').long("quiet").action(ArgAction::SetTrue).hide(true)
+}
+
 /// The template of the program's help, `columns` wide. clap has only one heading for all commands.
 pub(super) fn template(columns: usize) -> String {
     let styles = Styles::default();
@@ -146,6 +151,17 @@ mod tests {
         assert!([OF_UP, OTHERS].iter().all(|it| list.contains(&it.join(", "))), "{help}");
         assert!(help.lines().all(|line| line.len() <= COLUMNS), "{help}");
         assert!(help.rsplit("\n\n").next().unwrap().contains("docs/README.md"), "{help}");
+    }
+
+    #[test]
+    fn quiet_is_hidden_and_accepted_where_it_has_no_effect() {
+        for line in ["splitbrain show etcd -q", "splitbrain -q schema target"] {
+            assert!(definition().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
+        }
+        for (name, is_shown) in [("show", false), ("schema", false), ("run", true)] {
+            let help = definition().try_get_matches_from(["splitbrain", name, "--help"]);
+            assert_eq!(help.unwrap_err().to_string().contains("--quiet"), is_shown, "{name}");
+        }
     }
 
     #[test]

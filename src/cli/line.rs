@@ -107,10 +107,12 @@ pub(crate) enum CommandArgs {
     /// List targets, workloads, faults, checkers, metrics, data types or earlier runs
     List(ListArgs),
     /// Print a built-in workload or target file
+    #[command(arg = help::hidden_quiet())]
     Show(ShowArgs),
     /// Print the Dockerfile of the node agent for Kubernetes pods
     AgentImage,
     /// Print the JSON schema of workload or target files
+    #[command(arg = help::hidden_quiet())]
     Schema {
         /// Kind of file
         #[arg(value_enum)]
