@@ -2,7 +2,7 @@
 //!
 //! Times in some histories are truncated to microseconds, so that they compress better.
 
-use std::fs::File;
+use std::fs::{self, File};
 
 use super::fenced;
 use super::program::Program;
@@ -28,8 +28,17 @@ pub fn with_runs(runs: &[&str]) -> Program {
 
 /// A run's summary. Naming the outcome, such as `PASS`, keeps an update from contradicting the page's prose.
 pub fn summary(run: &str, outcome: &str, flags: &[&str]) -> String {
-    let summary = output("report", &[run], flags);
-    let summary = summary.replace(&format!(" ./{run}"), &format!(" {}", directory(&summary)));
+    let program = with_runs(&[run]);
+    let report = |path: &str| program.text(&[&["report", path], flags].concat());
+    let mut summary = report(run);
+    if summary.lines().any(|line| line.starts_with("next ")) {
+        // The path of the run decides where the command wraps.
+        let path = directory(&summary);
+        let moved = program.directory().join(&path);
+        fs::create_dir_all(moved.parent().unwrap()).unwrap();
+        fs::rename(program.directory().join(run), moved).unwrap();
+        summary = report(&path);
+    }
     let has_outcome = summary.lines().any(|line| line.starts_with(outcome));
     assert!(has_outcome, "the outcome of {run} is not {outcome}:\n{summary}");
     // These entries would have the path of the test's copy.
