@@ -40,6 +40,8 @@ pub struct Design {
     pub replication: Replication,
     /// The share of the writes during a fault whose response is lost, so that the client repeats them unseen.
     pub retries: f64,
+    /// Whether a transaction's snapshot has all earlier appends to the keys that it appends to.
+    pub has_snapshot_isolation: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -189,6 +191,18 @@ impl Journal {
             results.push(Value::list(vec![step.f, step.key, step.value]));
         }
         Value::list(results)
+    }
+
+    /// The time of the last append to a key that this transaction appends to.
+    fn last_conflict(&self, request: &Request) -> Option<Time> {
+        let keys = |request: &Request| {
+            let appends = steps(&request.value).into_iter().filter(Step::is_append);
+            Vec::from_iter(appends.map(|it| it.key))
+        };
+        let own = keys(request);
+        let mut writes = self.writes.iter().map(|it| &it.handled);
+        let last = writes.rfind(|it| keys(&it.request).iter().any(|key| own.contains(key)))?;
+        Some(last.time)
     }
 
     pub fn leads(&self, node: usize, time: Time) -> bool {
@@ -362,7 +376,10 @@ impl ReplicatedStore {
         let is_read = is_read(request);
         let result = match self.design.data {
             Data::Lists(age) if request.f.as_str() == "txn" => {
-                journal.execute(replica, request, time - age, time)
+                let conflict = journal.last_conflict(request);
+                let conflict = conflict.filter(|_| self.design.has_snapshot_isolation);
+                let snapshot = conflict.map_or(time - age, |it| it.max(time - age));
+                journal.execute(replica, request, snapshot, time)
             }
             _ if is_read => journal.value(replica, &request.key, time),
             _ => Value::Nil,

@@ -90,6 +90,7 @@ impl Case {
             lag: millis(pick(random, &[0, 0, 400])),
             replication,
             retries: if data == Data::Counter { pick(random, &[0.0, 0.2, 0.2]) } else { 0.0 },
+            has_snapshot_isolation: seed % 4 != 3,
         };
         let count = random.random_range(1..=2);
         let fault = |_| pick(random, &FAULTS).replace("NODE", pick(random, &["n1", "n2", "n3"]));
@@ -197,6 +198,7 @@ async fn a_write_that_went_to_the_primary_is_not_credited_to_a_standby() {
         lag: Duration::from_millis(900),
         replication: Replication::Primary(primary),
         retries: 0.0,
+        has_snapshot_isolation: false,
     };
     let case = Case { design, faults: vec!["stop: n1".into()], claims: "check: [durable]" };
     let (mut run, truth) = case.play(1).await;
