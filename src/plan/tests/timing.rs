@@ -237,6 +237,17 @@ fn the_command_line_takes_timing_and_bare_partitions() {
 }
 
 #[test]
+fn a_long_repair_time_adds_only_to_the_maximum() {
+    let workload = "type: register\nphases: [healthy: 2s, { kill: n1, for: 2s }, settle: 5s]";
+    let [short, usual, long] = ["20s", "1m", "7m"].map(|repair| {
+        let target = format!("{}repair-time: {repair}", super::TARGET);
+        splitbrain_spec::waits::RunTime::of(&super::good(workload, &target, &[], None))
+    });
+    assert!(short.expected < usual.expected && usual.maximum < long.maximum);
+    assert_eq!(usual.expected, long.expected);
+}
+
+#[test]
 fn the_next_fault_waits_for_agreement_unless_the_times_are_fixed() {
     let phases = "type: register\nphases: [healthy: 2s, { kill: n1, for: 2s }, healthy: 1s, \
                   { kill: n2, for: 2s }, healthy: 3s, settle: 5s]";

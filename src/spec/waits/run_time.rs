@@ -10,6 +10,8 @@ use crate::{PhaseSpec, RunSpec, cap_phases, hunt};
 
 /// What the start of the cluster, the final reads and the analysis usually take together.
 const USUAL_OVERHEAD: Duration = Duration::from_secs(4);
+/// A longer `repair-time` allows for a rare case, such as a failed rejoin.
+const USUAL_REPAIR_LIMIT: Duration = Duration::from_secs(60);
 /// A partition counts until this long before its heal, if the nodes respond quickly.
 const LATENCY_BOUND: Duration = Duration::from_secs(1);
 /// For the start of the cluster and the run's other steps that have no deadline, such as its analysis.
@@ -64,7 +66,7 @@ fn usual_repair(plan: &RunSpec) -> Duration {
     let healthy: Duration = healthy.map(PhaseSpec::length).sum();
     let compares = plan.views().iter().any(RunSpec::judges_agreement);
     let repair = plan.target.replication.repair_time.filter(|_| compares);
-    repair.unwrap_or_default().saturating_sub(healthy) / 2
+    repair.unwrap_or_default().min(USUAL_REPAIR_LIMIT).saturating_sub(healthy) / 2
 }
 
 fn maximum(plan: &RunSpec) -> Duration {
