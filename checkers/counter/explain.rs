@@ -136,7 +136,7 @@ impl<'t> Explainer<'t> {
         }
         let mut sentence = format!("{}, but {said}{more}.", self.returned(read));
         for (told, when) in told.iter().zip([
-            "Acknowledged before the read",
+            "Among the adds acknowledged before the read",
             "Concurrent with the read",
             "Began after the read",
         ]) {

@@ -35,7 +35,7 @@ fn reads_are_within_their_bounds() {
     assert_eq!(
         sentence(&lines(0)),
         "The read by process 2 that began at 28 ns returned 0, but the counter was at least 1 \
-         throughout that read. Acknowledged before the read: add(1) by process 0."
+         throughout that read. Among the adds acknowledged before the read: add(1) by process 0."
     );
     assert!(
         sentence(&lines(10))

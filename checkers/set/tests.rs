@@ -102,7 +102,7 @@ fn an_element_that_another_node_has_is_missing_and_not_lost() {
     let finding = SET_FULL.run(&history, &options);
     assert_eq!(
         anomalies(&SET_FULL, &history).unwrap(),
-        "4 elements missing (2 at n1, 3 at n2), 1 lost everywhere"
+        "4 elements missing from reads (2 via n1, 3 via n2), 1 via every node"
     );
     let sentence = &finding.validity.witness().unwrap().sentence;
     assert!(sentence.starts_with("Missing element: 1") && sentence.contains("still at n1"));

@@ -23,7 +23,7 @@ fn a_pass_without_a_verdict_says_what_it_did_not_test() {
                     phases: [healthy: 2s, { partition: { isolate: leader }, for: 1s }, healthy: 2s]";
     let scene = Scene::new();
     let run = passed(&scene, workload, "reference");
-    for words in ["has no such setting", "is emulated", "was never replaced"] {
+    for words in ["has no such setting", "is emulated", "no other leader was observed"] {
         assert_shown(&run, words);
     }
     assert!(run.stdout().contains("not measured: a partition of 1s"), "{}", run.stdout());

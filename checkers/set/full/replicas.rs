@@ -31,7 +31,7 @@ pub(super) fn of_nodes<'o>(
 pub(in crate::set) struct Missing {
     by_node: BTreeMap<Name, usize>,
     somewhere: usize,
-    /// No node has these.
+    /// No final read has these.
     lost: usize,
 }
 
@@ -77,14 +77,16 @@ impl Missing {
     }
 }
 
-/// `5 elements missing (4 at n1, 2 at n2), 1 lost everywhere`.
+/// `5 elements missing from reads (4 via n1, 2 via n2), 1 via every node`. A node may forward its reads, so this does
+/// not say what it stores.
 impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let of_node = |(node, missing): (&Name, &usize)| {
-            format!("{} at {}", thousands(*missing), abbreviate::name(node))
+            format!("{} via {}", thousands(*missing), abbreviate::name(node))
         };
         let nodes = Vec::from_iter(self.by_node.iter().map(of_node)).join(", ");
         let lost = if self.lost == 0 { "none".to_owned() } else { thousands(self.lost) };
-        write!(f, "{} missing ({nodes}), {lost} lost everywhere", count(self.somewhere, "element"))
+        let elements = count(self.somewhere, "element");
+        write!(f, "{elements} missing from reads ({nodes}), {lost} via every node")
     }
 }

@@ -46,9 +46,9 @@ pub(crate) fn sentence(data: &RunData, metrics: &Metrics) -> Option<String> {
     let open = up.into_iter().filter_map(|it| Some((it.at_most?, it.class, it.is_of_some_keys)));
     if let Some((most, class, is_of_some_keys)) = open.max() {
         // A shard can be down unnoticed at any rate.
-        let scope = if is_of_some_keys { " per key" } else { "" };
+        let scope = if is_of_some_keys { "some keys' " } else { "" };
         let most = text::length(most, false);
-        clauses.push(format!("the {class}{scope} do not rule out up to {most}"));
+        clauses.push(format!("{scope}{class} may have been down for up to {most}"));
     }
     if clauses.is_empty() {
         clauses.push("none".into());
@@ -180,7 +180,9 @@ mod tests {
         data.history.operations.retain(|it| it.class() == Some(Class::Read));
         assert_eq!(sentence(&data.clone()).unwrap(), "none");
         data.history.operations.retain(|it| !(6..9).contains(&(it.invoke.0 / 1_000_000_000)));
-        assert!(sentence(&data.clone()).unwrap().starts_with("the reads do not rule out up to 3"));
+        assert!(
+            sentence(&data.clone()).unwrap().starts_with("reads may have been down for up to 3")
+        );
         data.partitions.clear();
         assert_eq!(sentence(&data), None);
     }

@@ -200,7 +200,7 @@ fn the_leader_of_two_nodes_is_not_isolated_with_its_follower() {
             vec![splitbrain_analysis::LeaderSpan { node: "n1".into(), from, to }];
         data.partition_records = vec![partition];
         let notes = splitbrain_analysis::warnings(&data).concat();
-        assert_eq!(notes.contains("never replaced"), is_reported, "{name}: {notes}");
+        assert_eq!(notes.contains("no other leader was observed"), is_reported, "{name}: {notes}");
     }
 }
 

@@ -178,7 +178,8 @@ fn of_sql(run: &RunData, result: &CheckResult, needs_no_fault: bool) -> Option<F
         return Some(UserClient::Sql.suspected(plan, "the violation needed no fault", fix));
     };
     let evidence = format!("the violation needed no fault, and `{level}` lets transactions race");
-    let fix = "Lock the rows that a transaction reads with `FOR UPDATE`, add a constraint, or use `serializable`.";
+    let fix = "Use `serializable`, add a constraint, or lock the rows that a transaction reads. \
+        `FOR UPDATE` locks only rows that exist.";
     let prefix = plan.member.as_ref().map(|name| format!("{name}.")).unwrap_or_default();
     let flags = vec!["--set".into(), format!("{prefix}isolation=serializable")];
     Some(UserClient::Sql.suspected(plan, &evidence, fix).with_next(controls::replay(run, flags)))

@@ -240,7 +240,7 @@ fn untested_failover(data: &RunData) -> Option<String> {
         Some(false) => "The target has no failover",
         _ => "Use a longer partition to test a failover",
     };
-    Some(format!("the isolated leader ({leader}) was never replaced. {advice}."))
+    Some(format!("no other leader was observed while {leader} was isolated. {advice}."))
 }
 
 impl RunData {
