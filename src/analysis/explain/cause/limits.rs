@@ -1,7 +1,8 @@
 //! An exceeded limit on time, availability or resources, and an unexpected CAP verdict.
 
+use splitbrain_checkers::availability::Period;
 use splitbrain_faults::{FaultRecord, fault_names};
-use splitbrain_spec::workload::expect::{self, Quantity};
+use splitbrain_spec::workload::expect::{self, LatencyWindow, Limit, Part, Quantity};
 use splitbrain_support::text;
 
 use super::client::UserClient;
@@ -13,25 +14,36 @@ use crate::run_data::RunData;
 
 /// What the limit in the headline measures.
 pub(super) fn quantity(run: &RunData) -> Option<Quantity> {
+    violated_limit(run).map(|it| it.figure.quantity)
+}
+
+fn violated_limit(run: &RunData) -> Option<&Limit> {
     let name = &run.outcome.reasons.first()?.name;
     let mut limits = expect::limits(&run.plan.workload.expect).zip(&run.limits);
-    limits.find(|(_, view)| view.limit == *name).map(|(limit, _)| limit.figure.quantity)
+    limits.find(|(_, view)| view.limit == *name).map(|(limit, _)| limit)
 }
 
 /// `None` for a limit on wrong or missing values.
 pub(super) fn of_limit(run: &RunData, reason: &Reason) -> Option<FailureCause> {
     use Quantity::*;
     let quantity = quantity(run)?;
+    let slowdown = violated_limit(run).and_then(|it| slowdown(run, it));
     let (evidence, fix) = match quantity {
         Lost | LossWindow | MadeUp => return None,
         Failover | Outage | Outages | Mttr | Downtime | ReadsBack | WritesBack | Available
         | Uptime | Errors => {
             return Some(of_service(run, reason, quantity));
         }
-        P50 | P95 | P99 => (
-            "it responded too slowly at this load",
-            "Compare it at a lower `--rate`. If it is as slow, check what each request waits for, such as a quorum.",
-        ),
+        P50 | P95 | P99 => match &slowdown {
+            Some(slowdown) => (
+                slowdown.as_str(),
+                "Check which requests wait for what the fault affects. If they must, raise the limit.",
+            ),
+            None => (
+                "it responded too slowly at this load",
+                "Compare it at a lower `--rate`. If it is as slow, check what each request waits for, such as a quorum.",
+            ),
+        },
         Stale | StaleBy | VersionsBehind => (
             "it served reads from data that was behind",
             "Look for a setting that reads from the leader or a quorum.",
@@ -67,6 +79,31 @@ pub(super) fn of_limit(run: &RunData, reason: &Reason) -> Option<FailureCause> {
         ),
         Some(client) => client.or_servers(run, BOTH, Some(&reason.name)),
         None => FailureCause::probable(Party::Store, system(&run.plan), evidence, fix),
+    })
+}
+
+/// The rise of the median latency in the worst fault, if it at least doubled and the limit covers the faults.
+pub(super) fn slowdown(run: &RunData, limit: &Limit) -> Option<String> {
+    let window = limit.named_window?;
+    if !matches!(window, LatencyWindow::DuringFaults | LatencyWindow::WholeRun) {
+        return None;
+    }
+    let Part { nodes, classes, .. } = &limit.part;
+    let rows = run.availability.rows.iter().filter(|row| {
+        (nodes.is_empty() || nodes.contains(&row.node))
+            && (classes.is_empty() || classes.contains(&row.class))
+    });
+    let in_faults = rows.clone().filter_map(|row| match row.period {
+        Period::Cut { partition } => Some((row, row.p50?, run.partitions.get(partition)?)),
+        _ => None,
+    });
+    let (slowest, during, fault) = in_faults.max_by_key(|(_, median, _)| *median)?;
+    let mut healthy = rows.filter(|it| it.period == Period::Healthy);
+    let before = healthy.find(|it| it.node == slowest.node && it.class == slowest.class)?.p50?;
+    let [from, to] = [before, during].map(text::duration);
+    (during >= 2 * before).then(|| {
+        let (class, node) = (slowest.class, &slowest.node);
+        format!("during `{}`, the p50 of {class} at {node} rose from {from} to {to}", fault.name)
     })
 }
 

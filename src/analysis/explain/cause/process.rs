@@ -18,9 +18,11 @@ use crate::explain::diagnosis::stacks;
 use crate::explain::story;
 use crate::judge::checks::{CheckResult, ClientFailure, Quoted, Role, ServerFailure};
 use crate::judge::outcome::{FailureCause, Party, Status};
+use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 
 const TEST: &str = "the test itself";
+const CLIENT: &str = "the client in the command";
 /// The exceptions of Python and JavaScript for a program that is wrong whatever a server responds.
 const PROGRAMMING_ERRORS: [&str; 6] = [
     "NameError",
@@ -30,6 +32,9 @@ const PROGRAMMING_ERRORS: [&str; 6] = [
     "ModuleNotFoundError",
     "ReferenceError",
 ];
+
+/// How servers refuse a write after they have lost the leadership, in lower case.
+const NOT_LEADER: [&str; 5] = ["read only", "read-only", "readonly", "not primary", "not master"];
 
 pub(super) fn of_command(run: &RunData) -> Option<FailureCause> {
     let command = run.diagnosis.command.as_ref()?;
@@ -65,6 +70,13 @@ pub(super) fn of_command(run: &RunData) -> Option<FailureCause> {
         let fix = format!("Correct it. Its stack is in {COMMAND_LOG}.");
         return Some(FailureCause::probable(Party::Test, TEST, &evidence, &fix));
     }
+    let error = assertion.unwrap_or_default().to_lowercase();
+    let follows_failover = Succession::of_all_shards(run).changes().any(|it| it.from <= ended.time);
+    if follows_failover && NOT_LEADER.iter().any(|it| error.contains(it)) {
+        let evidence = "after a failover, it wrote to a node that refused the write as a replica";
+        let fix = "Make it look up the leader again after an error, and retry there.";
+        return Some(FailureCause::probable(Party::Client, CLIENT, evidence, fix));
+    }
     Some(of_command_after_fault(run, !command.earlier().is_empty()))
 }
 
@@ -89,12 +101,13 @@ fn of_command_after_fault(run: &RunData, has_passed_before: bool) -> FailureCaus
     let cause = if is_store_correct {
         let evidence = format!("it failed after a fault, and {system} passed its own checks");
         let fix = "Make it reconnect and retry. If it also fails without faults, the test itself is wrong.";
-        FailureCause::probable(Party::Client, "the client in the command", &evidence, fix)
+        FailureCause::probable(Party::Client, CLIENT, &evidence, fix)
     } else {
         let evidence = format!("the command, or the way that it or {system} handles a fault");
         FailureCause::undetermined(
             &evidence,
-            "Run it without faults. If it fails then too, the test itself is wrong.",
+            "Run it without faults. If it fails then too, the test itself is wrong. If it exits with 0, that run \
+             is unknown, and the fault is the trigger.",
         )
     };
     FailureCause { next: control, ..cause }

@@ -1,7 +1,11 @@
+use std::time::Duration;
+
 use serde_json::json;
+use splitbrain_checkers::availability::Period;
 use splitbrain_checkers::history::Time;
 use splitbrain_faults::FaultRecord;
 use splitbrain_spec::Clients;
+use splitbrain_store::LeaderSample;
 use splitbrain_store::client::{ClientExit, Stuck};
 use splitbrain_store::command::CommandStatus;
 use splitbrain_workload::script::Script;
@@ -127,6 +131,38 @@ fn a_command_that_fails_before_any_fault_is_the_test_itself() {
     let cause = of_run(&run).unwrap();
     assert_eq!(cause.party, Party::Undetermined);
     assert!(cause.next.as_ref().unwrap().ends_with("--fault none -- pytest"), "{cause:?}");
+}
+
+#[test]
+fn a_write_to_a_demoted_leader_is_the_fault_of_the_command() {
+    let mut run = synthetic::command::run(6000, CommandStatus::Code(1));
+    run.findings.retain(|it| it.role() == Role::Command);
+    run.findings[0].assertion = Some("ReadOnlyError: You can't write against a replica".into());
+    run.measurements.leaders.clear();
+    assert_eq!(party(&run), Party::Undetermined);
+    for (second, leader) in [(1, "n1"), (2, "n1"), (3, "n2"), (4, "n2")] {
+        let (time, leader) = (Time(second * 1_000_000_000), Some(leader.into()));
+        let sample = LeaderSample { asked: time, responded: time, node: None, leader };
+        run.measurements.leaders.push(sample);
+    }
+    assert_eq!(party(&run), Party::Client);
+}
+
+#[test]
+fn a_fault_explains_a_latency_only_if_the_limit_covers_it_and_the_median_rose() {
+    let slowdown = |limit: &str, millis: u64| {
+        let mut run = synthetic::consistent();
+        for row in &mut run.availability.rows {
+            let is_slow = row.period == Period::Cut { partition: 1 } && row.node == "n2";
+            row.p50 = Some(Duration::from_millis(if is_slow { millis } else { 5 }));
+        }
+        limits::slowdown(&run, &limit.parse().unwrap())
+    };
+    let found = slowdown("p99(writes,during-faults)<50ms", 200).unwrap();
+    assert!(found.ends_with("the p50 of writes at n2 rose from 5 ms to 200 ms"), "{found}");
+    assert_eq!(slowdown("p99(during-faults)<50ms", 9), None);
+    assert_eq!(slowdown("p99(n1,during-faults)<50ms", 200), None);
+    assert_eq!(slowdown("p99<50ms", 200), None);
 }
 
 #[test]
