@@ -55,6 +55,7 @@ options:
       "trace.*", "raft.*"]
 remedies:
   - symptom: stale-reads
+    at: all-nodes
     behaviour: Dgraph documents that best-effort reads can be stale
     source: https://github.com/dgraph-io/pydgraph#creating-a-transaction
     setting: read

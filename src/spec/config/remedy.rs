@@ -130,7 +130,7 @@ pub enum Location {
     Replica,
     /// Stale reads only at a replaced leader.
     ReplacedLeader,
-    /// Lost writes only if the fault hits every node at once.
+    /// Stale reads at the current leader too, or lost writes only if the fault hits every node at once.
     AllNodes,
 }
 

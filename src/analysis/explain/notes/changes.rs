@@ -13,7 +13,11 @@ const LATE_HEAL: Duration = Duration::from_secs(1);
 
 pub(crate) fn changes(data: &RunData) -> Vec<Note> {
     let adjusted = data.adjusted_options.iter().map(ToString::to_string);
-    let options = adjusted.chain(unconfirmed_warning(&data.unconfirmed_options));
+    // The cause of the failure shows that this one had an effect.
+    let blamed = data.diagnosis.remedy.as_ref().and_then(|it| it.change()).map(|it| it.name());
+    let mut unconfirmed = data.unconfirmed_options.clone();
+    unconfirmed.retain(|it| Some(it.as_str()) != blamed);
+    let options = adjusted.chain(unconfirmed_warning(&unconfirmed));
     data.plan
         .changes()
         .into_iter()

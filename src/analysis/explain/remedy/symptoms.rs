@@ -194,7 +194,7 @@ fn has_only_conflicts(run: &RunData) -> bool {
 
 fn has_stale_reads(run: &RunData, at: Option<Location>) -> bool {
     let has = |pattern| fails_on_data(run) && run.diagnosis.story.patterns.contains(&pattern);
-    let at_replica = || has(Pattern::LaggingReplica) || has_only_lagging_reads(run);
+    let at_replica = || has(Pattern::LaggingReplica) || has_only_lagging_reads(run, at);
     match at {
         Some(Location::Replica) => at_replica() || violates_only_sessions_at_replicas(run),
         Some(Location::ReplacedLeader) => has(Pattern::DeposedLeaderRead),
@@ -222,9 +222,9 @@ fn is_at_replica(run: &RunData, read: &Operation) -> bool {
         || !claims.any(|it| it.from <= end(read) && read.invoke <= it.to)
 }
 
-/// Whether stale reads fail the run, and neither a leader nor a lost write accounts for one. The story's
-/// pattern needs more: reads of the same key at other nodes before and after.
-fn has_only_lagging_reads(run: &RunData) -> bool {
+/// Whether stale reads fail the run, and no lost write accounts for one, nor a leader unless `at` includes it. The
+/// story's pattern needs more: reads of the same key at other nodes before and after.
+fn has_only_lagging_reads(run: &RunData, at: Option<Location>) -> bool {
     if run.durability.lost > 0 {
         return false;
     }
@@ -236,7 +236,10 @@ fn has_only_lagging_reads(run: &RunData) -> bool {
     let mut stale = violations.filter(|it| it.kind == ViolationKind::StaleRead).peekable();
     stale.peek().is_some()
         && stale.all(|it| match it.proof {
-            Proof::Stale { read, .. } => is_at_replica(run, &run.answered().operations[read]),
+            Proof::Stale { read, .. } => {
+                at == Some(Location::AllNodes)
+                    || is_at_replica(run, &run.answered().operations[read])
+            }
             _ => false,
         })
 }

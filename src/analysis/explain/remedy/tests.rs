@@ -158,6 +158,19 @@ fn a_stale_read_at_the_leader_is_not_replica_lag() {
     assert!(find(&run).is_some());
     led_by(&mut run, "n2");
     assert_eq!(find(&run), None);
+    let everywhere = json!({ "symptom": "stale-reads", "at": "all-nodes" });
+    assert!(find(&with_entry(run, everywhere)).is_some());
+}
+
+#[test]
+fn an_option_that_is_the_cause_is_not_said_to_lack_an_effect() {
+    let mut run = crashed("kill", &["n1"], after_kills());
+    run.unconfirmed_options = vec!["mode".into()];
+    let is_doubted =
+        |run: &RunData| crate::notes(run).iter().any(|it| it.message.contains("no effect"));
+    assert!(is_doubted(&run));
+    run.diagnosis.remedy = find(&run);
+    assert!(!is_doubted(&run));
 }
 
 #[test]

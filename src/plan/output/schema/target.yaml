@@ -195,7 +195,7 @@ failover-timers:
 
 remedies:
   symptom: The failure that it explains. An entry with `faults` may omit it, and then only `hunt` uses the entry.
-  at: "Limits stale reads to a lagging replica or a replaced leader, or lost writes to a fault of all nodes at once. Default: no limit."
+  at: "Where the stale reads occur. The default is a lagging replica or a replaced leader, and `all-nodes` adds the current leader. With lost writes, `all-nodes` requires a fault of all nodes at once."
   faults: "The kinds of fault that lose the writes. `hunt` skips them, unless `at` is `all-nodes`. Default: a failover in a partition."
   when: The values that other settings must have.
   behaviour: What the vendor documents, as a sentence without its full stop.

@@ -333,8 +333,8 @@ fn reject_misplaced(
     let is = |wanted| symptom == Some(wanted);
     let (fits_at, needed_by_at) = match at {
         Some(Location::AllNodes) => (
-            is(Symptom::LostWrites) && fields.get("faults").is_some(),
-            "`symptom: lost-writes` and `faults`",
+            is(Symptom::StaleReads) || is(Symptom::LostWrites) && fields.get("faults").is_some(),
+            "`symptom: lost-writes` and `faults`, or `symptom: stale-reads`",
         ),
         _ => (is(Symptom::StaleReads), "`symptom: stale-reads`"),
     };
