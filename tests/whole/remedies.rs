@@ -144,7 +144,8 @@ fn workload(target: &str, recipe: &Value, remedy: &Value) -> Value {
         return contending(check_of(remedy));
     }
     if !remedy["faults"].is_null() {
-        let nodes = if recipe["failover"] == false { "leader" } else { "all" };
+        let needs_all = remedy["at"] == "all-nodes" || recipe["failover"] != false;
+        let nodes = if needs_all { "all" } else { "leader" };
         let mut workload = crashing(first(&remedy["faults"]), nodes);
         if target == "kafka" {
             (workload["type"], workload["operations"]) =
