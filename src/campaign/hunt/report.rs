@@ -282,9 +282,11 @@ impl<'a> Finding<'a> {
         witness.is_some_and(|witness| self.shown.witness.starts_with(&witness.sentence))
     }
 
-    /// A run's cause is that of its main failure.
+    /// A run's cause is that of its main failure. A limit has no counterexample, so its message is the witness.
     fn cause(&self) -> Option<&FailureCause> {
-        self.run.as_ref().filter(|_| self.is_main())?.0.outcome.cause.as_ref()
+        let outcome = &self.run.as_ref()?.0.outcome;
+        let is_its_limit = outcome.reasons.first()?.message == self.shown.witness;
+        outcome.cause.as_ref().filter(|_| self.is_main() || is_its_limit)
     }
 
     /// The summary of the run, with the size of the case and the command that reproduces it.
@@ -296,8 +298,10 @@ impl<'a> Finding<'a> {
         end.push(verbatim("reproduce", &self.command));
         end.extend(footer);
         let Some((data, _)) = self.run.as_ref().filter(|_| self.is_main()) else {
-            let headline = Some(self.shown.witness.clone());
-            return hunt.print(Content { end, headline, ..Content::default() }).to_string();
+            let (headline, mut result) = (Some(self.shown.witness.clone()), hunt.result.clone());
+            result.outcome.cause = self.cause().cloned();
+            let frame = Frame { result: &result, ..hunt };
+            return frame.print(Content { end, headline, ..Content::default() }).to_string();
         };
         let (mut result, mut others) = (TestResult::of_run(data), hunt.result.notes());
         others.retain(|it| !result.own_notes.iter().any(|own| own.is_like(it)));
