@@ -69,7 +69,28 @@ impl Namespace {
         let said = keeper.stdout.take().expect("a pipe");
         BufReader::new(said).read_line(&mut folder).expect("a line from the keeper");
         assert!(folder.ends_with('\n'), "no namespace: are these tests run by root?");
-        Namespace { keeper, folder: PathBuf::from(folder.trim_end()) }
+        let namespace = Namespace { keeper, folder: PathBuf::from(folder.trim_end()) };
+        namespace.remove_stale_state();
+        namespace
+    }
+
+    /// The node agent's directory for this namespace.
+    pub fn agent_directory(&self) -> PathBuf {
+        Path::new("/run/splitbrain").join(self.identity().to_string())
+    }
+
+    /// A killed test leaves the journal and the cgroups of its run, and the kernel reuses the inodes of namespaces.
+    /// The next run would remove that state, and so change the footprint that its test compares.
+    fn remove_stale_state(&self) {
+        let directory = self.agent_directory();
+        if !directory.exists() {
+            return;
+        }
+        let mut journal = Command::new("unshare");
+        journal.args(["--net", "sh"]).arg(directory.join("journal"));
+        // It fails if it is missing, or if its containers are gone.
+        journal.output().expect("unshare of util-linux");
+        fs::remove_dir_all(&directory).expect("the node agent's directory");
     }
 
     /// A process whose `/proc/PID/ns/net` is the namespace.
@@ -212,4 +233,14 @@ impl Network {
 
 fn run_lines(namespace: &Namespace, lines: &str) {
     succeed(namespace.command("timeout").args(["10", "sh", "-ec", lines]));
+}
+
+#[test]
+fn the_state_of_a_killed_run_is_reverted_and_removed() {
+    let namespace = Namespace::new();
+    let (directory, reverted) = (namespace.agent_directory(), namespace.folder().join("reverted"));
+    fs::create_dir_all(&directory).unwrap();
+    fs::write(directory.join("journal"), format!("touch {}", reverted.display())).unwrap();
+    namespace.remove_stale_state();
+    assert!(reverted.exists() && !directory.exists());
 }

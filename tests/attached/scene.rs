@@ -280,10 +280,8 @@ impl Footprint {
             .collect();
         keepers.sort();
         // A host has a `/run` of its own.
-        let mut folders = vec![
-            Path::new("/run/splitbrain").join(namespace.identity().to_string()),
-            namespace.folder().join("sshd/run/splitbrain"),
-        ];
+        let mut folders =
+            vec![namespace.agent_directory(), namespace.folder().join("sshd/run/splitbrain")];
         folders.retain(|folder| folder.exists());
         Footprint {
             rules: lines.concat(),

@@ -20,7 +20,9 @@ fn run_on_loopback(namespace: &Namespace, cluster: &Cluster, target: &str, more:
     let before = Footprint::of(namespace, &processes(cluster));
     let scene = Scene::new(namespace, target, WORKLOAD);
     let run = scene.run_until_decided(more);
-    assert_eq!(Footprint::of(namespace, &processes(cluster)), before, "{}", run.story());
+    // The difference comes first, because CI truncates long output.
+    let after = Footprint::of(namespace, &processes(cluster));
+    assert!(after == before, "before: {before:?}\nafter: {after:?}\n{}", run.story());
     fs::read_dir(scene.results()).expect("results");
     // The story needs the folder, which goes with the scene.
     run.assert_cuts(2);
