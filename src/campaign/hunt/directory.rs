@@ -41,7 +41,7 @@ impl HuntDirectory {
     /// Writes the record and the workload of each finding. The first call makes this the newest hunt.
     pub fn store(&self, record: Record, workloads: &[String]) -> io::Result<()> {
         let origin = Some(Origin { updated_ms: now_ms(), ..self.origin.clone() });
-        let record = report::json(&Record { origin, ..record }, &self.own)?;
+        let record = report::json(&Record { origin, ..record }, &self.own, None)?;
         let named = workloads.iter().enumerate().map(|(at, text)| (found_name(at), text));
         // The record is last, so that it never lists a missing file.
         let files: Vec<(String, &String)> = named.chain([(RECORD.into(), &record)]).collect();
@@ -56,9 +56,7 @@ impl HuntDirectory {
                 .try_for_each(fs::remove_file)
         };
 
-        let lock = File::open(&self.shared)?;
-        // Some cluster file systems have no locks. Only the shared copies depend on this one.
-        let _ = lock.lock();
+        let _lock = self.lock()?;
         let newest = Record::read(&self.shared).ok().flatten().and_then(|record| record.origin);
         let newest = newest.map(|origin| self.shared.join(origin.directory));
         let is_first = !self.own.join(RECORD).exists();
@@ -73,6 +71,26 @@ impl HuntDirectory {
             fs::remove_file(self.shared.join(stale))?;
         }
         self.link_runs()
+    }
+
+    /// Replaces the text of the stored record, and its shared copy if this is still the newest hunt.
+    pub(super) fn replace_record(&self, text: &str) -> io::Result<()> {
+        let _lock = self.lock()?;
+        let old = fs::read(self.own.join(RECORD))?;
+        let is_shared = fs::read(self.shared.join(RECORD)).is_ok_and(|copy| copy == old);
+        write_atomically(&self.own, RECORD, text.as_bytes())?;
+        if is_shared {
+            write_atomically(&self.shared, RECORD, text.as_bytes())?;
+        }
+        Ok(())
+    }
+
+    /// Locks the shared directory until the file is dropped.
+    fn lock(&self) -> io::Result<File> {
+        let lock = File::open(&self.shared)?;
+        // Some cluster file systems have no locks. Only the shared copies depend on this one.
+        let _ = lock.lock();
+        Ok(lock)
     }
 
     /// The names of the record and the findings in the shared directory.

@@ -8,7 +8,7 @@ use splitbrain_report::terminal::paragraph;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::Detail;
 
-use crate::hunt::{Coverage, Record, report};
+use crate::hunt::{Coverage, HuntDirectory, Record, report};
 
 /// The summary of a hunt without findings.
 pub fn without_findings(coverage: &Coverage, footer: Vec<String>, frame: Frame<'_>) -> String {
@@ -23,16 +23,32 @@ pub fn without_findings(coverage: &Coverage, footer: Vec<String>, frame: Frame<'
 
 /// Prints the result of the hunt in this directory, and writes its reports.
 pub fn conclude(directory: &Path, json: bool) -> io::Result<Exit> {
+    conclude_with(directory, json, |_| Ok(()))
+}
+
+/// As [`conclude`], for a hunt that has just ended. Its `hunt.json` gets the cause, which takes judging a run again.
+pub(super) fn finish(directory: &HuntDirectory, json: bool) -> io::Result<Exit> {
+    conclude_with(directory.path(), json, |text| directory.replace_record(text))
+}
+
+/// `store` gets the text of `hunt.json`.
+fn conclude_with(
+    directory: &Path,
+    json: bool,
+    store: impl FnOnce(&str) -> io::Result<()>,
+) -> io::Result<Exit> {
     let record = Record::read(directory)?.ok_or(io::ErrorKind::NotFound)?;
     let (result, findings) =
         (report::result(&record, directory), report::findings(&record, directory));
+    let text = report::json(&record, directory, findings.first())?;
+    let stored = store(&text);
     let (page, frame) =
         (report::write(&record, &result, &findings, directory), Frame::stdout(&result));
     let mut footer =
         Vec::from_iter(page.iter().map(|it| verbatim("hunt page", &it.to_string_lossy())));
     let Record { asked, coverage, stopped, .. } = &record;
     if json {
-        println!("{}", report::json(&record, directory)?);
+        println!("{text}");
     } else if findings.is_empty() {
         print!("{}", without_findings(coverage, footer, frame));
     } else {
@@ -43,5 +59,5 @@ pub fn conclude(directory: &Path, json: bool) -> io::Result<Exit> {
         footer.extend(stopped.flat_map(|it| paragraph("", &it, 8, frame.screen)));
         print!("{}", report::summary(asked, &findings, coverage, footer, frame));
     }
-    page.map(|_| result.exit())
+    stored.and(page).map(|_| result.exit())
 }

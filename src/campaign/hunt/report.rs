@@ -149,13 +149,14 @@ fn outcome(record: &Record) -> Outcome {
     Outcome { status, headline, reasons, ..Outcome::default() }
 }
 
-/// The text of `hunt.json`.
-pub fn json(record: &Record, directory: &Path) -> serde_json::Result<String> {
+/// The text of `hunt.json`. Its cause is that of `first`, the first finding.
+pub fn json(
+    record: &Record,
+    directory: &Path,
+    first: Option<&Finding<'_>>,
+) -> serde_json::Result<String> {
     let (mut result, mut file) = (result(record, directory), serde_json::to_value(record)?);
-    if let Some(first) = record.findings().first() {
-        let finding = Finding::new(&record.asked, first, found(directory, 0));
-        result.outcome.cause = finding.cause().cloned();
-    }
+    result.outcome.cause = first.and_then(Finding::cause).cloned();
     file["outcome"] = serde_json::to_value(&result.outcome)?;
     serde_json::to_string_pretty(&result.json(file))
 }

@@ -18,7 +18,7 @@ use splitbrain_support::text;
 
 use super::assessment::{doubt, has_written, undecided_exit, was_overloaded};
 use super::clusters::Clusters;
-use super::ending::conclude;
+use super::ending::finish;
 use super::findings::{Finding, Findings, failures};
 use super::schedules::faults::kind_name;
 use crate::child_runs::{ChildRun, REPEATS, RunError};
@@ -118,9 +118,9 @@ impl Search<'_> {
         match stop {
             Some(Stop::Error(error)) if findings.is_empty() => {
                 say(format!("splitbrain: {error}"));
-                conclude(self.directory.path(), self.json).map(|_| Exit::HarnessFault)
+                finish(self.directory, self.json).map(|_| Exit::HarnessFault)
             }
-            _ => conclude(self.directory.path(), self.json),
+            _ => finish(self.directory, self.json),
         }
     }
 

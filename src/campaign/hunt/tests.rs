@@ -117,6 +117,17 @@ fn an_interrupted_hunt_is_unknown_whatever_came_before() {
 }
 
 #[test]
+fn only_the_newest_hunt_replaces_the_shared_record() {
+    let results = Results::new();
+    let (first, second) = (results.start(""), results.start(""));
+    first.replace_record("first").unwrap();
+    assert_eq!(fs::read_to_string(first.path().join("hunt.json")).unwrap(), "first");
+    assert_ne!(results.read("hunt.json").unwrap(), "first");
+    second.replace_record("second").unwrap();
+    assert_eq!(results.read("hunt.json").unwrap(), "second");
+}
+
+#[test]
 fn concurrent_hunts_keep_their_findings_and_the_later_one_has_the_shared_files() {
     let results = Results::new();
     let (first, second) = (results.start(""), results.start(""));
