@@ -4,7 +4,7 @@ use splitbrain_checkers::response::Response;
 use splitbrain_targets::driver::{CONFLICT, NOT_LEADER, SHADOWED};
 
 /// Tags with the phrases that suggest them, by precedence. `^` is the start of the error.
-const PHRASES: [(&str, &str); 7] = [
+const PHRASES: [(&str, &str); 8] = [
     ("timed out: ", "timed out|timeout|deadline exceeded|^deadline_exceeded"),
     (CONFLICT, "^409 |^412 |^40001|(40001)|sqlstate 40001|could not serialize|in between"),
     (CONFLICT, "conflict|^deadlock|deadlock detected|deadlock found|client was faster"),
@@ -12,6 +12,8 @@ const PHRASES: [(&str, &str); 7] = [
         "unavailable: ",
         "connect|reachable|no leader|no primary|nothing was sent|no response|no answer|too many|broken pipe",
     ),
+    // A disk error, which must not match the `read-only` of a replica.
+    ("", "read-only file system"),
     (NOT_LEADER, "not leader|not the leader|not primary|not the primary|standby"),
     (NOT_LEADER, "^301 |^302 |^307 |^308 |^421 |readonly|read-only|read only"),
     ("replication: ", "leader|primary|master|follower|replica|secondary|redirect|^moved| moved"),
@@ -89,6 +91,8 @@ mod tests {
             ("Timeout while resolving a conflict", Response::Timeout),
             ("cannot connect to the standby", Response::Unavailable),
             ("307 Temporary Redirect", Response::NotLeader),
+            ("500 cannot write to a read-only replica", Response::NotLeader),
+            ("500 open wal: Read-only file system", Response::Error),
             ("503 the leader is n2", Response::Replication),
             ("not leader: connect to n2", Response::NotLeader),
             ("SQL error: a.sql:1: timeout", Response::DataError),

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use splitbrain_checkers::history::Time;
+use splitbrain_drivers::errors::is_not_leader;
 use splitbrain_faults::kinds::run::RUN;
 use splitbrain_store::client::Stuck;
 use splitbrain_store::command::CommandStatus;
@@ -32,9 +33,6 @@ const PROGRAMMING_ERRORS: [&str; 6] = [
     "ModuleNotFoundError",
     "ReferenceError",
 ];
-
-/// How servers refuse a write after they have lost the leadership, in lower case.
-const NOT_LEADER: [&str; 5] = ["read only", "read-only", "readonly", "not primary", "not master"];
 
 pub(super) fn of_command(run: &RunData) -> Option<FailureCause> {
     let command = run.diagnosis.command.as_ref()?;
@@ -70,14 +68,21 @@ pub(super) fn of_command(run: &RunData) -> Option<FailureCause> {
         let fix = format!("Correct it. Its stack is in {COMMAND_LOG}.");
         return Some(FailureCause::probable(Party::Test, TEST, &evidence, &fix));
     }
-    let error = assertion.unwrap_or_default().to_lowercase();
     let follows_failover = Succession::of_all_shards(run).changes().any(|it| it.from <= ended.time);
-    if follows_failover && NOT_LEADER.iter().any(|it| error.contains(it)) {
-        let evidence = "after a failover, it wrote to a node that refused the write as a replica";
+    if follows_failover && assertion.is_some_and(is_refusal_by_replica) {
+        let evidence = "after a failover, it ended with the error of a node that is not the leader";
         let fix = "Make it look up the leader again after an error, and retry there.";
         return Some(FailureCause::probable(Party::Client, CLIENT, evidence, fix));
     }
     Some(of_command_after_fault(run, !command.earlier().is_empty()))
+}
+
+/// The name of a test and the values of a failed assertion may mention a standby too.
+fn is_refusal_by_replica(quote: &str) -> bool {
+    let quote = quote.to_lowercase();
+    let words = Vec::from_iter(quote.split(' ').filter(|word| !word.contains("test")));
+    let error = words.join(" ");
+    !error.contains("assert") && is_not_leader(&error)
 }
 
 fn of_command_after_fault(run: &RunData, has_passed_before: bool) -> FailureCause {

@@ -145,7 +145,16 @@ fn a_write_to_a_demoted_leader_is_the_fault_of_the_command() {
         let sample = LeaderSample { asked: time, responded: time, node: None, leader };
         run.measurements.leaders.push(sample);
     }
-    assert_eq!(party(&run), Party::Client);
+    for (quote, expected) in [
+        ("test_a: ReadOnlyError: You can't write against a read only replica.", Party::Client),
+        ("pymongo.errors.NotPrimaryError: not primary", Party::Client),
+        ("test_readonly_mode: KeyError: 1", Party::Undetermined),
+        ("AssertionError: assert 'standby' == 'primary'", Party::Undetermined),
+        ("OSError: [Errno 30] Read-only file system", Party::Undetermined),
+    ] {
+        run.findings[0].assertion = Some(quote.into());
+        assert_eq!(party(&run), expected, "{quote}");
+    }
 }
 
 #[test]
