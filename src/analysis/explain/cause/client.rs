@@ -3,20 +3,18 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use splitbrain_checkers::history::{Operation, Outcome};
+use splitbrain_checkers::history::Operation;
 use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
 use splitbrain_checkers::partition::Partition;
-use splitbrain_faults::{FaultRecord, NodeState};
+use splitbrain_faults::FaultRecord;
 use splitbrain_sandbox::hosts::CLIENTS;
 use splitbrain_spec::RunSpec;
 use splitbrain_support::text;
 use splitbrain_workload::types::shell::Code;
 
-use super::{controls, has_application, is_known_store, system};
+use super::{controls, has_application, is_known_store, swallowed, system};
 use crate::explain::diagnosis::stacks::{self, FirstException};
-use crate::explain::remedy::leader_at;
 use crate::explain::story;
-use crate::input::describe::{end, is_write};
 use crate::input::requests::Retries;
 use crate::judge::checks::CheckResult;
 use crate::judge::outcome::{FailureCause, Party};
@@ -52,7 +50,7 @@ impl<'p> UserClient<'p> {
         }
     }
 
-    fn suspected(&self, plan: &RunSpec, evidence: &str, fix: &str) -> FailureCause {
+    pub fn suspected(&self, plan: &RunSpec, evidence: &str, fix: &str) -> FailureCause {
         let who = match self {
             UserClient::Sql => self.name(),
             _ if has_application(plan) => format!("the application or {}", self.name()),
@@ -95,8 +93,11 @@ pub(super) fn cause(
         return of_sql(run, result?, needs_no_fault);
     }
     let is_loss = result.is_some_and(|it| it.shows_loss()) || run.durability.lost > 0;
-    if let Some(writes) = writes_without_server(run).filter(|_| is_loss && !needs_no_fault) {
-        return Some(of_swallowed_errors(run, client, &writes));
+    if is_loss
+        && !needs_no_fault
+        && let Some(cause) = swallowed::cause(run, client)
+    {
+        return Some(cause);
     }
     // A client that is wrong on a healthy cluster is the first suspect for a later violation too.
     let faultless = match needs_no_fault {
@@ -122,42 +123,6 @@ pub(super) fn cause(
     let repeated = result.and_then(|it| it.repeated.as_ref());
     let cause = client.suspected(&run.plan, evidence, &fix);
     Some(FailureCause { operations: repeated.map(|it| it.extra), ..cause })
-}
-
-/// The writes that succeeded while no server that accepts writes was running. `None` if there is none.
-fn writes_without_server(run: &RunData) -> Option<Vec<&Operation>> {
-    let target = &run.plan.target;
-    let has_fixed_primary = target.traits.failover.or(target.traits.recipe_failover) == Some(false);
-    let stops_writes = |fault: &&FaultRecord| {
-        let primary = leader_at(run, fault.commanded).filter(|_| has_fixed_primary);
-        let has_exited =
-            splitbrain_faults::fault(&fault.fault).is_some_and(|it| it.leaves == NodeState::Ended);
-        let stops_all = target.topology().database().iter().all(|it| fault.silences(it));
-        has_exited && (stops_all || primary.is_some_and(|it| fault.silences(it)))
-    };
-    let outages = Vec::from_iter(run.faults.iter().filter(stops_writes));
-    let acknowledged = run.history.operations.iter().filter(|it| it.outcome == Outcome::Ok);
-    let writes = acknowledged.filter(|write| {
-        let is_within =
-            |it: &&FaultRecord| it.began < write.invoke && end(write) < it.heal_commanded;
-        is_write(write) && outages.iter().any(is_within)
-    });
-    Some(Vec::from_iter(writes)).filter(|it| !it.is_empty())
-}
-
-fn of_swallowed_errors(
-    run: &RunData,
-    client: &UserClient<'_>,
-    writes: &[&Operation],
-) -> FailureCause {
-    let count = text::count(writes.len(), "write", "writes");
-    let evidence = format!("{count} succeeded while no server that accepts writes was running");
-    let names = BTreeSet::from_iter(writes.iter().filter_map(|it| function(it)));
-    let names = text::list(&Vec::from_iter(names.iter().map(|it| format!("`{it}`"))));
-    let fix = format!(
-        "Check {names} for errors that are swallowed, and for writes that are only buffered."
-    );
-    client.suspected(&run.plan, &evidence, &fix).counting(writes.len())
 }
 
 fn of_sql(run: &RunData, result: &CheckResult, needs_no_fault: bool) -> Option<FailureCause> {
@@ -250,7 +215,7 @@ fn functions(result: Option<&CheckResult>) -> String {
 }
 
 /// `None` for the operations that only observe the result.
-fn function(operation: &Operation) -> Option<&str> {
+pub(super) fn function(operation: &Operation) -> Option<&str> {
     match operation.f.as_str() {
         TRANSACTION => operation.key.as_deref(),
         INVARIANT | "replica-read" => None,

@@ -11,6 +11,7 @@ mod options;
 mod process;
 mod setting;
 mod store;
+mod swallowed;
 #[cfg(test)]
 mod tests;
 

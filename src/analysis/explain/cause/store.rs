@@ -77,7 +77,7 @@ pub(super) fn cause(run: &RunData, result: Option<&CheckResult>) -> FailureCause
     if is_loss && (run.partitions.is_empty() || has_early_loss(run)) {
         let fix =
             "Check whether it evicts or expires keys, and whether another program deletes them.";
-        return probable("it lost data without any fault", fix);
+        return probable("it lost data without any fault, as by eviction or expiry", fix);
     }
     let has_only_client_pauses =
         run.partition_records.is_empty() && run.faults.iter().all(|it| it.fault == PAUSE_CLIENTS);
