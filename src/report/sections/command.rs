@@ -177,6 +177,8 @@ pub fn terminal_lines(data: &RunData, screen: Screen) -> Vec<String> {
 /// At most `count` lines of the failing assertion, or else of the end of the output.
 pub fn excerpt(data: &RunData, count: usize, screen: Screen) -> Vec<String> {
     let Some((output, assertion)) = failed_output(data) else { return Vec::new() };
+    // The headline has the message, so a library's frame would add nothing.
+    let assertion = assertion.map(|it| assertion::calling_frame(output, &it).unwrap_or(it));
     let shown = assertion.map_or_else(|| last_lines(data, count), |lines| &output[lines]);
     let line = |it: &OutputLine| {
         text::fit(&format!("  | {}", text::plain(&uncoloured(it))), screen.columns)

@@ -46,6 +46,16 @@ pub fn quote(output: &[OutputLine]) -> Option<String> {
     Some(text::fit(&Vec::from_iter(line.split_whitespace()).join(" "), QUOTE))
 }
 
+/// The statement of the test and its location, if pytest's assertion at `found` is in an installed library.
+pub fn calling_frame(output: &[OutputLine], found: &Range<usize>) -> Option<Range<usize>> {
+    let lines = Vec::from_iter(output[..found.end].iter().map(uncoloured));
+    lines.last().filter(|location| location.contains("-packages/"))?;
+    let heading = lines[..found.start].iter().rposition(|line| pytest_heading(line).is_some())?;
+    let statement = (heading..found.start).find(|at| lines[*at].starts_with('>'))?;
+    let location = (statement..found.start).find(|at| lines[*at].contains(".py:"))?;
+    Some(statement..location + 1)
+}
+
 pub fn uncoloured(line: &OutputLine) -> String {
     anstream::adapter::strip_str(line.text.trim_end()).to_string()
 }
@@ -164,6 +174,20 @@ mod tests {
             assert_eq!(quote(&super::super::log::parse(&log)).unwrap(), expected);
         }
         assert_eq!(quote(&[]), None);
+    }
+
+    #[test]
+    fn an_error_in_a_library_leads_to_the_statement_of_the_test() {
+        let frame = |location: &str| {
+            let output = format!(
+                "___ test_a ___\n>  db.set(1)\n\nt.py:3:\n_ _ _\n>  raise error\nE   OSError\n\n{location}"
+            );
+            let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
+            let output = super::super::log::parse(&log);
+            calling_frame(&output, &locate(&output).unwrap())
+        };
+        assert_eq!(frame("v/site-packages/db/client.py:9: OSError"), Some(1..4));
+        assert_eq!(frame("helpers.py:9: OSError"), None);
     }
 
     /// The expected lines are between `<<` and `>>`.
