@@ -9,6 +9,7 @@
 //! - `trigger` is the call that fired a `file` trigger in `when`: `node`, `file`, `call` and `at`.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -203,8 +204,18 @@ impl Dropped {
                 "{} files lost unsynced data",
                 self.files.len() as u64 + self.more_files
             )),
-            Some((.., line)) => Some(text::plain(&line)),
+            Some((.., line)) => Some(text::plain(&line) + &self.other_nodes()),
             None => self.lines(clues).into_iter().next(),
+        }
+    }
+
+    /// Keeps a line about one node from suggesting that the others lost nothing.
+    fn other_nodes(&self) -> String {
+        let nodes = BTreeSet::from_iter(self.files.iter().map(|it| &it.node));
+        match nodes.len() {
+            0 | 1 => String::new(),
+            count if self.more_files > 0 => format!(" (at least {count} nodes lost data)"),
+            count => format!(" ({count} nodes lost data)"),
         }
     }
 
@@ -356,6 +367,14 @@ mod tests {
             UNTRACED_SYNCS,
         ];
         assert_eq!(lines[FILES_SHOWN..], rest);
+    }
+
+    #[test]
+    fn a_summary_counts_the_nodes_that_lost_data() {
+        let nodes = [("n1".into(), damage(1, 0)), ("n2".into(), damage(2, 0))];
+        let summary = |nodes| Dropped::of(nodes).unwrap().summary("").unwrap();
+        assert!(summary(&nodes).ends_with(" (2 nodes lost data)"));
+        assert!(!summary(&nodes[1..]).contains("nodes"));
     }
 
     #[test]

@@ -78,7 +78,7 @@ fn story_has_empty_power_cut(data: &RunData) -> bool {
 pub fn allowed_loss(data: &RunData) -> Option<String> {
     let compared = data.replicas.as_ref().zip(data.convergence.as_ref());
     let (replicas, finals) = compared.filter(|_| !data.plan.workload.checks_loss())?;
-    let loss = discarded(&data.plan, finals, &replicas.answers)?;
+    let loss = discarded(&data.plan, finals, &replicas.answers, &data.durability)?;
     Some(format!("Writes were discarded, which `eventual` allows: {loss}."))
 }
 

@@ -69,6 +69,7 @@ pub(crate) fn terminal_lines(data: &RunData, detail: Detail) -> Vec<(&'static st
     // Healthy servers log errors in every fault, so these are a lead only if nothing else explains the outcome.
     let needs_logs = detail == Detail::Full
         || data.outcome.status == Status::Unknown
+        || (data.outcome.status == Status::Fail && data.replicas_differ())
         || data.violations().any(|it| it.role() == Role::Server(ServerFailure::NoRecovery));
     let lines = [
         ("crash", crash),

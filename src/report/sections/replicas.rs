@@ -88,7 +88,10 @@ fn answers(
         None => "Yes".into(),
     };
     // `durable` also sees loss that the final values hide.
-    let loss = match (discarded(&data.plan, finals, answers), data.result(Role::Durability)) {
+    let loss = match (
+        discarded(&data.plan, finals, answers, &data.durability),
+        data.result(Role::Durability),
+    ) {
         (Some(words), _) => format!("Yes: {words}"),
         (None, Some(durable)) if durable.validity.is_invalid() => {
             format!("Yes: {}", durable.summary)

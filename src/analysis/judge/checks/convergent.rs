@@ -81,8 +81,9 @@ fn outage_may_explain(
 /// The counterexample of `eventual` comes first, because no expected verdict excuses it.
 fn convergent(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let ((finals, all), mut result) = (context.replicas.as_ref()?, eventual(def, context)?);
+    let answers = &context.assessment.as_ref()?.answers;
     if let Some(discarded) =
-        discarded(&context.recorded.plan, finals, &context.assessment.as_ref()?.answers)
+        discarded(&context.recorded.plan, finals, answers, context.durability())
     {
         result.summary = match result.validity {
             Validity::Invalid { .. } => format!("{}; {discarded}", result.summary),
@@ -111,12 +112,20 @@ pub(crate) fn undecided_loss(plan: &RunSpec, found: &durable::Durability) -> Opt
 }
 
 /// The acknowledged writes that the final values do not reflect, in words.
-pub fn discarded(plan: &RunSpec, finals: &Convergence, answers: &Answers) -> Option<String> {
+pub fn discarded(
+    plan: &RunSpec,
+    finals: &Convergence,
+    answers: &Answers,
+    durability: &durable::Durability,
+) -> Option<String> {
     let back = finals.breaches.iter().filter(|it| matches!(it, Breach::Resurrected { .. })).count();
     let (lost, sums) =
         (finals.lost.len(), answers.discarded.saturating_sub(finals.lost.len() + back));
     let parts = [
         (lost > 0).then(|| durable::loss_in_words(plan, lost, finals.acknowledged)),
+        // A sum does not tell which increments it lacks, so only the audit of `durable` counts them.
+        (sums > 0 && durability.lost > 0)
+            .then(|| durable::loss_in_words(plan, durability.lost, durability.acknowledged)),
         (back > 0).then(|| reappeared(back)),
         (sums > 0).then(|| format!("{} out of bounds", text::count(sums, "counter", "counters"))),
     ];

@@ -39,7 +39,7 @@ impl RunData {
             let state = if excuse.is_some() { State::Excused } else { State::Refuted };
             Aspect { name, state, summary, excuse }
         };
-        let lost = discarded(&self.plan, finals, answers);
+        let lost = discarded(&self.plan, finals, answers, &self.durability);
         let invented = replicas.invention.as_ref().map(|it| {
             let summary = answers.inventions(finals).unwrap_or_else(|| it.sentence.clone());
             violation(VALUES, summary, None)
