@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
+use splitbrain_sandbox::hosts::CLIENTS;
 
-use crate::kinds::partition::REJECT_SUFFIX;
+use crate::kinds::partition::{PARTITION, REJECT_SUFFIX};
 use crate::{FaultRecord, Role, Spelling};
 
 /// The names of the partitions that were in effect together: `isolate n1`, `isolate n2`.
@@ -63,6 +64,13 @@ pub fn opens(window: &Partition, fault: &FaultRecord, cluster: &[Name]) -> bool 
 /// The affected nodes with the role that selected them: `n1 (primary)`.
 pub fn affected(record: &FaultRecord) -> &str {
     record.name.split_once(' ').map_or(&record.name, |(_, nodes)| nodes)
+}
+
+/// Whether it is a partition between the clients and some nodes, which leaves the nodes connected.
+pub fn cuts_only_clients(record: &FaultRecord) -> bool {
+    let Some((_, ends)) = affected(record).split_once(' ') else { return false };
+    let sides = Vec::from_iter(ends.split(" | ").flat_map(|it| it.split(" -> ")));
+    record.fault == PARTITION.name && sides.len() <= 2 && sides.contains(&CLIENTS)
 }
 
 /// The nodes that the name of each of its [`partitions`] lists. The drawn nodes come first, in the order of

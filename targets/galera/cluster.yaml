@@ -115,7 +115,7 @@ remedies:
   - symptom: lost-writes
     at: all-nodes
     faults: [kill, power-cut]
-    behaviour: InnoDB documents that a crash can lose the commits of the last second
+    behaviour: InnoDB documents that a crash can lose the commits since the last log flush
     source: https://mariadb.com/kb/en/innodb-system-variables/
     setting: flush
     from: "0"

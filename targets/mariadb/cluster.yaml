@@ -141,7 +141,7 @@ record:
 remedies:
   - symptom: lost-writes
     faults: [kill]
-    behaviour: InnoDB documents that a crash can lose the commits of the last second
+    behaviour: InnoDB documents that a crash can lose the commits since the last log flush
     source: https://mariadb.com/kb/en/innodb-system-variables/
     option: innodb_flush_log_at_trx_commit
     from: "0"
@@ -159,7 +159,7 @@ remedies:
     price: every commit also syncs the binary log
   - symptom: lost-writes
     faults: [power-cut]
-    behaviour: InnoDB documents that a power cut can lose the commits of the last second
+    behaviour: InnoDB documents that a power cut can lose the commits since the last log flush
     source: https://mariadb.com/kb/en/innodb-system-variables/
     option: innodb_flush_log_at_trx_commit
     from: ["0", "2"]

@@ -285,7 +285,7 @@ fn violation(data: &RunData, result: &CheckResult) -> String {
         (role, Some(invariant)) if role.is_model() || !lost.is_empty() && !has_model => {
             format!("invariant violated{after}: \"{invariant}\" does not hold")
         }
-        _ if !lost.is_empty() && may_be_early_race(data) => lost,
+        _ if !lost.is_empty() && (may_be_early_race(data) || cause::has_early_loss(data)) => lost,
         _ if !lost.is_empty() => format!("{lost}{after}"),
         _ => stale_reads(data, result, &after).unwrap_or_else(|| {
             let example = common_name(result).unwrap_or_default();

@@ -193,10 +193,15 @@ impl ClassDowntime {
         let tolerated = time + UNCERTAINTY.max(time / 4);
         let bound = worst(Estimate::Longest).map(|it| it.1).filter(|it| it.total() > tolerated);
         let described = if time.is_zero() { bound } else { Some(measured) };
+        // The user's code may have reported the lost writes as done while no node accepted any.
+        let may_be_hidden = class == Class::Write
+            && !time.is_zero()
+            && run.plan.workload.code().is_some()
+            && run.durability.lost > 0;
         Some(ClassDowntime {
             class,
-            total: Length { time, is_lower_bound: measured.is_ongoing() },
-            at_most: bound.map(Downtime::total),
+            total: Length { time, is_lower_bound: measured.is_ongoing() || may_be_hidden },
+            at_most: bound.map(Downtime::total).filter(|_| !may_be_hidden),
             longest_outage: measured.longest().map_or(Duration::ZERO, ServiceOutage::length),
             is_of_some_keys: described.is_some_and(Downtime::is_of_shard),
             fault: fault.filter(|_| !time.is_zero()).map(|it| it + 1),

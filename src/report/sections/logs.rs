@@ -69,12 +69,15 @@ pub(crate) fn terminal_lines(data: &RunData, detail: Detail) -> Vec<(&'static st
     // Healthy servers log errors in every fault, so these are a lead only if nothing else explains the outcome.
     let needs_logs = detail == Detail::Full
         || data.outcome.status == Status::Unknown
-        || (data.outcome.status == Status::Fail && data.replicas_differ())
         || data.violations().any(|it| it.role() == Role::Server(ServerFailure::NoRecovery));
+    // An error that is new after the last heal may say why replication has stopped.
+    let has_diverged = data.outcome.status == Status::Fail && data.replicas_differ();
+    let last_heal = data.partitions.last().filter(|_| has_diverged).map(|it| it.heal_commanded);
+    let new_error = || diagnosis.severe.newest_since(last_heal?);
     let lines = [
         ("crash", crash),
         ("exits", exits),
-        ("logs", diagnosis.severe.in_short().filter(|_| needs_logs)),
+        ("logs", diagnosis.severe.in_short().filter(|_| needs_logs).or_else(new_error)),
         ("stacks", stacks),
         ("data", kept.filter(|_| detail == Detail::Full)),
     ];

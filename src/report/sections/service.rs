@@ -7,6 +7,7 @@ use splitbrain_analysis::RunData;
 use splitbrain_analysis::explain::metrics::{ApplicationDowntime, ClassDowntime, Metrics};
 use splitbrain_analysis::measure::downtime::Estimate;
 use splitbrain_checkers::availability::Class;
+use splitbrain_checkers::response::MISSING;
 use splitbrain_support::screen::Screen;
 use splitbrain_support::text;
 
@@ -42,6 +43,7 @@ pub(crate) fn sentence(data: &RunData, metrics: &Metrics) -> Option<String> {
             false => outages_in_words(&down),
         };
         clauses.push(words + &place(data, worst, downtime.faults));
+        clauses.extend(missing_keys(data));
     }
     let open = up.into_iter().filter_map(|it| Some((it.at_most?, it.class, it.is_of_some_keys)));
     if let Some((most, class, is_of_some_keys)) = open.max() {
@@ -57,6 +59,19 @@ pub(crate) fn sentence(data: &RunData, metrics: &Metrics) -> Option<String> {
     // The first clause is about the application's side in either form.
     clauses[0].extend(health_checks(metrics));
     Some(clauses.join("; "))
+}
+
+/// An emulated type cannot be updated once its register is lost, although the servers are up.
+fn missing_keys(data: &RunData) -> Option<String> {
+    let downtimes = data.downtimes(Estimate::Measured).iter();
+    let of_writes = downtimes.filter(|((_, class), _)| *class == Class::Write);
+    let outages = Vec::from_iter(of_writes.flat_map(|(_, downtime)| &downtime.outages));
+    let writes = data.history.operations.iter().filter(|it| it.class() == Some(Class::Write));
+    let failed = writes.filter(|it| it.error.as_deref() == Some(MISSING));
+    let count =
+        failed.filter(|write| outages.iter().any(|it| it.during.contains(&write.invoke))).count();
+    let writes = text::count(count, "write", "writes");
+    (count > 0).then(|| format!("that includes {writes} that failed only for a missing key"))
 }
 
 /// Whether other keys were served during every outage, and only slow or lossy links caused them.
@@ -185,6 +200,16 @@ mod tests {
         );
         data.partitions.clear();
         assert_eq!(sentence(&data), None);
+    }
+
+    #[test]
+    fn writes_that_lack_their_register_are_named() {
+        let mut data = rated(synthetic::stale_reads());
+        for write in data.history.operations.iter_mut().filter(|it| it.outcome != Outcome::Ok) {
+            write.error = Some(MISSING.into());
+        }
+        let line = sentence(&data.clone()).unwrap();
+        assert!(line.ends_with(" writes that failed only for a missing key"), "{line}");
     }
 
     #[test]

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use splitbrain_checkers::history::Operation;
 use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
-use splitbrain_checkers::partition::Partition;
-use splitbrain_faults::FaultRecord;
+use splitbrain_faults::{FaultRecord, fault_names};
 use splitbrain_sandbox::hosts::CLIENTS;
 use splitbrain_spec::RunSpec;
 use splitbrain_support::text;
@@ -152,17 +151,19 @@ fn of_sql(run: &RunData, result: &CheckResult, needs_no_fault: bool) -> Option<F
 
 /// What the faults did, if none of them affected a server or a link between servers.
 fn client_faults(run: &RunData) -> Option<&'static str> {
-    let cuts_clients = |partition: &Partition| {
-        partition.cut.iter().all(|it| [&it.from, &it.to].iter().any(|end| end.as_str() == CLIENTS))
-    };
     let is_pause = |fault: &FaultRecord| fault.fault == PAUSE_CLIENTS;
     let spares_servers = run.diagnosis.exits.is_empty()
-        && run.partition_records.iter().all(cuts_clients)
-        && run.faults.iter().all(|it| is_pause(it) || is_client_link(it));
+        && run.partition_records.is_empty()
+        && run.faults.iter().all(|it| is_pause(it) || disturbs_only_connections(it));
     spares_servers.then(|| match run.faults.iter().any(is_pause) {
         true => "the faults affected only the clients",
         false => "only the clients' connections were disturbed",
     })
+}
+
+/// Whether it is on the network between the clients and the servers.
+pub(super) fn disturbs_only_connections(fault: &FaultRecord) -> bool {
+    is_client_link(fault) || fault_names::cuts_only_clients(fault)
 }
 
 fn is_client_link(fault: &FaultRecord) -> bool {

@@ -1,12 +1,13 @@
 //! An exceeded limit on time, availability or resources, and an unexpected CAP verdict.
 
 use splitbrain_checkers::availability::Period;
+use splitbrain_checkers::verdict::Kind;
 use splitbrain_faults::{FaultRecord, fault_names};
 use splitbrain_spec::workload::expect::{self, LatencyWindow, Limit, Part, Quantity};
 use splitbrain_support::text;
 
 use super::client::UserClient;
-use super::system;
+use super::{TEST, system};
 use crate::explain::remedy::leader_at;
 use crate::judge::outcome::{FailureCause, Party, Reason};
 use crate::measure::succession::Succession;
@@ -26,13 +27,17 @@ fn violated_limit(run: &RunData) -> Option<&Limit> {
 /// `None` for a limit on wrong or missing values.
 pub(super) fn of_limit(run: &RunData, reason: &Reason) -> Option<FailureCause> {
     use Quantity::*;
-    let quantity = quantity(run)?;
-    let slowdown = violated_limit(run).and_then(|it| slowdown(run, it));
+    let limit = violated_limit(run)?;
+    let (quantity, slowdown) = (limit.figure.quantity, slowdown(run, limit));
+    let is_slowed = matches!(quantity, P50 | P95 | P99) && slowdown.is_some();
+    if let Some(cause) = excessive_delay(run, limit).filter(|_| is_slowed) {
+        return Some(cause);
+    }
     let (evidence, fix) = match quantity {
         Lost | LossWindow | MadeUp => return None,
         Failover | Outage | Outages | Mttr | Downtime | ReadsBack | WritesBack | Available
         | Uptime | Errors => {
-            return Some(of_service(run, reason, quantity));
+            return Some(unavoidable_outage(run, limit).unwrap_or_else(|| of_service(run, reason)));
         }
         P50 | P95 | P99 => match &slowdown {
             Some(slowdown) => (
@@ -100,25 +105,69 @@ pub(super) fn slowdown(run: &RunData, limit: &Limit) -> Option<String> {
     let (slowest, during, fault) = in_faults.max_by_key(|(_, median, _)| *median)?;
     let mut healthy = rows.filter(|it| it.period == Period::Healthy);
     let before = healthy.find(|it| it.node == slowest.node && it.class == slowest.class)?.p50?;
-    let [from, to] = [before, during].map(text::duration);
-    (during >= 2 * before).then(|| {
+    // The summary has the latency over other windows, so a second figure would seem to contradict it.
+    let factor = during.as_nanos().checked_div(before.as_nanos())?;
+    (factor >= 2).then(|| {
         let (class, node) = (slowest.class, &slowest.node);
-        format!("during `{}`, the p50 of {class} at {node} rose from {from} to {to}", fault.name)
+        format!("during `{}`, the p50 of {class} at {node} rose {factor}-fold", fault.name)
     })
 }
 
 const BOTH: &str = "The limit measures both together";
 
-/// Of a limit on outages or errors.
-fn of_service(run: &RunData, reason: &Reason, quantity: Quantity) -> FailureCause {
-    let counts_the_fault =
-        matches!(quantity, Quantity::Failover | Quantity::Outage | Quantity::Downtime);
-    if let Some(fault) = stops_all(run).filter(|_| counts_the_fault && run.partitions.len() == 1) {
-        let evidence = format!("`{fault}` left no node to serve requests");
+/// A latency limit that a single round trip exceeds, while a fault delays every link.
+pub(super) fn excessive_delay(run: &RunData, limit: &Limit) -> Option<FailureCause> {
+    let nodes = run.plan.target.nodes.serving();
+    let is_on_all_links = |fault: &&FaultRecord| {
+        nodes.iter().all(|it| fault.nodes.contains(it))
+            && ["between", "to"].iter().all(|it| fault.options.value(it).is_none())
+    };
+    let round_trips = run.faults.iter().filter(is_on_all_links).filter_map(|fault| {
+        let directions = if fault.options.value("one-way").is_some() { 1 } else { 2 };
+        Some((fault.one_way? * directions, fault))
+    });
+    let (round_trip, fault) = round_trips.max_by_key(|(time, _)| *time)?;
+    let evidence = format!(
+        "`{}` makes a round trip take {}, which is more than the limit allows",
+        fault.label(&run.plan.target.nodes.all_names()),
+        text::duration(round_trip)
+    );
+    let fix = "Raise the limit or lower the delay. Only a request that waits for no other node can be faster.";
+    (!limit.allows(round_trip.into()))
+        .then(|| FailureCause::probable(Party::Test, TEST, &evidence, fix))
+}
+
+/// A limit on an outage that is shorter than a fault which stopped every node, or a majority.
+pub(super) fn unavoidable_outage(run: &RunData, limit: &Limit) -> Option<FailureCause> {
+    use Quantity::{Downtime, Failover, Outage};
+    if !matches!(limit.figure.quantity, Downtime | Failover | Outage) {
+        return None;
+    }
+    let (plan, nodes) = (&run.plan, &run.plan.target.nodes);
+    let voters = plan.target.topology().voters();
+    let may_need_quorum = voters.len() >= 3
+        && slowest_election(run).is_none()
+        && plan.target.traits.failover != Some(false)
+        && plan.workload.weak_verdict() != Some(Kind::AP);
+    let is_too_long = |it: &&FaultRecord| !limit.allows(it.heal_commanded.since(it.began).into());
+    run.faults.iter().filter(is_too_long).find_map(|fault| {
+        let stopped = voters.iter().filter(|it| fault.silences(it)).count();
+        let effect = if nodes.serving().iter().all(|it| fault.silences(it)) {
+            "left no node to serve requests"
+        } else if may_need_quorum && 2 * stopped >= voters.len() {
+            "left no majority, and a store that needs a quorum cannot serve without one"
+        } else {
+            return None;
+        };
+        let evidence = format!("`{}` {effect}", fault.label(&nodes.all_names()));
         let fix =
             "Apply the fault to fewer nodes, or limit the recovery after it with `writes-back`.";
-        return FailureCause::probable(Party::Test, "the test itself", &evidence, fix);
-    }
+        Some(FailureCause::probable(Party::Test, TEST, &evidence, fix))
+    })
+}
+
+/// Of a limit on outages or errors.
+fn of_service(run: &RunData, reason: &Reason) -> FailureCause {
     if let Some(client @ (UserClient::Code(_) | UserClient::Commands)) = UserClient::of(&run.plan) {
         return client.or_servers(run, BOTH, Some(&reason.name));
     }
@@ -145,14 +194,6 @@ fn of_service(run: &RunData, reason: &Reason, quantity: Quantity) -> FailureCaus
         ),
     };
     FailureCause::probable(Party::Store, system(&run.plan), &evidence, fix)
-}
-
-/// The name of a fault that stopped every serving node.
-fn stops_all(run: &RunData) -> Option<String> {
-    let nodes = &run.plan.target.nodes;
-    let mut faults = run.faults.iter().filter(|it| !it.is_brief());
-    let fault = faults.find(|fault| nodes.serving().iter().all(|it| fault.silences(it)))?;
-    Some(fault.label(&nodes.all_names()))
 }
 
 fn has_leader_fault(run: &RunData) -> bool {

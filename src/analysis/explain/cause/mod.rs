@@ -21,10 +21,13 @@ pub use minority::writers_without_majority;
 pub use setting::{Advice, price};
 use splitbrain_checkers::history::Name;
 use splitbrain_spec::RunSpec;
+pub(crate) use store::has_early_loss;
 
 use crate::judge::checks::{CheckResult, Role};
 use crate::judge::outcome::{FailureCause, Party, Reason, Source, Status};
 use crate::run_data::RunData;
+
+const TEST: &str = "the test itself";
 
 /// `None` unless the run failed. Requires the violations and the remedy of `run.diagnosis`.
 pub fn of_run(run: &RunData) -> Option<FailureCause> {

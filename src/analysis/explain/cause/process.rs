@@ -14,7 +14,7 @@ use splitbrain_support::text;
 
 use super::client::{self, UserClient};
 use super::store::REPORT_IT;
-use super::{controls, system};
+use super::{TEST, controls, system};
 use crate::explain::diagnosis::stacks;
 use crate::explain::story;
 use crate::judge::checks::{CheckResult, ClientFailure, Quoted, Role, ServerFailure};
@@ -22,7 +22,6 @@ use crate::judge::outcome::{FailureCause, Party, Status};
 use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 
-const TEST: &str = "the test itself";
 const CLIENT: &str = "the client in the command";
 /// The exceptions of Python and JavaScript for a program that is wrong whatever a server responds.
 const PROGRAMMING_ERRORS: [&str; 6] = [
@@ -33,6 +32,10 @@ const PROGRAMMING_ERRORS: [&str; 6] = [
     "ModuleNotFoundError",
     "ReferenceError",
 ];
+
+/// How databases refuse to create a row, a key or a table again, in lower case.
+const DUPLICATES: [&str; 5] =
+    ["duplicate key", "duplicate entry", "unique constraint", "already exists", "nodeexists"];
 
 pub(super) fn of_command(run: &RunData) -> Option<FailureCause> {
     let command = run.diagnosis.command.as_ref()?;
@@ -74,7 +77,15 @@ pub(super) fn of_command(run: &RunData) -> Option<FailureCause> {
         let fix = "Make it look up the leader again after an error, and retry there.";
         return Some(FailureCause::probable(Party::Client, CLIENT, evidence, fix));
     }
-    Some(of_command_after_fault(run, !command.earlier().is_empty()))
+    let has_passed_before = !command.earlier().is_empty();
+    let error = assertion.unwrap_or_default().to_lowercase();
+    if has_passed_before && DUPLICATES.iter().any(|it| error.contains(it)) {
+        let evidence =
+            "the command passed at first, and then created something that already existed";
+        let fix = "Make it remove its data or use new keys, because every execution uses the same cluster.";
+        return Some(FailureCause::probable(Party::Test, TEST, evidence, fix));
+    }
+    Some(of_command_after_fault(run, has_passed_before))
 }
 
 /// The name of a test and the values of a failed assertion may mention a standby too.

@@ -10,7 +10,7 @@ use splitbrain_support::text;
 
 use super::client::PAUSE_CLIENTS;
 use super::minority::{self, Served};
-use super::{is_known_store, system};
+use super::{TEST, is_known_store, system};
 use crate::explain::story;
 use crate::explain::violations::Proof;
 use crate::input::requests::Retries;
@@ -85,7 +85,7 @@ pub(super) fn cause(run: &RunData, result: Option<&CheckResult>) -> FailureCause
         let evidence = "it pauses the holder of a lock, whose lease may then expire by design";
         let fix =
             "Use a lease that outlasts the pause. An application needs fencing tokens as well.";
-        return FailureCause::probable(Party::Test, "the test itself", evidence, fix);
+        return FailureCause::probable(Party::Test, TEST, evidence, fix);
     }
     if let Some(Served { nodes, count }) = minority::writes(run) {
         let writes = text::count(count, "write", "writes");
@@ -141,7 +141,7 @@ fn is_loss(run: &RunData, result: Option<&CheckResult>) -> bool {
 }
 
 /// Whether a violation before the first fault involves a write that is lost.
-fn has_early_loss(run: &RunData) -> bool {
+pub(crate) fn has_early_loss(run: &RunData) -> bool {
     let first_fault = run.partitions.first().map_or(Time::MAX, |it| it.commanded);
     let is_lost = |it: &Operation| run.durability.lost_writes.contains(&it.index);
     let operations = &run.answered().operations;
@@ -165,7 +165,7 @@ fn repeated(run: &RunData, result: &CheckResult) -> FailureCause {
     let cause = match (was_retried, is_known_store(&run.plan)) {
         (true, true) => FailureCause::probable(
             Party::Test,
-            "the test itself",
+            TEST,
             "the workload's `retries` repeat increments, which are not idempotent",
             "Remove `retries` from the workload.",
         ),
@@ -219,5 +219,5 @@ pub(super) fn wiped_majority(run: &RunData, result: Option<&CheckResult>) -> Opt
         text::count(replicas.len(), "replica", "replicas")
     );
     let fix = "Wipe only a minority of the replicas at a time.";
-    Some(FailureCause::probable(Party::Test, "the test itself", &evidence, fix))
+    Some(FailureCause::probable(Party::Test, TEST, &evidence, fix))
 }

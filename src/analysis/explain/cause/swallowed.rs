@@ -6,9 +6,9 @@ use splitbrain_checkers::history::{Operation, Outcome};
 use splitbrain_faults::{FaultRecord, NodeState};
 use splitbrain_support::text;
 
-use super::client::{UserClient, function};
+use super::client::{UserClient, disturbs_only_connections, function};
 use crate::explain::remedy::leader_at;
-use crate::input::describe::{end, is_read, is_write};
+use crate::input::describe::{end, is_write};
 use crate::judge::outcome::FailureCause;
 use crate::run_data::RunData;
 
@@ -16,12 +16,13 @@ use crate::run_data::RunData;
 pub(super) fn cause(run: &RunData, client: &UserClient<'_>) -> Option<FailureCause> {
     let outages = outages(run);
     let operations = &run.history.operations;
+    let mut interruptions = outages.clone();
+    interruptions.extend(run.faults.iter().filter(|it| disturbs_only_connections(it)));
     let (writes, evidence) = writes_without_server(operations, &outages)
-        .or_else(|| writes_between_failed_reads(operations, &outages))?;
-    let names = BTreeSet::from_iter(writes.iter().filter_map(|it| function(it)));
-    let names = text::list(&Vec::from_iter(names.iter().map(|it| format!("`{it}`"))));
+        .or_else(|| writes_between_failures(operations, &interruptions))?;
     let fix = format!(
-        "Check {names} for errors that are swallowed, and for writes that are only buffered."
+        "Check {} for errors that are swallowed, and for writes that are only buffered.",
+        names(&writes)
     );
     Some(client.suspected(&run.plan, &evidence, &fix).counting(writes.len()))
 }
@@ -57,27 +58,37 @@ fn writes_without_server<'r>(
     (!writes.is_empty()).then_some((writes, evidence))
 }
 
-/// A `restart` starts the server again at once, so only the failed reads show how long it did not serve.
-fn writes_between_failed_reads<'r>(
+/// The successful calls of a write that never fails, between the failed calls of other functions after a fault.
+/// Only these show how long a restarted server did not serve, or that the clients could reach none.
+fn writes_between_failures<'r>(
     operations: &'r [Operation],
-    outages: &[&FaultRecord],
+    faults: &[&FaultRecord],
 ) -> Option<Suspects<'r>> {
-    if operations.iter().any(|it| is_write(it) && it.outcome != Outcome::Ok) {
-        return None;
-    }
-    outages.iter().find_map(|outage| {
-        let reads = operations.iter().filter(|it| is_read(it) && outage.commanded <= it.invoke);
-        let from_first_failure = reads.skip_while(|it| it.outcome == Outcome::Ok);
-        let failed = Vec::from_iter(from_first_failure.take_while(|it| it.outcome != Outcome::Ok));
-        let (first, last) = (failed.first()?, failed.last()?);
+    let failed = operations.iter().filter(|it| it.outcome != Outcome::Ok);
+    let failing = BTreeSet::from_iter(failed.filter_map(function));
+    let can_fail = |call: &Operation| function(call).is_some_and(|it| failing.contains(it));
+    faults.iter().find_map(|fault| {
+        let calls = operations.iter().filter(|it| can_fail(it) && fault.commanded <= it.invoke);
+        let from_first_failure = calls.skip_while(|it| it.outcome == Outcome::Ok);
+        let series = Vec::from_iter(from_first_failure.take_while(|it| it.outcome != Outcome::Ok));
+        let (first, last) = (series.first()?, series.last()?);
         let is_between = |it: &&Operation| first.invoke <= it.invoke && end(it) <= end(last);
-        let writes = Vec::from_iter(operations.iter().filter(|it| is_write(it)).filter(is_between));
+        let unfailing = operations.iter().filter(|it| is_write(it) && !can_fail(it));
+        let writes = Vec::from_iter(unfailing.filter(is_between));
         let evidence = format!(
-            "{} succeeded between failed reads after the fault, and no write ever failed",
-            text::count(writes.len(), "write", "writes")
+            "{} never failed, and succeeded {} between failed calls of {}",
+            names(&writes),
+            text::count(writes.len(), "time", "times"),
+            names(&series)
         );
-        (first.invoke <= outage.healed && !writes.is_empty()).then_some((writes, evidence))
+        (first.invoke <= fault.healed && !writes.is_empty()).then_some((writes, evidence))
     })
+}
+
+/// `` `add` and `remove` ``.
+fn names(calls: &[&Operation]) -> String {
+    let names = BTreeSet::from_iter(calls.iter().filter_map(|it| function(it)));
+    text::list(&Vec::from_iter(names.iter().map(|it| format!("`{it}`"))))
 }
 
 #[cfg(test)]
@@ -109,7 +120,7 @@ mod tests {
                     operation.outcome = Outcome::Fail;
                 }
             }
-            writes_between_failed_reads(&operations, &[&restart]).map(|(writes, _)| writes.len())
+            writes_between_failures(&operations, &[&restart]).map(|(writes, _)| writes.len())
         };
         assert_eq!(suspects(None, "24..25"), Some(1));
         assert_eq!(suspects(Some(60), "24..25"), Some(1), "a later read is not of this outage");

@@ -7,7 +7,7 @@ use splitbrain_faults::FaultRecord;
 use splitbrain_spec::Clients;
 use splitbrain_store::LeaderSample;
 use splitbrain_store::client::{ClientExit, Stuck};
-use splitbrain_store::command::CommandStatus;
+use splitbrain_store::command::{CommandStatus, Ended, Execution};
 use splitbrain_workload::script::Script;
 use splitbrain_workload::types::shell::Code;
 
@@ -93,6 +93,18 @@ fn the_client_is_suspected_only_if_no_fault_reached_a_server() {
         let cause = of_run(&run).unwrap();
         assert_eq!((cause.party, cause.certain), (expected, false), "{kind} {options}");
     }
+    for (shape, expected) in [
+        ("between clients | n1 n2", Party::Client),
+        ("one-way n1 -> clients", Party::Client),
+        ("isolate clients", Party::Client),
+        ("between clients n2 | n1", Party::Undetermined),
+        ("groups clients | n1 | n2 n3", Party::Undetermined),
+        ("one-way n2 -> n1", Party::Undetermined),
+    ] {
+        let name = format!("partition {shape}");
+        run.faults = vec![FaultRecord { name, ..fault("partition", json!({})) }];
+        assert_eq!(party(&run), expected, "{shape}");
+    }
 }
 
 #[test]
@@ -134,6 +146,20 @@ fn a_command_that_fails_before_any_fault_is_the_test_itself() {
 }
 
 #[test]
+fn a_duplicate_in_a_later_execution_is_the_test_itself() {
+    let mut run = synthetic::command::run(6000, CommandStatus::Code(1));
+    run.findings.retain(|it| it.role() == Role::Command);
+    run.findings[0].assertion = Some("UniqueViolation: duplicate key value".into());
+    assert_eq!(party(&run), Party::Undetermined);
+    let record = run.diagnosis.command.as_mut().unwrap().record.as_mut().unwrap();
+    let ended = Ended { status: CommandStatus::Code(0), ..record.ended.clone().unwrap() };
+    record.earlier.push(Execution { started: Time(0), ended });
+    assert_eq!(party(&run), Party::Test);
+    run.findings[0].assertion = Some("AssertionError: order 7 is missing".into());
+    assert_eq!(party(&run), Party::Store);
+}
+
+#[test]
 fn a_write_to_a_demoted_leader_is_the_fault_of_the_command() {
     let mut run = synthetic::command::run(6000, CommandStatus::Code(1));
     run.findings.retain(|it| it.role() == Role::Command);
@@ -168,10 +194,46 @@ fn a_fault_explains_a_latency_only_if_the_limit_covers_it_and_the_median_rose() 
         limits::slowdown(&run, &limit.parse().unwrap())
     };
     let found = slowdown("p99(writes,during-faults)<50ms", 200).unwrap();
-    assert!(found.ends_with("the p50 of writes at n2 rose from 5 ms to 200 ms"), "{found}");
+    assert!(found.ends_with("the p50 of writes at n2 rose 40-fold"), "{found}");
     assert_eq!(slowdown("p99(during-faults)<50ms", 9), None);
     assert_eq!(slowdown("p99(n1,during-faults)<50ms", 200), None);
     assert_eq!(slowdown("p99<50ms", 200), None);
+}
+
+#[test]
+fn a_limit_below_the_injected_delay_is_the_test_itself() {
+    let is_impossible = |limit: &str, options| {
+        let mut run = synthetic::consistent();
+        run.faults = vec![FaultRecord {
+            one_way: Some(Duration::from_millis(80)),
+            ..fault("link", options)
+        }];
+        limits::excessive_delay(&run, &limit.parse().unwrap()).is_some()
+    };
+    assert!(is_impossible("p50(during-faults)<100ms", json!({})));
+    assert!(!is_impossible("p50(during-faults)<200ms", json!({})));
+    assert!(!is_impossible("p50(during-faults)<100ms", json!({ "one-way": true })));
+    assert!(!is_impossible("p50(during-faults)<100ms", json!({ "to": "n3" })));
+}
+
+#[test]
+fn a_lost_majority_explains_only_an_outage_limit_that_is_shorter_than_the_fault() {
+    let is_impossible = |limit: &str, nodes: &[&str]| {
+        let mut run = synthetic::consistent();
+        run.faults = vec![FaultRecord {
+            nodes: nodes.iter().map(|it| Name::from(*it)).collect(),
+            heal_commanded: Time(10_000_000_000),
+            ..fault("kill", json!({}))
+        }];
+        run.measurements.leaders.clear();
+        run.plan.workload.expect.clear();
+        limits::unavoidable_outage(&run, &limit.parse().unwrap()).is_some()
+    };
+    assert!(is_impossible("outage(untouched)<3s", &["n2", "n3"]));
+    assert!(is_impossible("downtime<3s", &["n1", "n2", "n3"]));
+    assert!(!is_impossible("outage(untouched)<3s", &["n3"]));
+    assert!(!is_impossible("downtime<20s", &["n2", "n3"]));
+    assert!(!is_impossible("downtime<20s", &["n1", "n2", "n3"]));
 }
 
 #[test]

@@ -35,6 +35,12 @@ pub struct Group {
     pub example: String,
 }
 
+impl Group {
+    fn quote(&self) -> String {
+        text::log_line(super::fold(&self.example).as_ref().unwrap_or(&self.example), QUOTED)
+    }
+}
+
 impl SevereLines {
     pub fn is_empty(&self) -> bool {
         self.total == 0
@@ -58,14 +64,21 @@ impl SevereLines {
 
     /// `94 severe log lines, 90 like: CRITICAL no journal`. `None` if there are none.
     pub fn in_short(&self) -> Option<String> {
-        let Group { count, example, .. } = self.groups.first()?;
-        let example = text::log_line(super::fold(example).as_ref().unwrap_or(example), QUOTED);
+        let group = self.groups.first()?;
+        let (count, example) = (&group.count, group.quote());
         let total = text::count(self.total, "severe log line", "severe log lines");
         Some(match *count {
             _ if self.total == 1 => format!("{total}: {example}"),
             1 => format!("{total}, such as: {example}"),
             count => format!("{total}, {} like: {example}", text::thousands(count as u64)),
         })
+    }
+
+    /// `n2 and n3: ERROR no such position`, for the message that was the last to appear. `None` if that was earlier.
+    pub fn newest_since(&self, time: Time) -> Option<String> {
+        let newest = self.groups.iter().max_by_key(|it| it.first)?;
+        let nodes = text::list(&Vec::from_iter(&newest.nodes));
+        (newest.first? >= time).then(|| format!("{nodes}: {}", newest.quote()))
     }
 
     fn rank(&mut self) {
@@ -135,6 +148,8 @@ mod tests {
         let error = &lines.groups[1];
         assert_eq!((error.count, error.nodes.len()), (2, 2));
         assert_eq!(error.example, "10:04 ERROR peer n1 lost");
+        assert_eq!(lines.newest_since(Time(6)).unwrap(), "n1: 10:06 CRITICAL no journal");
+        assert_eq!(lines.newest_since(Time(7)), None);
         lines.merge(&lines.clone());
         assert_eq!(
             lines.in_short().unwrap(),

@@ -152,7 +152,11 @@ impl Words<'_> {
             None => "In a correct store",
         };
         sentences.extend(instead.map(|it| format!("{correct}, {it}")));
-        let proof = self.record.prefix.remove_from(&sentences.join(". "));
+        let mut proof = self.record.prefix.remove_from(&sentences.join(". "));
+        if self.run.plan.workload.code().is_some() {
+            // The user's function is `read`, under whichever name the history has its final calls.
+            proof = proof.replace("the replica-read ", "the read ");
+        }
         // The clause has that read already.
         if let Some((_, rest)) =
             proof.strip_prefix(OF_COUNTER).and_then(|it| it.split_once(", although "))
