@@ -160,10 +160,6 @@ remedies:
     to: primary
     effect: prevents
     price: the primary serves every read
-  - symptom: stale-reads
-    at: replaced-leader
-    behaviour: Redis documents that an isolated primary keeps serving its clients until the node timeout
-    source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/
 errors: ["^*# * * crashed by signal", "^*# === ASSERTION FAILED ===", "^*# Guru Meditation"]
 prepare: >
   for ip in {addresses}; do

@@ -155,10 +155,6 @@ remedies:
     to: primary
     effect: prevents
     price: the primary serves every read
-  - symptom: stale-reads
-    at: replaced-leader
-    behaviour: Valkey documents that an isolated primary keeps serving its clients until the node timeout
-    source: https://valkey.io/topics/cluster-spec/
 # Reports of a failure are valid for two timeouts, and a replica repeats a lost election after four.
 failover-timers:
   detection: { cluster-node-timeout: 2ms }
