@@ -113,7 +113,7 @@ mod tests {
                 "0 read -> nil 12..13; 1 write 1 {write}; 0 read -> nil 30..31; \
                  0 read -> 1 40..41; 1 write 2 50..51; 0 read -> 1 60..61"
             );
-            let mut operations = notation::history(&history).operations;
+            let mut operations = notation::history(&history.replace(';', "\n")).operations;
             for operation in &mut operations {
                 let start = operation.invoke.0 as usize;
                 if [12, 30].contains(&start) || later_failure == Some(start) {
