@@ -37,7 +37,9 @@ pub(super) fn of_limit(run: &RunData, reason: &Reason) -> Option<FailureCause> {
         Lost | LossWindow | MadeUp => return None,
         Failover | Outage | Outages | Mttr | Downtime | ReadsBack | WritesBack | Available
         | Uptime | Errors => {
-            return Some(unavoidable_outage(run, limit).unwrap_or_else(|| of_service(run, reason)));
+            return Some(
+                unavoidable_outage(run, limit).unwrap_or_else(|| of_service(run, reason, quantity)),
+            );
         }
         P50 | P95 | P99 => match &slowdown {
             Some(slowdown) => (
@@ -133,14 +135,14 @@ pub(super) fn excessive_delay(run: &RunData, limit: &Limit) -> Option<FailureCau
         text::duration(round_trip)
     );
     let fix = "Raise the limit or lower the delay. Only a request that waits for no other node can be faster.";
-    (!limit.allows(round_trip.into()))
+    (limit.is_upper() && !limit.allows(round_trip.into()))
         .then(|| FailureCause::probable(Party::Test, TEST, &evidence, fix))
 }
 
 /// A limit on an outage that is shorter than a fault which stopped every node, or a majority.
 pub(super) fn unavoidable_outage(run: &RunData, limit: &Limit) -> Option<FailureCause> {
     use Quantity::{Downtime, Failover, Outage};
-    if !matches!(limit.figure.quantity, Downtime | Failover | Outage) {
+    if !limit.is_upper() || !matches!(limit.figure.quantity, Downtime | Failover | Outage) {
         return None;
     }
     let (plan, nodes) = (&run.plan, &run.plan.target.nodes);
@@ -152,7 +154,7 @@ pub(super) fn unavoidable_outage(run: &RunData, limit: &Limit) -> Option<Failure
     let is_too_long = |it: &&FaultRecord| !limit.allows(it.heal_commanded.since(it.began).into());
     run.faults.iter().filter(is_too_long).find_map(|fault| {
         let stopped = voters.iter().filter(|it| fault.silences(it)).count();
-        let effect = if nodes.serving().iter().all(|it| fault.silences(it)) {
+        let effect = if stops_all(run, fault) {
             "left no node to serve requests"
         } else if may_need_quorum && 2 * stopped >= voters.len() {
             "left no majority, and a store that needs a quorum cannot serve without one"
@@ -167,9 +169,21 @@ pub(super) fn unavoidable_outage(run: &RunData, limit: &Limit) -> Option<Failure
 }
 
 /// Of a limit on outages or errors.
-fn of_service(run: &RunData, reason: &Reason) -> FailureCause {
+pub(super) fn of_service(run: &RunData, reason: &Reason, quantity: Quantity) -> FailureCause {
+    use Quantity::{Downtime, Failover, Outage, ReadsBack, WritesBack};
     if let Some(client @ (UserClient::Code(_) | UserClient::Commands)) = UserClient::of(&run.plan) {
         return client.or_servers(run, BOTH, Some(&reason.name));
+    }
+    if let [fault] = &run.faults[..]
+        && run.partitions.len() == 1
+        && stops_all(run, fault)
+        && matches!(quantity, Downtime | Failover | Outage | ReadsBack | WritesBack)
+    {
+        let fault = fault.label(&run.plan.target.nodes.all_names());
+        let evidence = format!("it took too long to serve again after `{fault}`");
+        let fix =
+            "Look in the logs for what delays it, such as the replay of its log or an election.";
+        return FailureCause::probable(Party::Store, system(&run.plan), &evidence, fix);
     }
     let (evidence, fix) = match slowest_election(run) {
         Some(election) => (
@@ -194,6 +208,10 @@ fn of_service(run: &RunData, reason: &Reason) -> FailureCause {
         ),
     };
     FailureCause::probable(Party::Store, system(&run.plan), &evidence, fix)
+}
+
+fn stops_all(run: &RunData, fault: &FaultRecord) -> bool {
+    run.plan.target.nodes.serving().iter().all(|it| fault.silences(it))
 }
 
 fn has_leader_fault(run: &RunData) -> bool {

@@ -72,7 +72,7 @@ fn writes_between_failures<'r>(
         let from_first_failure = calls.skip_while(|it| it.outcome == Outcome::Ok);
         let series = Vec::from_iter(from_first_failure.take_while(|it| it.outcome != Outcome::Ok));
         let (first, last) = (series.first()?, series.last()?);
-        let is_between = |it: &&Operation| first.invoke <= it.invoke && end(it) <= end(last);
+        let is_between = |it: &&Operation| first.invoke <= it.invoke && end(it) <= last.invoke;
         let unfailing = operations.iter().filter(|it| is_write(it) && !can_fail(it));
         let writes = Vec::from_iter(unfailing.filter(is_between));
         let evidence = format!(
@@ -124,7 +124,7 @@ mod tests {
         };
         assert_eq!(suspects(None, "24..25"), Some(1));
         assert_eq!(suspects(Some(60), "24..25"), Some(1), "a later read is not of this outage");
-        assert_eq!(suspects(None, "24..35"), None, "it may have waited for the server");
+        assert_eq!(suspects(None, "24..31"), None, "it may have waited for the server");
         assert_eq!(suspects(Some(50), "24..25"), None, "the client reports errors");
     }
 }

@@ -5,6 +5,7 @@ use splitbrain_checkers::availability::Period;
 use splitbrain_checkers::history::Time;
 use splitbrain_faults::FaultRecord;
 use splitbrain_spec::Clients;
+use splitbrain_spec::workload::expect::Quantity;
 use splitbrain_store::LeaderSample;
 use splitbrain_store::client::{ClientExit, Stuck};
 use splitbrain_store::command::{CommandStatus, Ended, Execution};
@@ -234,6 +235,14 @@ fn a_lost_majority_explains_only_an_outage_limit_that_is_shorter_than_the_fault(
     assert!(!is_impossible("outage(untouched)<3s", &["n3"]));
     assert!(!is_impossible("downtime<20s", &["n2", "n3"]));
     assert!(!is_impossible("downtime<20s", &["n1", "n2", "n3"]));
+}
+
+#[test]
+fn a_slow_start_of_all_nodes_is_no_failed_election() {
+    let mut run = stale_reads();
+    run.faults = vec![fault("kill", json!({}))];
+    let cause = limits::of_service(&run, &run.outcome.reasons[0], Quantity::WritesBack);
+    assert!(cause.text.contains("too long to serve again"), "{cause:?}");
 }
 
 #[test]
