@@ -57,6 +57,26 @@ fn only_a_service_that_systemd_restarts_is_killed_and_stopped() {
     cluster.verify();
 }
 
+/// The kill also hits the connection tests in the unit. systemd then removes its cgroup, which a rule cannot name.
+#[test]
+#[ignore = "long: make test-all"]
+fn a_partition_heals_while_a_service_is_down() {
+    let phases = [
+        "healthy: 1s",
+        "{ faults: [{ partition: { isolate: n3 }, for: 4s }, { kill: n2, from: 2s }], for: 8s }",
+        "healthy: 4s",
+        "{ partition: { isolate: n2 }, for: 4s }",
+        "healthy: 3s",
+    ];
+    let cluster = services("etcd");
+    configure(&cluster, 2, "RestartSec=6s");
+    let run = run(&cluster, &phases);
+    assert_eq!((run.exit, run.faults().len()), (0, 1), "{}", run.story());
+    let proofs = Vec::from_iter(run.partitions().iter().map(|it| it["proof"]["proof"].clone()));
+    assert_eq!(proofs, ["confirmed"; 2], "{}", run.story());
+    cluster.verify();
+}
+
 #[test]
 #[ignore = "long: make test-all"]
 fn pauses_kills_and_stops_of_a_service_may_overlap() {

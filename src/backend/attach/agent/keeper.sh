@@ -83,6 +83,8 @@ is_guarded() {
     guard=$(first_line "$here/guard") || [ "$(silent_for)" -le 5 ] || return 1
     [ -z "$guard" ] || grep -qF "$here/keeper" "/proc/$guard/cmdline" 2>/dev/null
 }
+# STATUS CGROUP: whether a supervisor killed a connection test with its node, or removed the cgroup.
+ended_with_node() { [ -n "$2" ] && { [ "$1" -gt 128 ] || [ ! -d "$2" ]; }; }
 has_stopped() { ls "$here"/stopped-* >/dev/null 2>&1; }
 # [PROGRAM]: runs the journal. Fails and keeps it if our chain remains or a container did not start.
 undo() {
@@ -345,7 +347,8 @@ connect)
             0*) echo "$2 $3 yes" ;;
             *refused*) echo "$2 $3 refused" ;;
             *) echo "$2 $3 no" ;;
-            esac' connect "" "$from" "$to" "$address" "$port" "$group" &
+            esac' connect "" "$from" "$to" "$address" "$port" "$group" ||
+            ! ended_with_node $? "$group" || echo "$from $to no" &
     done
     wait
     ;;

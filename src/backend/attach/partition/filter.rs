@@ -67,6 +67,12 @@ pub trait Filter: Send + Sync {
     /// Begins or ends a quarantine. Changes the [rules](Filter::rules).
     fn quarantine(&mut self, _quarantine: Option<Quarantine>) {}
 
+    /// Leaves the cgroups that no longer exist out of the [rules](Filter::rules), because the kernel rejects a rule
+    /// that names one. Returns whether that has changed the rules.
+    fn omit_removed_cgroups(&mut self) -> bool {
+        false
+    }
+
     /// Makes sure that the nodes can be cut off.
     ///
     /// # Errors

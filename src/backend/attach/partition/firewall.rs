@@ -261,8 +261,15 @@ impl Firewall {
     }
 
     async fn apply(&self, state: &mut State) -> Result<(), KeeperError> {
-        state.applied = state.rules();
-        self.put(&state.applied).await
+        state.filter.omit_removed_cgroups();
+        loop {
+            state.applied = state.rules();
+            let result = self.put(&state.applied).await;
+            // A node may have exited in the meantime.
+            if result.is_ok() || !state.filter.omit_removed_cgroups() {
+                return result;
+            }
+        }
     }
 }
 

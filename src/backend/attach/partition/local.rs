@@ -79,6 +79,8 @@ pub struct LocalFilter {
     /// Ports whose connections have no marks but those of this run.
     clean: BTreeSet<u16>,
     strangers: Vec<String>,
+    /// The paths of the members' cgroups that systemd has removed with a stopped unit.
+    removed_groups: BTreeSet<String>,
 }
 
 impl LocalFilter {
@@ -122,6 +124,7 @@ impl LocalFilter {
             left: BTreeSet::new(),
             clean: BTreeSet::new(),
             strangers: Vec::new(),
+            removed_groups: BTreeSet::new(),
         }
     }
 
@@ -226,6 +229,15 @@ impl Filter for LocalFilter {
 
     fn strangers(&self) -> &[String] {
         &self.strangers
+    }
+
+    fn omit_removed_cgroups(&mut self) -> bool {
+        let groups = self.members.iter().flat_map(|member| &member.groups);
+        let removed = groups.filter(|it| !Path::new(&it.folder).exists());
+        let removed = BTreeSet::from_iter(removed.map(|it| it.path.clone()));
+        let has_changed = removed != self.removed_groups;
+        self.removed_groups = removed;
+        has_changed
     }
 
     async fn refresh(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
@@ -333,6 +345,23 @@ mod tests {
         ];
         assert_eq!(drops, expected.map(|rule| format!("-A SPLITBRAIN {rule}")));
         assert_eq!(rules[0].ipv6, "", "no family that the machine does not have");
+    }
+
+    #[test]
+    fn a_removed_cgroup_has_no_rule_until_it_exists_again() {
+        let (mut filter, directory) = (filter(), tempfile::tempdir().unwrap());
+        let folder = directory.path().join("n1");
+        filter.members[0].groups[0].folder = folder.to_string_lossy().into_owned();
+        filter.members[1].groups[0].folder = directory.path().to_string_lossy().into_owned();
+        let named = |filter: &LocalFilter| {
+            let text = filter.rules(&Ruleset::default()).remove(0).ipv4;
+            ["splitbrain-n1", "splitbrain-n2"].map(|it| text.contains(it))
+        };
+        assert!(filter.omit_removed_cgroups() && !filter.omit_removed_cgroups());
+        assert_eq!(named(&filter), [false, true]);
+        std::fs::create_dir(folder).unwrap();
+        assert!(filter.omit_removed_cgroups());
+        assert_eq!(named(&filter), [true, true]);
     }
 
     #[test]

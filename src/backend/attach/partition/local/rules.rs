@@ -86,7 +86,11 @@ impl LocalFilter {
     fn opened(&self, from: usize, to: usize, family: Family, hook: Hook) -> Vec<Selector> {
         let openers = match hook {
             Hook::Output => {
-                self.members[from].groups.iter().map(|it| of_cgroup(&it.path)).collect()
+                let paths = self.members[from].groups.iter().map(|it| &it.path);
+                paths
+                    .filter(|it| !self.removed_groups.contains(*it))
+                    .map(|it| of_cgroup(it))
+                    .collect()
             }
             Hook::Input => vec![format!("-m connmark --mark {}", self.mark(from, to))],
         };
