@@ -24,7 +24,7 @@ impl Totals {
         let of = |read: &str| format!("{} of {}", thousands(violations), count(observations, read));
         match check {
             "bank" => format!("{} saw wrong balances", of("read")),
-            "counter" => format!("{} returned an impossible sum", of("read")),
+            "counter" => format!("{} returned a stale or wrong sum", of("read")),
             "eventual-counter" => format!("{} returned a wrong sum", of("final read")),
             "set" | "eventual-set" => count(violations, "lost or unexpected element"),
             "set-full" => {
@@ -71,7 +71,7 @@ mod tests {
                 "0 read -> {0 1} 0..1 \n 0 read -> {0 2} 2..3",
                 "1 of 2 reads saw wrong balances",
             ),
-            ("counter", wrong_sum, "2 of 2 reads returned an impossible sum"),
+            ("counter", wrong_sum, "2 of 2 reads returned a stale or wrong sum"),
             ("eventual-counter", wrong_sum, "1 of 1 final read returned a wrong sum"),
             ("set", lost, "2 lost or unexpected elements"),
             ("set-full", lost, "2 missing, resurrected, unexpected or duplicate elements"),

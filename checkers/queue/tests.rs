@@ -189,6 +189,8 @@ fn a_total_queue_may_reorder_but_not_lose() {
          empty (indeterminate dequeues explain only 1 of them)"
     );
     assert_eq!(total(&excused).validity.rank(), 2);
+    assert_eq!(total(lost).summary, "2 values, 2 lost");
+    assert_eq!(total(&excused).summary, "2 values, at least 1 lost");
     assert_eq!(total(&format!("{lost} 2 drain 8..")).validity.rank(), 1);
     assert_eq!(total(&format!("{excused}\n 3 dequeue 9..")).validity.rank(), 1);
 }

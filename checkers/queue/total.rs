@@ -144,11 +144,20 @@ impl Report {
 
     /// `1,205 values, 3 lost, 1 duplicated`.
     fn summary(&self) -> String {
-        let counts =
-            [(self.lost, "lost"), (self.duplicated, "duplicated"), (self.unexpected, "unexpected")];
-        let found = counts.iter().filter(|(number, _)| *number > 0);
-        let found = found.map(|(number, what)| format!(", {} {what}", thousands(*number)));
-        count(self.acknowledged, "value") + &found.collect::<String>()
+        // The remaining values may be lost too.
+        let loss_bound = if self.remaining > 0 { "at least " } else { "" };
+        let counts = [
+            (loss_bound, self.lost, "lost"),
+            ("", self.duplicated, "duplicated"),
+            ("", self.unexpected, "unexpected"),
+        ];
+        let mut summary = count(self.acknowledged, "value");
+        for (bound, number, what) in counts {
+            if number > 0 {
+                summary += &format!(", {bound}{} {what}", thousands(number));
+            }
+        }
+        summary
     }
 }
 
