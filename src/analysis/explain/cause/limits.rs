@@ -1,6 +1,8 @@
 //! An exceeded limit on time, availability or resources, and an unexpected CAP verdict.
 
-use splitbrain_checkers::availability::Period;
+use std::time::Duration;
+
+use splitbrain_checkers::availability::{Period, Row};
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_faults::{FaultRecord, fault_names};
 use splitbrain_spec::workload::expect::{self, LatencyWindow, Limit, Part, Quantity};
@@ -9,7 +11,9 @@ use splitbrain_support::text;
 use super::client::UserClient;
 use super::{TEST, system};
 use crate::explain::remedy::leader_at;
+use crate::input::describe::end;
 use crate::judge::outcome::{FailureCause, Party, Reason};
+use crate::measure::overlaps::is_decided;
 use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 
@@ -101,18 +105,35 @@ pub(super) fn slowdown(run: &RunData, limit: &Limit) -> Option<String> {
             && (classes.is_empty() || classes.contains(&row.class))
     });
     let in_faults = rows.clone().filter_map(|row| match row.period {
-        Period::Cut { partition } => Some((row, row.p50?, run.partitions.get(partition)?)),
+        Period::Cut { partition } => {
+            Some((row, median_latency(run, row)?, run.partitions.get(partition)?))
+        }
         _ => None,
     });
     let (slowest, during, fault) = in_faults.max_by_key(|(_, median, _)| *median)?;
     let mut healthy = rows.filter(|it| it.period == Period::Healthy);
-    let before = healthy.find(|it| it.node == slowest.node && it.class == slowest.class)?.p50?;
+    let baseline = healthy.find(|it| it.node == slowest.node && it.class == slowest.class)?;
+    let before = median_latency(run, baseline)?;
     // The summary has the latency over other windows, so a second figure would seem to contradict it.
     let factor = during.as_nanos().checked_div(before.as_nanos())?;
     (factor >= 2).then(|| {
         let (class, node) = (slowest.class, &slowest.node);
         format!("during `{}`, the p50 of {class} at {node} rose {factor}-fold", fault.name)
     })
+}
+
+/// Over the row's whole period. Its own `p50` omits the failover allowance, which may span all of a short fault.
+fn median_latency(run: &RunData, row: &Row) -> Option<Duration> {
+    let window = run.availability.window(row.period)?;
+    let responses = run.history.operations.iter().filter(|it| {
+        is_decided(it)
+            && it.node.as_ref() == Some(&row.node)
+            && it.class() == Some(row.class)
+            && (window.from..window.to).contains(&it.due())
+    });
+    let mut latencies = Vec::from_iter(responses.map(|it| end(it).since(it.due())));
+    latencies.sort_unstable();
+    latencies.get(latencies.len().checked_sub(1)? / 2).copied()
 }
 
 const BOTH: &str = "The limit measures both together";

@@ -188,9 +188,21 @@ fn a_write_to_a_demoted_leader_is_the_fault_of_the_command() {
 fn a_fault_explains_a_latency_only_if_the_limit_covers_it_and_the_median_rose() {
     let slowdown = |limit: &str, millis: u64| {
         let mut run = synthetic::consistent();
+        let fault = run.partitions[1].began..run.partitions[1].heal_commanded;
+        for window in &mut run.availability.windows {
+            if window.period == (Period::Cut { partition: 1 }) {
+                (window.from, window.to) = (fault.start, fault.end);
+            }
+        }
+        for operation in &mut run.history.operations {
+            let is_slow =
+                fault.contains(&operation.due()) && operation.node.as_deref() == Some("n2");
+            let latency = Duration::from_millis(if is_slow { millis } else { 5 });
+            operation.complete = Some(operation.due() + latency);
+        }
+        // As when the failover allowance spans the fault.
         for row in &mut run.availability.rows {
-            let is_slow = row.period == Period::Cut { partition: 1 } && row.node == "n2";
-            row.p50 = Some(Duration::from_millis(if is_slow { millis } else { 5 }));
+            row.p50 = None;
         }
         limits::slowdown(&run, &limit.parse().unwrap())
     };
