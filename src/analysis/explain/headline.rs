@@ -11,12 +11,14 @@ use splitbrain_support::text;
 
 use crate::explain::violations::Proof;
 use crate::explain::{cause, story};
+use crate::input::describe::end;
 use crate::input::requests::Retries;
 use crate::judge::checks::convergent::undone_deletes;
 use crate::judge::checks::{CheckResult, Role, durable};
 use crate::judge::outcome::{
     Excused, Outcome, Reason, Source, Status, UnexcusedLoss, unworded_reasons_if,
 };
+use crate::measure::replicas::Cause;
 use crate::run_data::{Purpose, RunData};
 
 /// Adds the label and the headline to a decided outcome, and words its violated checks.
@@ -285,13 +287,27 @@ fn violation(data: &RunData, result: &CheckResult) -> String {
         (role, Some(invariant)) if role.is_model() || !lost.is_empty() && !has_model => {
             format!("invariant violated{after}: \"{invariant}\" does not hold")
         }
-        _ if !lost.is_empty() && (may_be_early_race(data) || cause::has_early_loss(data)) => lost,
+        _ if !lost.is_empty() && loss_may_need_no_fault(data) => lost,
         _ if !lost.is_empty() => format!("{lost}{after}"),
         _ => stale_reads(data, result, &after).unwrap_or_else(|| {
             let example = common_name(result).unwrap_or_default();
             format!("{}{after}: {summary}{example}{}", result.label(), retries(data, result))
         }),
     }
+}
+
+fn loss_may_need_no_fault(data: &RunData) -> bool {
+    may_be_early_race(data) || cause::has_early_loss(data) || has_early_conflict(data)
+}
+
+/// Whether a write that was acknowledged before the first fault lost a conflict.
+fn has_early_conflict(data: &RunData) -> bool {
+    let first_fault = data.partitions.first().map_or(Time::MAX, |it| it.commanded);
+    let losses = data.replicas.iter().flat_map(|it| &it.losses);
+    let conflicts = losses.filter(|it| it.cause == Cause::Conflict);
+    let losers = BTreeSet::from_iter(conflicts.filter_map(|it| it.write));
+    let mut early = data.history.operations.iter().filter(|it| end(it) < first_fault);
+    early.any(|it| losers.contains(&it.index))
 }
 
 /// Whether a violation before the first fault can explain a loss too: one that is only inferred, as from wrong
@@ -391,6 +407,7 @@ fn after_faults(data: &RunData, finding: &Finding) -> String {
 mod tests {
     use super::*;
     use crate::explain::violations::{Timing, Violation, ViolationKind};
+    use crate::measure::replicas::{Loss, Replicas};
     use crate::synthetic;
 
     #[test]
@@ -415,6 +432,27 @@ mod tests {
         assert!(violation(&data, &loss).ends_with("writes lost"));
         data.findings.retain(|it| !it.role().is_model());
         assert!(violation(&data, &loss).ends_with("\"orders are kept\" does not hold"));
+    }
+
+    #[test]
+    fn faults_are_not_blamed_for_a_conflict_that_preceded_them() {
+        let mut data = synthetic::lost_writes();
+        data.faults = vec![synthetic::cost::slow(0, 5)];
+        let loss = data.findings.iter().find(|it| counts_loss(it)).unwrap().clone();
+        let mut finals = (data.convergence.clone().unwrap(), loss.finding.clone());
+        let (events, exits) = Default::default();
+        let replicas = Replicas::of(&data.plan, &data.history, &events, &exits, &mut finals);
+        let operations = &data.history.operations;
+        let [early, late] = [operations[0].index, operations[operations.len() - 1].index];
+        for (write, cause, names_fault) in [
+            (early, Cause::Conflict, false),
+            (late, Cause::Conflict, true),
+            (early, Cause::Unexplained, true),
+        ] {
+            let losses = vec![Loss { key: "k0".into(), write: Some(write), cause }];
+            data.replicas = Some(Replicas { losses, ..replicas.clone() });
+            assert_eq!(violation(&data, &loss).contains(" after "), names_fault, "{cause:?}");
+        }
     }
 
     #[test]
