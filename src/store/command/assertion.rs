@@ -46,10 +46,28 @@ pub fn quote(output: &[OutputLine]) -> Option<String> {
     Some(text::fit(&Vec::from_iter(line.split_whitespace()).join(" "), QUOTE))
 }
 
-/// The statement of the test and its location, if pytest's assertion at `found` is in an installed library.
+/// The statement of the test and its location, if the Python exception at `found` is from an installed library.
 pub fn calling_frame(output: &[OutputLine], found: &Range<usize>) -> Option<Range<usize>> {
     let lines = Vec::from_iter(output[..found.end].iter().map(uncoloured));
-    lines.last().filter(|location| location.contains("-packages/"))?;
+    match lines[found.start] == TRACEBACK {
+        true => traceback_caller(&lines, found),
+        false => pytest_caller(&lines, found),
+    }
+}
+
+fn is_in_library(location: &str) -> bool {
+    location.contains("-packages/") || location.contains("/lib/python")
+}
+
+/// The innermost frame outside the libraries.
+fn traceback_caller(lines: &[String], found: &Range<usize>) -> Option<Range<usize>> {
+    let frames = Vec::from_iter(found.clone().filter(|at| lines[*at].starts_with("  File ")));
+    let own = frames.iter().rposition(|at| !is_in_library(&lines[*at]))?;
+    Some(frames[own]..*frames.get(own + 1)?)
+}
+
+fn pytest_caller(lines: &[String], found: &Range<usize>) -> Option<Range<usize>> {
+    lines.last().filter(|location| is_in_library(location))?;
     let heading = lines[..found.start].iter().rposition(|line| pytest_heading(line).is_some())?;
     let statement = (heading..found.start).find(|at| lines[*at].starts_with('>'))?;
     let location = (statement..found.start).find(|at| lines[*at].contains(".py:"))?;
@@ -188,6 +206,22 @@ mod tests {
         };
         assert_eq!(frame("v/site-packages/db/client.py:9: OSError"), Some(1..4));
         assert_eq!(frame("helpers.py:9: OSError"), None);
+    }
+
+    #[test]
+    fn a_traceback_from_a_library_leads_to_the_innermost_frame_of_the_test() {
+        let frame = |file: &str| {
+            let output = format!(
+                "{TRACEBACK}\n  File \"t.py\"\n    main()\n  File \"t.py\"\n    db.set(1)\n  \
+                 File \"{file}\"\n    raise error\nOSError"
+            );
+            let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
+            let output = super::super::log::parse(&log);
+            calling_frame(&output, &locate(&output).unwrap())
+        };
+        assert_eq!(frame("v/site-packages/db/client.py"), Some(3..5));
+        assert_eq!(frame("/usr/lib/python3.11/socket.py"), Some(3..5));
+        assert_eq!(frame("helpers.py"), None);
     }
 
     /// The expected lines are between `<<` and `>>`.
