@@ -84,7 +84,7 @@ remedies:
     price: a minority accepts no writes
   - symptom: conflicts
     when: { bug: none }
-    behaviour: This design keeps only the last of two conflicting writes
+    behaviour: This design keeps only one of two conflicting writes
     source: targets/reference/README.md#modes
     setting: mode
     from: [gossip-lww, crdt, causal, session]

@@ -138,12 +138,12 @@ fn of_sql(run: &RunData, result: &CheckResult, needs_no_fault: bool) -> Option<F
     let level =
         plan.target.settings.get("isolation").filter(|it| WEAK_LEVELS.contains(&it.as_str()));
     let Some(level) = level else {
-        let fix = "Check that each transaction keeps the invariant, and locks the rows that it depends on.";
+        let fix = "Check that the invariant is right, and that each transaction keeps it and locks the rows that it depends on.";
         return Some(UserClient::Sql.suspected(plan, "the violation needed no fault", fix));
     };
     let evidence = format!("the violation needed no fault, and `{level}` lets transactions race");
     let fix = "Use `serializable`, add a constraint, or lock the rows that a transaction reads. \
-        `FOR UPDATE` locks only rows that exist.";
+        `FOR UPDATE` locks only rows that exist. If `serializable` fails too, check the invariant and the logic.";
     let prefix = plan.member.as_ref().map(|name| format!("{name}.")).unwrap_or_default();
     let flags = vec!["--set".into(), format!("{prefix}isolation=serializable")];
     Some(UserClient::Sql.suspected(plan, &evidence, fix).with_next(controls::replay(run, flags)))
