@@ -104,6 +104,11 @@ pub struct RunData {
 }
 
 impl RunData {
+    /// When the first fault was commanded. `Time::MAX` if the run had none.
+    pub(crate) fn first_fault_time(&self) -> Time {
+        self.partitions.first().map_or(Time::MAX, |it| it.commanded)
+    }
+
     pub fn outages(&self) -> Outages<'_> {
         Outages::new(&self.history, &self.partitions, &self.availability)
     }

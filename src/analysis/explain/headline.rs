@@ -302,7 +302,7 @@ fn loss_may_need_no_fault(data: &RunData) -> bool {
 
 /// Whether a write that was acknowledged before the first fault lost a conflict.
 fn has_early_conflict(data: &RunData) -> bool {
-    let first_fault = data.partitions.first().map_or(Time::MAX, |it| it.commanded);
+    let first_fault = data.first_fault_time();
     let losses = data.replicas.iter().flat_map(|it| &it.losses);
     let conflicts = losses.filter(|it| it.cause == Cause::Conflict);
     let losers = BTreeSet::from_iter(conflicts.filter_map(|it| it.write));

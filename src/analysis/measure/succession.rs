@@ -63,7 +63,7 @@ impl Succession {
         is_sharded: bool,
     ) -> Succession {
         let start = run.history.operations.first().map_or(run.history.end, |first| first.invoke);
-        let first_fault = run.partitions.first().map_or(Time::MAX, |window| window.commanded);
+        let first_fault = run.first_fault_time();
         trace(samples, &run.faults, (first_fault.min(start + MARGIN), run.history.end), is_sharded)
     }
 

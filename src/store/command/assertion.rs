@@ -166,6 +166,11 @@ fn block(lines: &[&str]) -> Option<Range<usize>> {
 mod tests {
     use super::*;
 
+    fn logged(output: &str) -> Vec<OutputLine> {
+        let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
+        super::super::log::parse(&log)
+    }
+
     #[test]
     fn a_quote_is_the_message_of_the_assertion_or_else_the_last_line() {
         for (output, expected) in [
@@ -188,8 +193,7 @@ mod tests {
             ),
             ("started\n3 orders are missing\n \n", "3 orders are missing"),
         ] {
-            let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
-            assert_eq!(quote(&super::super::log::parse(&log)).unwrap(), expected);
+            assert_eq!(quote(&logged(output)).unwrap(), expected);
         }
         assert_eq!(quote(&[]), None);
     }
@@ -200,8 +204,7 @@ mod tests {
             let output = format!(
                 "___ test_a ___\n>  db.set(1)\n\nt.py:3:\n_ _ _\n>  raise error\nE   OSError\n\n{location}"
             );
-            let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
-            let output = super::super::log::parse(&log);
+            let output = logged(&output);
             calling_frame(&output, &locate(&output).unwrap())
         };
         assert_eq!(frame("v/site-packages/db/client.py:9: OSError"), Some(1..4));
@@ -215,8 +218,7 @@ mod tests {
                 "{TRACEBACK}\n  File \"t.py\"\n    main()\n  File \"t.py\"\n    db.set(1)\n  \
                  File \"{file}\"\n    raise error\nOSError"
             );
-            let log: String = output.lines().map(|line| format!("1 stdout {line}\n")).collect();
-            let output = super::super::log::parse(&log);
+            let output = logged(&output);
             calling_frame(&output, &locate(&output).unwrap())
         };
         assert_eq!(frame("v/site-packages/db/client.py"), Some(3..5));

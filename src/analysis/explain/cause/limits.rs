@@ -33,10 +33,6 @@ pub(super) fn of_limit(run: &RunData, reason: &Reason) -> Option<FailureCause> {
     use Quantity::*;
     let limit = violated_limit(run)?;
     let (quantity, slowdown) = (limit.figure.quantity, slowdown(run, limit));
-    let is_slowed = matches!(quantity, P50 | P95 | P99) && slowdown.is_some();
-    if let Some(cause) = excessive_delay(run, limit).filter(|_| is_slowed) {
-        return Some(cause);
-    }
     let (evidence, fix) = match quantity {
         Lost | LossWindow | MadeUp => return None,
         Failover | Outage | Outages | Mttr | Downtime | ReadsBack | WritesBack | Available
@@ -46,10 +42,15 @@ pub(super) fn of_limit(run: &RunData, reason: &Reason) -> Option<FailureCause> {
             );
         }
         P50 | P95 | P99 => match &slowdown {
-            Some(slowdown) => (
-                slowdown.as_str(),
-                "Check which requests wait for what the fault affects. If they must, raise the limit.",
-            ),
+            Some(slowdown) => {
+                if let Some(cause) = excessive_delay(run, limit) {
+                    return Some(cause);
+                }
+                (
+                    slowdown.as_str(),
+                    "Check which requests wait for what the fault affects. If they must, raise the limit.",
+                )
+            }
             None => (
                 "it responded too slowly at this load",
                 "Compare it at a lower `--rate`. If it is as slow, check what each request waits for, such as a quorum.",

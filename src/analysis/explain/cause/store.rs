@@ -2,7 +2,7 @@
 //!
 //! The run knows what the workload checks, but not what the store promises, so each cause here is an inference.
 
-use splitbrain_checkers::history::{Name, Operation, Time};
+use splitbrain_checkers::history::{Name, Operation};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults::{FaultRecord, wipe};
 use splitbrain_spec::request::command;
@@ -142,7 +142,7 @@ fn is_loss(run: &RunData, result: Option<&CheckResult>) -> bool {
 
 /// Whether a violation before the first fault involves a write that is lost.
 pub(crate) fn has_early_loss(run: &RunData) -> bool {
-    let first_fault = run.partitions.first().map_or(Time::MAX, |it| it.commanded);
+    let first_fault = run.first_fault_time();
     let is_lost = |it: &Operation| run.durability.lost_writes.contains(&it.index);
     let operations = &run.answered().operations;
     let mut early = run.diagnosis.violations.iter().take_while(|it| it.time < first_fault);

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
+use splitbrain_checkers::history::{Function, Name, Operation, Outcome};
 use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::response::Response;
@@ -162,7 +162,7 @@ fn unforwarded_requests(data: &RunData) -> Option<String> {
         .has_driver("redis")
         .then_some("not-leader")
         .or(target.has_request_templates().then_some("leader"))?;
-    let first_fault = data.partitions.first().map_or(Time::MAX, |it| it.commanded);
+    let first_fault = data.first_fault_time();
     let healthy = data.history.operations.iter().take_while(|it| it.invoke < first_fault);
     let mut errors =
         healthy.filter(|it| it.f == Function::Read).filter_map(|it| it.error.as_deref());

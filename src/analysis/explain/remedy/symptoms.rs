@@ -269,7 +269,7 @@ fn has_allowed_anomalies(run: &RunData, remedy: &Remedy) -> bool {
 }
 
 fn is_violated_before_faults(run: &RunData) -> bool {
-    let first_fault = run.partitions.first().map_or(Time::MAX, |it| it.commanded);
+    let first_fault = run.first_fault_time();
     run.diagnosis.violations.first().is_some_and(|it| it.time < first_fault)
 }
 
